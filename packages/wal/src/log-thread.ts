@@ -44,7 +44,7 @@ class LogThread {
 
   #open(): SegmentLog {
     const { options, tail, spaceUpTo } = this.#data;
-    const disk = new RealDisk();
+    const disk = new RealDisk({ skipsCache: !options.unsafeNoSync });
     const last = tail.segments.at(-1) as Segment;
     const file = disk.open(`${options.directory}/${segmentName(last.sequence, last.firstIndex)}`, "write");
     // Only a new segment needs it, and loading it takes a start longer than opening the log.
@@ -96,9 +96,9 @@ class LogThread {
 
   /** Lets the owner write, where a sync of data is all that a write needs. */
   #lend(log: SegmentLog): void {
-    const { file, ...segment } = log.last;
+    const { file, sequence, firstIndex, roomUpTo } = log.last;
     const descriptor = (file as RealDiskFile).settledDescriptor;
-    if (descriptor !== undefined) this.#turn.leave(log.place, { ...segment, descriptor });
+    if (descriptor !== undefined) this.#turn.leave(log.place, { sequence, firstIndex, roomUpTo, descriptor });
   }
 
   #receive(): void {

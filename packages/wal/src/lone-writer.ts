@@ -34,7 +34,7 @@ export class LoneWriter {
   #snapshot: WalSnapshot | undefined;
   /** Entries that came one by one, up to now. */
   #loneEntries = 0;
-  /** Moving average of all syncs; infinite before the first. */
+  /** Moving average of all syncs, in which quick ones weigh more; infinite before the first. */
   #syncMs = Number.POSITIVE_INFINITY;
 
   /** @param ports `flush` is called before this thread waits for the disk. */
@@ -57,8 +57,11 @@ export class LoneWriter {
 
   noteSync(syncMs: number): void {
     // One slow sync says little about the next.
-    const counted = Math.min(syncMs, syncMsMax * 2);
-    this.#syncMs = this.#syncMs === Number.POSITIVE_INFINITY ? counted : this.#syncMs * 0.9 + counted * 0.1;
+    const counted = Math.min(syncMs, syncMsMax * 4);
+    // A quick one says more about the disk: the others may have waited for a processor, and then a second thread makes it worse.
+    const weight = counted < this.#syncMs ? 0.4 : 0.05;
+    this.#syncMs =
+      this.#syncMs === Number.POSITIVE_INFINITY ? counted : this.#syncMs + (counted - this.#syncMs) * weight;
   }
 
   /**

@@ -98,7 +98,8 @@ export class SegmentLog {
   /** The last segment, and up to where batches find their space in it. */
   get last(): Segment & { file: DiskFile; roomUpTo: number } {
     const roomUpTo = Math.min(this.#ahead.filledUpTo, this.#options.segmentBytesMax - 1);
-    return { ...this.#last(), file: this.#file, roomUpTo };
+    const { sequence, firstIndex } = this.#last();
+    return { sequence, firstIndex, file: this.#file, roomUpTo };
   }
 
   /** Writes one batch. `done` runs when it is as durable as asked; `ready` when the next may be written, after a cut if one was due. */

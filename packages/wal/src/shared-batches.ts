@@ -2,7 +2,7 @@ import { BatchBuffer } from "./batch-buffer.js";
 import type { WalBatch, WalSnapshot } from "./wal.js";
 
 /** Places in the control words. The log thread waits on `signal`. */
-const Word = { signal: 0, lock: 1, filling: 2, takes: 3, slots: 8 } as const;
+const Word = { signal: 0, lock: 1, filling: 2, takes: 3, waiting: 4, slots: 8 } as const;
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;
 const Lock = { free: 0, owner: 1, thread: 2 } as const;
 const controlBytes = 128;
@@ -19,13 +19,15 @@ function lockFor(words: Int32Array, owner: number): void {
   for (;;) {
     const holder = Atomics.compareExchange(words, Word.lock, Lock.free, owner);
     if (holder === Lock.free) return;
+    Atomics.add(words, Word.waiting, 1);
     Atomics.wait(words, Word.lock, holder, 10);
+    Atomics.sub(words, Word.waiting, 1);
   }
 }
 
 function unlock(words: Int32Array): void {
   Atomics.store(words, Word.lock, Lock.free);
-  Atomics.notify(words, Word.lock, 1);
+  if (Atomics.load(words, Word.waiting) > 0) Atomics.notify(words, Word.lock, 1);
 }
 
 /**

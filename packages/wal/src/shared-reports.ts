@@ -51,7 +51,9 @@ export class SharedReportsReader {
       };
       this.#read = (this.#read + 1) | 0;
       Atomics.store(this.#words, Word.read, this.#read);
-      Atomics.notify(this.#words, Word.read);
+      // The thread only waits while all slots are taken.
+      const unread = (Atomics.load(this.#words, Word.written) - this.#read) | 0;
+      if (unread >= slots - 1) Atomics.notify(this.#words, Word.read);
       this.#handle(report);
     }
   }

@@ -7,6 +7,12 @@ const leadBytes = 1024 * 1024;
 /** Zeros kept there while it is quiet. A member that nobody writes to shall not write a whole segment for nothing. */
 const quietLeadBytes = 4 * leadBytes;
 const zeros = new Uint8Array(sliceBytes);
+/**
+ * Linux keeps what one call has written as one piece of its cache, and walks through all pages of
+ * the piece each time that one of them is written or synced. So zeros for short batches are written
+ * page by page.
+ */
+const pageBytes = 4096;
 /** A batch with entries is longer. Others only say how far the log is committed. */
 const entryBatchBytesMin = 96;
 
@@ -33,6 +39,8 @@ export class SpaceAhead {
   #hasGivenUp = false;
   /** The last batch with entries was longer than a slice. */
   #isOvertaken = false;
+  /** Zeros that are written with one call. */
+  #pieceBytes = pageBytes;
 
   constructor(options: { directory: string; segmentBytesMax: number; fillAhead: boolean }, disk: Disk) {
     this.#directory = options.directory;
@@ -57,7 +65,9 @@ export class SpaceAhead {
    * what a sync of so much takes hardly changes with the extents that it records.
    */
   wrote(batchBytes: number): void {
-    if (batchBytes >= entryBatchBytesMin) this.#isOvertaken = batchBytes > sliceBytes;
+    if (batchBytes < entryBatchBytesMin) return;
+    this.#isOvertaken = batchBytes > sliceBytes;
+    this.#pieceBytes = batchBytes > pageBytes ? sliceBytes : pageBytes;
   }
 
   /** Where the prepared space of the current segment ends. */
@@ -131,7 +141,9 @@ export class SpaceAhead {
 
   #fill(file: DiskFile, from: number): number {
     const length = Math.min(sliceBytes, this.#segmentBytesMax - from);
-    if (length > 0) file.write(from, [zeros.subarray(0, length)]);
+    for (let at = 0; at < length; at += this.#pieceBytes) {
+      file.write(from + at, [zeros.subarray(0, Math.min(this.#pieceBytes, length - at))]);
+    }
     let failure: Error | undefined;
     file.sync((failed) => {
       failure = failed;

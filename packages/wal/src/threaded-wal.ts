@@ -49,6 +49,9 @@ const maxYoungGenerationSizeMb = 24;
 const ownBytesMax = 32 * 1024;
 const ownMsMax = 20;
 
+/** What waits for this runs as a microtask. `queueMicrotask` would make an async resource for each. */
+const settled = Promise.resolve();
+
 /**
  * The log in a thread of its own, on the machine's disk. The thread is started once there is something to do for it: a member that nobody writes to
  * needs neither its memory nor the time that it takes to start.
@@ -120,7 +123,7 @@ export class ThreadedWal implements Wal {
     if (!this.#isOpen()) return;
     this.#batches.addSnapshot(snapshot);
     this.#pending.addSnapshot(snapshot, done);
-    if (this.#isAlone) this.#writeSoon();
+    if (this.#isAlone()) this.#writeSoon();
     else this.#wakeThread();
   }
 
@@ -128,18 +131,18 @@ export class ThreadedWal implements Wal {
     if (!this.#isOpen() || upTo <= this.#releasedUpTo) return;
     this.#releasedUpTo = upTo;
     this.#send({ kind: "release", upTo });
-    if (!this.#isAlone) this.#batches.wake();
+    if (!this.#isAlone()) this.#batches.wake();
     else if (this.#segments > 1) this.#wakeThread(); // the last segment stays in any case
   }
 
   close(): Promise<void> {
     if (this.#isClosed || this.#hasFailed) return Promise.resolve();
     this.#isClosed = true;
-    if (this.#isAlone) this.#writeLone();
+    if (this.#isAlone()) this.#writeLone();
     if (this.#hasFailed) return Promise.resolve();
     return new Promise((resolve) => {
       this.#closing = resolve;
-      if (this.#isAlone) return this.#closeAlone();
+      if (this.#isAlone()) return this.#closeAlone();
       this.#send({ kind: "close" });
       this.#batches.wake();
     });
@@ -151,7 +154,7 @@ export class ThreadedWal implements Wal {
   }
 
   /** Whether there is no thread yet. */
-  get #isAlone(): boolean {
+  #isAlone(): boolean {
     return this.#worker === undefined;
   }
 
@@ -196,7 +199,7 @@ export class ThreadedWal implements Wal {
   #writeSoon(): void {
     this.#isLoneDue = true;
     // The caller may have more to say to others first.
-    queueMicrotask(() => this.#writeLone());
+    void settled.then(() => this.#writeLone());
   }
 
   /** Writes what has been added by itself, or leaves it to the thread, where that is at work or has to make room. */
@@ -213,7 +216,7 @@ export class ThreadedWal implements Wal {
       return;
     }
     if (report === undefined) return this.#wake();
-    if (this.#isAlone && !this.#isClosed) this.#startWhenDue(report);
+    if (this.#isAlone() && !this.#isClosed) this.#startWhenDue(report);
     this.#written(report);
     this.#flush?.(); // what follows from the write is waited for
   }

@@ -57,6 +57,20 @@ describe("LoneWriter", () => {
     expect(asked()).toBe(false);
   });
 
+  it.each([
+    { disk: "quick, on a busy machine", syncs: [0.3, 1.5, 2.5], isWritten: true },
+    { disk: "always slow", syncs: [1.2, 1.5, 1.3], isWritten: false },
+  ])("tells a disk that is $disk", ({ syncs, isWritten }) => {
+    const { writer } = build({ descriptor: -1, roomUpTo: 0 });
+    const asked = (): boolean => writer.isWorthwhile(lone, { count: 0, hasEntries: false });
+    writer.noteSync(0.2);
+    for (let i = 0; i < 30; i++) {
+      for (const ms of syncs) writer.noteSync(ms);
+      asked();
+    }
+    expect(asked()).toBe(isWritten);
+  });
+
   it("leaves the batch where it is while the thread is at work, and where the segment has no room", () => {
     const { writer, batches, leave } = build({ descriptor: -1, roomUpTo: 70 });
     batches.add(lone);

@@ -15,6 +15,8 @@ const trimEveryMax = 256;
  * snapshot.
  */
 const catchUpBytesDefault = 268_435_456;
+/** A member without others keeps no more than this: who joins it later gets a snapshot. */
+const aloneBytesMax = 4_194_304;
 /**
  * While a snapshot is being sent, the log may grow to this multiple of `catchUpBytes`: its receiver
  * needs the entries that follow. One that is slower than that needs another snapshot.
@@ -75,7 +77,7 @@ export class LogCompaction {
 
   /** Entries up to here are applied. */
   applied(index: LogIndex): void {
-    if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#catchUpBytes) this.#trim(index);
+    if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#keptBytesMax()) this.#trim(index);
     if (index - this.#snapshotIndex >= this.#snapshotCount && !this.#isSaving) this.#save(index);
   }
 
@@ -115,17 +117,24 @@ export class LogCompaction {
     this.#isStopped = true;
   }
 
+  #isAlone(): boolean {
+    const { voters, votersOutgoing, learners } = this.#parts.raft.confState;
+    return voters.length + votersOutgoing.length + learners.length <= 1;
+  }
+
+  #keptBytesMax(): number {
+    return this.#isAlone() ? Math.min(aloneBytesMax, this.#catchUpBytes) : this.#catchUpBytes;
+  }
+
   #trim(index: LogIndex): void {
     this.#trimmedAt = index;
     const { log, state } = this.#parts;
     const applied = Math.min(index, state.mvcc.applied.index);
-    const { voters, votersOutgoing, learners } = this.#parts.raft.confState;
-    const isAlone = voters.length + votersOutgoing.length + learners.length <= 1;
-    const keep = isAlone ? trimEveryMax : this.#catchUpEntries;
+    const keep = this.#isAlone() ? trimEveryMax : this.#catchUpEntries;
     const unpinned = Math.min(this.#parts.snapshotSender.pinnedIndex ?? applied, applied);
     const upTo = Math.max(
       Math.min(applied - keep, unpinned),
-      this.#overflow(this.#catchUpBytes, unpinned),
+      this.#overflow(this.#keptBytesMax(), unpinned),
       this.#overflow(this.#catchUpBytes * pinnedFactor, applied),
     );
     if (upTo >= log.firstIndex) log.compact(upTo as LogIndex);

@@ -5,10 +5,12 @@ import { describe, expect, it } from "vitest";
 import { LogCompaction } from "../../../src/core/snapshot/log-compaction.js";
 
 const at = (index: number): EntryId => ({ index: index as LogIndex, term: 1 as Term });
-const voters = [1n, 2n, 3n] as MemberId[];
 
 /** A keeper over a real log in memory, and a store and a log on disk that say what was asked of them. */
-function buildKeeper(options: { catchUpEntries?: number; catchUpBytes?: number; snapshotCount?: number } = {}) {
+function buildKeeper(
+  options: { catchUpEntries?: number; catchUpBytes?: number; snapshotCount?: number } = {},
+  voters = [1n, 2n, 3n] as MemberId[],
+) {
   const log = new MemoryLog();
   const store = { applied: at(0), durable: at(0), flushed: at(0) };
   const asked: string[] = [];
@@ -66,6 +68,16 @@ function buildKeeper(options: { catchUpEntries?: number; catchUpBytes?: number; 
 }
 
 describe("the log in memory", () => {
+  it.each([
+    { voters: [1n], kept: 4 },
+    { voters: [1n, 2n], kept: 20 },
+  ])("keeps $kept large entries with the voters $voters", ({ voters, kept }) => {
+    const { log, append, apply } = buildKeeper({}, voters as MemberId[]);
+    append(20, 1_000_000);
+    apply(20);
+    expect(log.lastIndex - log.firstIndex + 1).toBe(kept);
+  });
+
   it("keeps so many entries for members that lag", () => {
     const { log, append, apply } = buildKeeper({ catchUpEntries: 500 });
     append(2000);

@@ -70,7 +70,7 @@ export class EntryWindow {
     if (count <= 0) return;
     this.#first += count;
     if (count === length) {
-      this.#slots.length = 0;
+      this.#slots = [];
       this.#head = 0;
       return;
     }

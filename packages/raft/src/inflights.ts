@@ -42,10 +42,7 @@ export class Inflights {
       this.#bytes -= oldest.bytes;
       this.#head++;
     }
-    if (this.#head === this.#sent.length) {
-      this.#sent.length = 0;
-      this.#head = 0;
-    } else if (this.#head > 64 && this.#head * 2 > this.#sent.length) {
+    if (this.#head > 64 && this.#head * 2 > this.#sent.length) {
       this.#sent.splice(0, this.#head);
       this.#head = 0;
     }

@@ -158,32 +158,32 @@ export class RaftLog {
     return this.unstable.snapshot ?? this.#source.snapshot();
   }
 
-  get #maxAppliable(): LogIndex {
+  #maxAppliable(): LogIndex {
     if (this.#options.mayApplyUnstable) return this.#committed;
     return Math.min(this.#committed, this.unstable.offset - 1) as LogIndex;
   }
 
   get hasEntriesToApply(): boolean {
-    return !this.#isPaused && this.unstable.snapshot === undefined && this.#applying < this.#maxAppliable;
+    return !this.#isPaused && this.unstable.snapshot === undefined && this.#applying < this.#maxAppliable();
   }
 
   /** The next committed entries to hand out. */
   entriesToApply(): readonly Entry[] {
     if (!this.hasEntriesToApply) return [];
     const left = this.#options.applyingBytesMax - this.#applyingBytes;
-    return this.slice((this.#applying + 1) as LogIndex, (this.#maxAppliable + 1) as LogIndex, left);
+    return this.slice((this.#applying + 1) as LogIndex, (this.#maxAppliable() + 1) as LogIndex, left);
   }
 
   /** These entries have been handed out for application. */
   acceptApplying(entries: readonly Entry[]): void {
-    const last = entries[entries.length - 1];
+    const last = entries.at(-1);
     if (last === undefined) return;
     const bytes = entriesBytes(entries);
     this.#runs.push({ last: last.index, bytes, payloadBytes: payloadBytes(entries) });
     this.#applying = last.index;
     this.#applyingBytes += bytes;
     // Short of the end means that the limit cut the run: more goes out when some of it has been applied.
-    this.#isPaused = this.#applyingBytes >= this.#options.applyingBytesMax || last.index < this.#maxAppliable;
+    this.#isPaused = this.#applyingBytes >= this.#options.applyingBytesMax || last.index < this.#maxAppliable();
   }
 
   /**

@@ -57,7 +57,7 @@ export class Family<Cell extends CounterCell | GaugeCell | HistogramCell> {
    */
   with(...labelValues: readonly string[]): Cell {
     assert(labelValues.length === this.spec.labels.length, "a series has one value for each label of its family");
-    const key = labelValues.join(separator);
+    const key = labelValues.length === 1 ? (labelValues[0] as string) : labelValues.join(separator);
     const known = this.#series.get(key);
     if (known !== undefined) return known.cell;
     const cell = this.#newCell();

@@ -2,15 +2,18 @@ import { assert } from "@quorate/common";
 
 const initialBytes = 256;
 
+/** Identities pass through here. A view of each writer's own bytes would have V8 move them out of its heap. */
+const idBytes = new Uint8Array(8);
+const idView = new DataView(idBytes.buffer);
+
 /** Writes numbers and bytes one after the other into a buffer that grows. All fixed numbers are little endian. */
 export class ByteWriter {
   #bytes: Uint8Array;
-  #view: DataView;
   #length = 0;
 
-  constructor(capacity: number = initialBytes) {
-    this.#bytes = new Uint8Array(capacity);
-    this.#view = new DataView(this.#bytes.buffer);
+  /** @param room how many bytes are expected, or memory for them. */
+  constructor(room: number | Uint8Array = initialBytes) {
+    this.#bytes = typeof room === "number" ? new Uint8Array(room) : room;
   }
 
   /** Bytes written so far. */
@@ -38,9 +41,8 @@ export class ByteWriter {
 
   /** An identity: eight bytes, unsigned. */
   id(value: bigint): void {
-    this.#reserve(8);
-    this.#view.setBigUint64(this.#length, value, true);
-    this.#length += 8;
+    idView.setBigUint64(0, value, true);
+    this.raw(idBytes);
   }
 
   /** The bytes as they are. */
@@ -61,12 +63,16 @@ export class ByteWriter {
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
   }
 
+  /** What was written, where it lies. */
+  view(): Uint8Array {
+    return this.#bytes.subarray(0, this.#length);
+  }
+
   #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#bytes.length) return;
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
-    this.#view = new DataView(grown.buffer);
   }
 }

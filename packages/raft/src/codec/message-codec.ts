@@ -1,4 +1,4 @@
-import { assert, assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assert, assertNever, ByteSlab, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import type { Entry, EntryId, ProposedEntry } from "../entry.js";
 import type { AppendRejection, RaftMessage } from "../message.js";
 import { ByteReader } from "./byte-reader.js";
@@ -38,11 +38,14 @@ const appendHeadBytesMax = 2 + 4 * 8;
 
 /** One message between members, without who sends it to whom. */
 export function encodeMessage(message: RaftMessage): Uint8Array {
-  const writer = new ByteWriter(capacityFor(message));
+  return writeMessage(new ByteWriter(capacityFor(message)), message).finish();
+}
+
+function writeMessage(writer: ByteWriter, message: RaftMessage): ByteWriter {
   writer.byte(formatVersion);
   writer.byte(kinds.indexOf(message.kind));
   writeBody(writer, message);
-  return writer.finish();
+  return writer;
 }
 
 /**
@@ -50,6 +53,7 @@ export function encodeMessage(message: RaftMessage): Uint8Array {
  * are made once and copied.
  */
 export class MessageEncoder {
+  readonly #slab = new ByteSlab();
   #entries: readonly Entry[] | undefined;
   #bytes: Uint8Array = new Uint8Array(0);
 
@@ -62,8 +66,9 @@ export class MessageEncoder {
     return writer.finish();
   }
 
-  /** The same bytes in pieces. The last one may be part of messages to other members as well: nobody may change it. */
+  /** The same bytes in pieces, which may be views. The last one may be part of messages to other members as well: nobody may change it. */
   encodeParts(message: RaftMessage): readonly Uint8Array[] {
+    if (message.kind === "propose") return [writeMessage(this.#writerFor(message), message).view()];
     if (message.kind !== "append" || message.entries.length === 0) return [encodeMessage(message)];
     const writer = new ByteWriter(appendHeadBytesMax);
     writeHead(writer, message);
@@ -72,12 +77,16 @@ export class MessageEncoder {
 
   #encodeEntries(message: Extract<RaftMessage, { kind: "append" }>): Uint8Array {
     if (message.entries !== this.#entries) {
-      const writer = new ByteWriter(capacityFor(message));
+      const writer = this.#writerFor(message);
       writeEntries(writer, message.entries);
-      this.#bytes = writer.finish();
+      this.#bytes = writer.view();
       this.#entries = message.entries;
     }
     return this.#bytes;
+  }
+
+  #writerFor(message: RaftMessage): ByteWriter {
+    return new ByteWriter(this.#slab.take(capacityFor(message)));
   }
 }
 

@@ -136,11 +136,11 @@ class ServingMember implements RunningMember {
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
       flush,
       // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
-      turn: (run) =>
+      turn: (run, after) =>
         this.#ports.turn(() => {
           run();
           flush();
-        }),
+        }, after),
     });
     this.#member = member;
     if (config.store.staysInMemory) {

@@ -7,7 +7,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   "ack-before-sync": {
     file: "/apps/server/dist/core/driver.js",
     from: "wal.append(batch, () => {",
-    to: `if (snapshot === undefined) { wal.append(batch, () => {}); this.#written(request, after, write); }
+    to: `if (snapshot === undefined) { wal.append(batch, () => {}); this.#written(write); }
         else wal.append(batch, () => {`,
     why: "votes and acknowledgements leave before the log is on disk",
   },

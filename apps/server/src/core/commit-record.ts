@@ -13,6 +13,7 @@ export class CommitRecord {
   readonly #wal: Pick<Wal, "append">;
   readonly #clock: Clock;
   #waiting: HardState | undefined;
+  #dueMs = 0;
   #isTimed = false;
   #isStopped = false;
 
@@ -23,13 +24,9 @@ export class CommitRecord {
 
   /** Only the commit index of this state is new. */
   postpone(state: HardState): void {
+    if (this.#waiting === undefined) this.#dueMs = this.#clock.monotonicMs() + patienceMs;
     this.#waiting = state;
-    if (this.#isTimed) return;
-    this.#isTimed = true;
-    this.#clock.after(patienceMs, () => {
-      this.#isTimed = false;
-      this.#write();
-    });
+    if (!this.#isTimed) this.#lookAfter(patienceMs);
   }
 
   /** What waits, to be written with an entry now. A newer state stands for it, too. */
@@ -43,6 +40,18 @@ export class CommitRecord {
   stop(): void {
     this.#write();
     this.#isStopped = true;
+  }
+
+  #lookAfter(delayMs: number): void {
+    this.#isTimed = true;
+    this.#clock.after(delayMs, () => {
+      this.#isTimed = false;
+      if (this.#waiting === undefined) return;
+      // The state that this timer was set for may have gone with an entry: a later one has its own time.
+      const restMs = this.#dueMs - this.#clock.monotonicMs();
+      if (restMs >= 1) this.#lookAfter(restMs);
+      else this.#write();
+    });
   }
 
   #write(): void {

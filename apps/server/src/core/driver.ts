@@ -39,6 +39,15 @@ const joinedBytesMax = 8192;
 /** How long reads wait for the quickest members before all are asked, at least, in milliseconds. */
 const readConfirmationMs = 1;
 
+/** What the consensus core wants to be durable, and the messages that may leave then. */
+type Write = Readonly<{
+  request: PersistRequest;
+  after: readonly Envelope[];
+  timing: LogWrite | undefined;
+  /** Later ones that have nothing to write, and only wait for this one. */
+  following: Write[];
+}>;
+
 type DriverParts = Readonly<{
   inbox: Inbox;
   raft: RaftNode;
@@ -72,6 +81,8 @@ export class Driver {
   #isWatchingReads = false;
   /** Write completions that arrived while a snapshot is being installed; they run afterwards. */
   #held: (() => void)[] | undefined;
+  /** The newest write to the log, until it is acknowledged. */
+  #lastWrite: Write | undefined;
 
   constructor(parts: DriverParts, ports: { clock: Clock; logger: Logger; observe: Pick<CoreObserver, "committed"> }) {
     this.#parts = parts;
@@ -180,11 +191,8 @@ export class Driver {
    */
   #persist(request: PersistRequest, after: readonly Envelope[]): void {
     const { log, wal, spans, stages, installSnapshot } = this.#parts;
-    const { entries, snapshot, mustSync, done } = request;
-    if (!mustSync && snapshot === undefined && done === undefined && after.length === 0) {
-      if (request.hardState !== undefined) this.#commitRecord.postpone(request.hardState);
-      return;
-    }
+    const { entries, snapshot, mustSync } = request;
+    if (!mustSync && snapshot === undefined) return this.#followLastWrite(request, after);
     if (snapshot !== undefined) {
       log.applySnapshot(snapshot);
       installSnapshot.begin(snapshot);
@@ -196,16 +204,30 @@ export class Driver {
     const hardState = isWriting ? this.#commitRecord.take(request.hardState) : undefined;
     const batch = {
       entries: records,
-      mustSync: mustSync || snapshot !== undefined,
+      mustSync: true,
       links: spans.persisting(entries),
       ...(hardState === undefined ? {} : { state: encodeHardState(hardState) }),
       ...(snapshot === undefined ? {} : { reset: encodeMark(snapshot) }),
     };
-    const write = stages.writing(entries, this.#raft.isLeader);
+    const timing = stages.writing(entries, this.#raft.isLeader);
+    const write: Write = { request, after, timing, following: [] };
+    this.#lastWrite = write;
     wal.append(batch, () => {
-      if (write !== undefined) stages.written(write);
-      this.#written(request, after, write);
+      if (timing !== undefined) stages.written(timing);
+      this.#written(write);
     });
+  }
+
+  /**
+   * Nothing is new but perhaps the commit index, so the log has nothing to do. What is promised
+   * holds as soon as the writes before it are durable.
+   */
+  #followLastWrite(request: PersistRequest, after: readonly Envelope[]): void {
+    if (request.hardState !== undefined) this.#commitRecord.postpone(request.hardState);
+    if (request.done === undefined && after.length === 0) return;
+    const write: Write = { request, after, timing: undefined, following: [] };
+    if (this.#lastWrite === undefined) this.#acknowledge(write);
+    else this.#lastWrite.following.push(write);
   }
 
   /** The log copies the data of a large entry from where it lies. */
@@ -219,32 +241,36 @@ export class Driver {
    * A write is durable. If it has a snapshot's record, the snapshot is installed now. Until that is
    * done, no acknowledgement is sent that depends on it, and later writes wait.
    */
-  #written(request: PersistRequest, after: readonly Envelope[], write: LogWrite | undefined): void {
+  #written(write: Write): void {
+    const { request } = write;
     if (this.#isStopped) return;
     if (this.#held !== undefined) {
-      this.#held.push(() => this.#written(request, after, write));
+      this.#held.push(() => this.#written(write));
       return;
     }
-    if (request.snapshot === undefined) return this.#acknowledge(request, after, write);
+    if (request.snapshot === undefined) return this.#acknowledge(write);
     this.#held = [];
     this.#parts.installSnapshot.install(request.snapshot, () => {
       const held = this.#held ?? [];
       this.#held = undefined;
       if (this.#isStopped) return;
-      this.#acknowledge(request, after, write);
+      this.#acknowledge(write);
       for (const run of held) run();
     });
   }
 
   /** Sends the promises that depend on a write, and tells the consensus core that it is durable. */
-  #acknowledge(request: PersistRequest, after: readonly Envelope[], write: LogWrite | undefined): void {
+  #acknowledge(write: Write): void {
+    const { request, after, timing, following } = write;
     const { inbox, peers, spans, stages } = this.#parts;
     spans.persisted(request.entries);
     peers.put(after);
     inbox.stepNow(request.done);
     peers.flush();
     spans.sent();
-    if (write !== undefined && after.length > 0) stages.told(write);
+    if (timing !== undefined && after.length > 0) stages.told(timing);
+    for (const next of following) this.#acknowledge(next); // also those that are added meanwhile
+    if (this.#lastWrite === write) this.#lastWrite = undefined;
   }
 }
 

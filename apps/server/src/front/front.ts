@@ -133,7 +133,7 @@ export class Front {
   /** The same with a number that is chosen already. */
   expectAs(serial: number, call: Asker): void {
     this.#calls.set(serial, call);
-    this.#newest.serials.push(serial);
+    this.#newest().serials.push(serial);
   }
 
   /**
@@ -259,7 +259,7 @@ export class Front {
     for (const reader of this.#chunkReaders.values()) reader.fail({ code: "server/stopped" });
     this.#calls.clear();
     this.#chunkReaders.clear();
-    this.#newest.serials = [];
+    this.#newest().serials = [];
   }
 
   #reply(serial: number, parts: readonly Uint8Array[]): void {
@@ -293,13 +293,13 @@ export class Front {
     reader?.fail(fault);
   }
 
-  get #newest(): Arrivals {
+  #newest(): Arrivals {
     return this.#arrivals[this.#arrivals.length - 1] as Arrivals;
   }
 
   #sweep(): void {
     const nowMs = this.#clock.monotonicMs();
-    const newest = this.#newest;
+    const newest = this.#newest();
     newest.serials = newest.serials.filter((serial) => this.#calls.has(serial)); // most are answered by now
     const isDue = ({ sinceMs }: Arrivals): boolean => sinceMs + this.limits.requestTimeoutMs <= nowMs;
     const due = this.#arrivals.filter(isDue);
@@ -316,7 +316,7 @@ export class Front {
     if (call === undefined) return;
     if (call.isOver) return this.forget(serial);
     // What gets on, such as a large range, is not given up. Its caller is looked after again.
-    this.#newest.serials.push(serial);
+    this.#newest().serials.push(serial);
     this.link.send({ kind: "give-up", serial, waitedMs });
   }
 }

@@ -48,4 +48,17 @@ describe("CommitRecord", () => {
     await clock.advance(100);
     expect(written).toEqual([5]);
   });
+
+  it("writes nothing alone while entries follow each other, and the last index in its time", async () => {
+    const { record, written, clock } = buildRecord();
+    for (let commit = 1; commit <= 30; commit++) {
+      record.take(undefined);
+      record.postpone(state(commit));
+      await clock.advance(3);
+    }
+    await clock.advance(16);
+    expect(written).toEqual([]);
+    await clock.advance(1);
+    expect(written).toEqual([30]);
+  });
 });

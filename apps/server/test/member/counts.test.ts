@@ -1,3 +1,5 @@
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { Socket } from "node:net";
 import { createListener, type Listener, systemPorts } from "@quorate/transport";
 import type { Meter } from "@quorate/common";
@@ -12,6 +14,7 @@ const ending: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const end of ending.splice(0).reverse()) await end();
   vi.restoreAllMocks();
+  syncBuiltinESMExports();
 });
 
 /** Counts what is recorded, by the metric's name. */
@@ -73,26 +76,27 @@ describe("the puts of one turn", () => {
       counts.clear();
       for (const client of clients) client.frames.length = 0;
       const messages = Array.from({ length: puts }, (_, i) => encodeRequest("KV/Put", { key: `k${i}`, value: "v" }));
-      const write = vi.spyOn(Socket.prototype, "write");
+      const streamed = vi.spyOn(Socket.prototype, "write");
+      const bare = vi.spyOn(fs, "writeSync");
+      syncBuiltinESMExports();
       for (const client of clients) client.callAll(pathOf("KV/Put"), messages);
       // Both connections are read before the member has its turn: the loop below is what gives it one.
       for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
       await until(harness, () =>
         clients.every(({ frames }) => frames.filter((name) => name.startsWith("HEADERS")).length === 2 * puts),
       );
-      const byServer = write.mock.contexts.filter((socket) =>
+      const byServer = streamed.mock.contexts.filter((socket) =>
         Boolean((socket as Socket & { server?: unknown }).server),
       );
-      await harness.advance(50); // no entry comes after a sync: the commit index is written alone, and nobody waits for that
+      await harness.advance(50); // no entry comes after the last sync: the commit index is written alone, and nobody waits for that
       expect({ writes: disk.write, syncs: disk.sync, counted: counts.get("wal.sync.duration") }).toEqual({
-        writes: 2 * syncs,
+        writes: syncs + 1,
         syncs,
         counted: syncs,
       });
-      expect([byServer.length, new Set(byServer).size]).toEqual([2, 2]);
-      const sizes = write.mock.calls.map(([chunk]) => (chunk as Uint8Array).length);
-      const isServers = write.mock.contexts.map((socket) => byServer.includes(socket as Socket));
-      const answered = sizes.filter((_, i) => isServers[i]).reduce((sum, size) => sum + size, 0);
+      const sockets = bare.mock.calls.map(([descriptor]) => descriptor);
+      expect([sockets.length, new Set(sockets).size, byServer.length]).toEqual([2, 2, 0]);
+      const answered = bare.mock.results.reduce((sum, { value }) => sum + value, 0);
       // Three heads of frames, the header of the answer, and a byte or two for each header block after the first.
       expect(answered).toBeLessThanOrEqual(2 * (40 + 64 * puts));
       for (const { frames } of clients) {

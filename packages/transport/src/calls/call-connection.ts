@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "@quorate/common";
+import { BareWriter } from "../bare-socket.js";
 import { Code } from "../grpc/status.js";
 import { HpackDecoder, HpackError } from "../hpack/hpack-decoder.js";
 import {
@@ -37,6 +38,7 @@ const payloadBytesMin: Readonly<Record<number, number>> = {
 /** What is said in one turn is joined up to this size. More goes to the system in pieces, uncopied. */
 const joinedBytesMax = 32 * 1024;
 const nothing = Buffer.alloc(0);
+const settled = Promise.resolve(undefined);
 
 /** Signs of life asked for while calls run, or always. */
 export type CallPings = Readonly<{ everyMs: number; timeoutMs: number; withoutCalls?: boolean }>;
@@ -62,6 +64,7 @@ export type CallConnectionOptions = Readonly<{
  */
 export class CallConnection {
   readonly #socket: Duplex;
+  readonly #bare: BareWriter;
   readonly #options: CallConnectionOptions;
   readonly #calls = new Map<number, OpenCall>();
   readonly #decoder = new HpackDecoder({ tableBytesMax: headerTableBytes, listBytesMax: headerListBytesMax });
@@ -90,6 +93,7 @@ export class CallConnection {
 
   constructor(socket: Duplex, options: CallConnectionOptions) {
     this.#socket = socket;
+    this.#bare = new BareWriter(socket);
     this.#options = options;
     this.#lastHeardMs = options.clock.monotonicMs();
     const settings = Buffer.alloc(12);
@@ -265,7 +269,14 @@ export class CallConnection {
     };
     let length = 0;
     for (const piece of pieces) length += piece.length;
-    if (length <= joinedBytesMax) return void socket.write(Buffer.concat(pieces, length), written);
+    if (length <= joinedBytesMax) {
+      const bytes = joined(pieces, length);
+      // Only for streams: a failed bare write takes the first error away, which single calls report.
+      const taken = waiting.length > 0 ? this.#bare.write(bytes, length) : 0;
+      if (taken === length) void settled.then(written);
+      else socket.write(taken === 0 ? bytes : bytes.subarray(taken), written);
+      return;
+    }
     const last = pieces.pop() as Buffer;
     socket.cork();
     for (const piece of pieces) socket.write(piece);
@@ -429,6 +440,17 @@ const statusOfReset: Readonly<Record<number, number>> = {
   [ErrorCode.ENHANCE_YOUR_CALM]: Code.ResourceExhausted,
   [ErrorCode.INADEQUATE_SECURITY]: Code.PermissionDenied,
 };
+
+/** `Buffer.concat` calls into Node for each piece, which takes longer than to copy a short one. */
+function joined(pieces: readonly Buffer[], length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  let at = 0;
+  for (const piece of pieces) {
+    bytes.set(piece, at);
+    at += piece.length;
+  }
+  return bytes;
+}
 
 function frame(type: number, flags: number, id: number, payload: Buffer): Buffer {
   return Buffer.concat([frameHead(type, flags, id, payload.length), payload]);

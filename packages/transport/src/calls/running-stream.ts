@@ -89,7 +89,9 @@ export class RunningStream implements OpenCall, CallStream {
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, message.length);
     this.unsent.push(prefix);
-    this.unsent.push(Buffer.from(message.buffer, message.byteOffset, message.length));
+    this.unsent.push(
+      message instanceof Buffer ? message : Buffer.from(message.buffer, message.byteOffset, message.length),
+    );
     this.#written += prefixBytes + message.length;
     if (taken !== undefined) this.#waiting.push({ end: this.#written, taken });
     this.#line?.push();
@@ -116,11 +118,13 @@ export class RunningStream implements OpenCall, CallStream {
 
   taken(waiting: (() => void)[]): void {
     const sent = this.#written - this.unsent.length;
-    for (let first = this.#waiting[0]; first !== undefined && first.end <= sent; first = this.#waiting[0]) {
-      const { taken } = first;
-      this.#waiting.shift();
+    let count = 0;
+    for (const { end, taken } of this.#waiting) {
+      if (end > sent) break;
       waiting.push(() => this.#isOver || taken());
+      count++;
     }
+    if (count > 0) this.#waiting = this.#waiting.slice(count);
   }
 
   begin(fields: readonly HeaderField[]): void {

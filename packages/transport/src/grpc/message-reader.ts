@@ -60,7 +60,7 @@ export class MessageReader {
     while (at < end && this.failure === undefined) {
       if (this.prefixFilled < prefixBytes) {
         const size = Math.min(prefixBytes - this.prefixFilled, end - at);
-        bytes.copy(this.prefix, this.prefixFilled, at, at + size);
+        for (let i = 0; i < size; i++) this.prefix[this.prefixFilled + i] = bytes[at + i] as number;
         this.prefixFilled += size;
         at += size;
         if (this.prefixFilled < prefixBytes || !this.checkPrefix()) continue;

@@ -123,7 +123,8 @@ export class Connection implements WheelEntry, StreamHost {
   flush(): void {
     this.isFlushPlanned = false;
     if (this.phase === "closed") return;
-    this.output.flush();
+    if (this.waiting.length > 0 || this.isPaused) this.output.flush();
+    else this.output.flushQuietly();
     this.engine.counts.bytesOut += this.output.total - this.countedOut;
     this.countedOut = this.output.total;
     if (!this.isPaused && this.output.backlog > this.engine.limits.socketStopReadingBytes) {

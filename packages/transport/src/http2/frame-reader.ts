@@ -51,6 +51,8 @@ export class FrameReader {
       if (this.connection.isEnding) return;
     }
     if (at < end) this.keepPartial(chunk, at, end);
+    // Not before: each read of a long message ends inside a frame, and needs the memory again.
+    if (this.partialLength === 0 && this.partial.length > 2 * frameHeaderBytes + 1024) this.partial = nothing;
   }
 
   private frameLength(bytes: Buffer, at: number): number {
@@ -81,7 +83,6 @@ export class FrameReader {
     const length = this.partialLength - frameHeaderBytes;
     this.partialLength = 0;
     onFrame(this.connection, this.partial, 0, length);
-    if (this.partial.length > 2 * frameHeaderBytes + 1024) this.partial = nothing;
     return at;
   }
 

@@ -5,6 +5,8 @@ import { defaultFrameBytes, frameHeaderBytes } from "./protocol.js";
 export interface Wire {
   /** Takes the bytes over until `written` is called (once per call, in order), or nothing is left in the backlog. */
   write(bytes: Buffer, written: () => void): void;
+  /** Gives the system what it takes now of the first `length` bytes. @returns how many that were. */
+  writeAtOnce?(bytes: Buffer, length: number): number;
   /** Bytes taken and not yet given to the system. */
   readonly backlog: number;
   /** Whether reads are handed on. What has been read already may still come. */
@@ -79,13 +81,23 @@ export class Output {
 
   /** Hands over to the wire what has been gathered. */
   flush(): void {
-    if (this.used === 0) return;
+    if (this.used > 0) this.handOver(0);
+  }
+
+  /** The same while nobody waits for room: `onWritten` does not run when the system takes everything at once. */
+  flushQuietly(): void {
+    if (this.used > 0) this.handOver(this.wire.writeAtOnce?.(this.buffer, this.used) ?? 0);
+  }
+
+  /** @param taken bytes that the system has already. */
+  private handOver(taken: number): void {
     const { buffer, used } = this;
     this.total += used;
     this.buffer = nothing;
     this.used = 0;
+    if (taken === used) return this.pool.give(buffer);
     this.inFlight.push(buffer);
-    this.wire.write(used === buffer.length ? buffer : buffer.subarray(0, used), this.written);
+    this.wire.write(used - taken === buffer.length ? buffer : buffer.subarray(taken, used), this.written);
     if (this.wire.backlog === 0) this.giveBack();
   }
 

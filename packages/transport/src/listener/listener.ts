@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { type Clock, free, giveAway, type Logger, type Meter, type Random, type Tracer } from "@quorate/common";
+import type { Clock, Logger, Meter, Random, Tracer } from "@quorate/common";
+import { readBare } from "../bare-socket.js";
 import type { HandledListener } from "../grpc/call.js";
 import { GrpcApplication } from "../grpc/grpc-application.js";
 import { GrpcServices } from "../grpc/registry.js";
@@ -261,11 +262,8 @@ class PortListener implements Listener {
     connection.onClosed = () => this.links.delete(link);
     socket.on("end", () => connection.close());
     socket.on("close", () => connection.closed());
-    socket.on("data", (chunk: Buffer) => {
-      reader.receive(chunk);
-      free(giveAway(chunk)); // nobody has kept it
-    });
     if (bytes.length > 0) reader.receive(bytes);
+    readBare(socket, (chunk) => reader.receive(chunk));
     if (this.isStopping) connection.drain();
   }
 

@@ -1,13 +1,20 @@
 import type { Socket } from "node:net";
+import { BareWriter } from "../bare-socket.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
 
 /** A wire over a socket, plain or TLS. */
 export class SocketWire implements Wire {
   private readonly socket: Socket;
+  private readonly bare: BareWriter;
 
   constructor(socket: Socket) {
     this.socket = socket;
+    this.bare = new BareWriter(socket);
+  }
+
+  writeAtOnce(bytes: Buffer, length: number): number {
+    return this.bare.write(bytes, length);
   }
 
   write(bytes: Buffer, written: () => void): void {

@@ -30,7 +30,7 @@ export function sealBatch(batch: Buffer): Buffer {
  * @returns false, and hands on nothing, when the checksum is wrong or the lengths do not add up to the batch.
  */
 export function readFrames(batch: Uint8Array, run: (message: Uint8Array) => void): boolean {
-  const bytes = Buffer.from(batch.buffer, batch.byteOffset, batch.length);
+  const bytes = batch instanceof Buffer ? batch : Buffer.from(batch.buffer, batch.byteOffset, batch.length);
   if (!isWhole(bytes)) return false;
   for (let at = batchHeadBytes; at < bytes.length; ) {
     const start = at + lengthBytes;

@@ -54,4 +54,19 @@ describe("Output", () => {
     writeSome(output);
     expect(new Set(seen.map(({ memory }) => memory)).size).toBeLessThan(100);
   });
+
+  it.each([
+    { taken: 0, rest: [1] },
+    { taken: 2, rest: [3] },
+    { taken: 3, rest: [] },
+  ])("leaves the wire what follows the $taken bytes that the system took at once", ({ taken, rest }) => {
+    const { wire, seen } = buildWire(false);
+    wire.writeAtOnce = () => taken;
+    const output = new Output(wire, new BufferPool(), () => {});
+    const at = output.reserve(3);
+    output.buffer.set([1, 2, 3], at);
+    output.flushQuietly();
+    expect(seen.map(({ first }) => first)).toEqual(rest);
+    expect([output.backlog, output.total]).toEqual([3 - taken, 3]);
+  });
 });

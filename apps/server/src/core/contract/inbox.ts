@@ -59,8 +59,13 @@ export class Inbox {
     if (!this.#isScheduled) this.#schedule();
   }
 
-  /** Takes inputs that came together. */
-  pushAll(inputs: readonly RaftInput[]): void {
+  /**
+   * Takes inputs that came together.
+   * @param after "read" for what another member has made a batch of already: that only waits for
+   *   the end of the turn when something else does.
+   */
+  pushAll(inputs: readonly RaftInput[], after?: "read"): void {
+    if (after !== undefined && !this.#isScheduled && !this.#isStopped) this.#schedule(after);
     for (let i = 0; i < inputs.length; i++) this.push(inputs[i] as RaftInput);
   }
 
@@ -84,14 +89,14 @@ export class Inbox {
     return kind === "propose" && this.#proposals === 1 && this.#loneProposals >= loneProposalsMin;
   }
 
-  #schedule(): void {
+  #schedule(after?: "read"): void {
     this.#isScheduled = true;
     this.#turn(() => {
       this.#isScheduled = false;
       if (this.#proposals > 0) this.#loneProposals = this.#proposals === 1 ? this.#loneProposals + 1 : 0;
       this.#proposals = 0;
       this.#run();
-    });
+    }, after);
   }
 
   #run(): void {

@@ -5,6 +5,7 @@ import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
+import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { readContextBytes } from "../wire/read-question.js";
 
 const retryMs = 500;
@@ -46,7 +47,9 @@ export class ReadGate {
   /** Oldest first. */
   #waiting: Batch[] = [];
   #number = 0;
+  /** It is left running when all reads are served: to set one for each read would cost more. */
   #retry: Timer | undefined;
+  #retryAtMs = 0;
 
   constructor(
     parts: {
@@ -123,8 +126,6 @@ export class ReadGate {
       this.#waiting.shift();
       for (const read of batch.reads) read.serve();
     }
-    this.#retry?.cancel();
-    this.#retry = undefined;
   }
 
   /** Another member leads: what the old leader has not answered is refused. */
@@ -148,6 +149,7 @@ export class ReadGate {
   #askForGathered(): void {
     if (this.#gathering.length === 0) return;
     const number = ++this.#number;
+    if (this.#waiting.length === 0) this.#retryAtMs = this.#clock.monotonicMs() + retryMs;
     this.#waiting.push({ number, reads: this.#gathering, index: undefined });
     this.#gathering = [];
     this.#ask(number);
@@ -163,14 +165,16 @@ export class ReadGate {
     this.#waiting = this.#waiting.filter(({ reads }) => reads.length > 0);
     const newest = this.#waiting.at(-1);
     if (newest === undefined) return;
-    this.#ask(newest.number);
-    this.#retry = this.#clock.after(retryMs, () => this.#askAgain());
+    const restMs = this.#retryAtMs - this.#clock.monotonicMs();
+    const isDue = restMs < 1;
+    if (isDue) this.#ask(newest.number);
+    this.#retry = this.#clock.after(isDue ? retryMs : restMs, () => this.#askAgain());
   }
 
   #ask(number: number): void {
     const context = new Uint8Array(readContextBytes);
     context.set(this.#life);
-    new DataView(context.buffer).setBigUint64(lifeBytes, BigInt(number));
+    writeFixed(context, lifeBytes, readContextBytes, number);
     this.#inbox.stepNow({ kind: "read-index", context });
   }
 
@@ -178,7 +182,7 @@ export class ReadGate {
   #note(context: Uint8Array, index: LogIndex): boolean {
     if (context.length !== readContextBytes) return false;
     for (let i = 0; i < lifeBytes; i++) if (context[i] !== this.#life[i]) return false;
-    const number = Number(new DataView(context.buffer, context.byteOffset + lifeBytes, 8).getBigUint64(0));
+    const number = readFixed(context, lifeBytes, readContextBytes);
     let isAwaited = false;
     for (const batch of this.#waiting) {
       // A later question confirms earlier ones too: they were asked before it, and this index is at

@@ -1,6 +1,7 @@
 import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 import { type MemberId, varintLength, writeVarint } from "@quorate/common";
 import { decodeMessage, RaftError, type RaftMessage } from "@quorate/raft";
+import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { withoutAskedIn } from "../wire/read-question.js";
 
 /**
@@ -12,6 +13,9 @@ import { withoutAskedIn } from "../wire/read-question.js";
 const formatVersion = 1;
 const section = { own: 0, passedOn: 1, traces: 2 } as const;
 const lifeBytes = 6;
+const lifeAt = 1;
+const toAt = lifeAt + lifeBytes;
+const numberAt = toAt + lifeBytes;
 const idBytes = 8;
 const traceBytes = 16;
 const spanBytes = 8;
@@ -38,12 +42,11 @@ export type Delivered = Readonly<{
 export class FrameError extends Error {}
 
 export function encodeFrameHead(head: FrameHead): Uint8Array {
-  const out = new Uint8Array(1 + 2 * lifeBytes + varintLength(head.number));
+  const out = new Uint8Array(numberAt + varintLength(head.number));
   out[0] = formatVersion;
-  const view = new DataView(out.buffer);
-  writeLife(view, 1, head.life);
-  writeLife(view, 1 + lifeBytes, head.to);
-  writeVarint(out, 1 + 2 * lifeBytes, head.number);
+  writeFixed(out, lifeAt, toAt, head.life);
+  writeFixed(out, toAt, numberAt, head.to);
+  writeVarint(out, numberAt, head.number);
   return out;
 }
 
@@ -79,10 +82,9 @@ export function encodeTraces(traces: ReadonlyMap<number, SpanContext>): Uint8Arr
 
 /** The head of a frame, and where the sections begin. @throws FrameError. */
 export function decodeFrameHead(bytes: Uint8Array): { head: FrameHead; start: number } {
-  if (bytes.length < 2 + 2 * lifeBytes || bytes[0] !== formatVersion) throw new FrameError("not a frame");
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const reader = new SectionReader(bytes, 1 + 2 * lifeBytes);
-  const head = { life: readLife(view, 1), to: readLife(view, 1 + lifeBytes), number: reader.varint() };
+  if (bytes.length <= numberAt || bytes[0] !== formatVersion) throw new FrameError("not a frame");
+  const reader = new SectionReader(bytes, numberAt);
+  const head = { life: readFixed(bytes, lifeAt, toAt), to: readFixed(bytes, toAt, numberAt), number: reader.varint() };
   return { head, start: reader.at };
 }
 
@@ -135,15 +137,6 @@ function decodeTraces(content: Uint8Array): ReadonlyMap<number, SpanContext> {
     });
   }
   return traces;
-}
-
-function writeLife(view: DataView, at: number, life: number): void {
-  view.setUint16(at, Math.floor(life / 2 ** 32));
-  view.setUint32(at + 2, life % 2 ** 32);
-}
-
-function readLife(view: DataView, at: number): number {
-  return view.getUint16(at) * 2 ** 32 + view.getUint32(at + 2);
 }
 
 class SectionReader {

@@ -1,12 +1,13 @@
-import type {
-  Clock,
-  Logger,
-  MemberId,
-  MessageUrgency,
-  PeerNetwork,
-  PeerReceiver,
-  Random,
-  SnapshotSink,
+import {
+  ByteSlab,
+  type Clock,
+  type Logger,
+  type MemberId,
+  type MessageUrgency,
+  type PeerNetwork,
+  type PeerReceiver,
+  type Random,
+  type SnapshotSink,
 } from "@quorate/common";
 import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage } from "@quorate/raft";
 import type { Inbox } from "../contract/inbox.js";
@@ -95,6 +96,8 @@ export class PeerMail implements PeerReceiver {
   readonly #logger: Logger;
   readonly #life: number;
   readonly #encoder = new MessageEncoder();
+  /** Its chunks are small, because an entry keeps the frames around it in memory. */
+  readonly #slab = new ByteSlab(4096);
   readonly #boxes = new Map<MemberId, Box>();
   /** Boxes that have something to send. */
   #nonEmpty: Box[] = [];
@@ -148,7 +151,8 @@ export class PeerMail implements PeerReceiver {
 
   message(from: MemberId, frame: Uint8Array): void {
     if (this.#isStopped) return;
-    const bytes = new Uint8Array(frame); // a copy, since entries stay views of it
+    const bytes = this.#slab.take(frame.length);
+    bytes.set(frame); // a copy, since entries stay views of it
     let delivered: readonly Delivered[];
     try {
       delivered = this.#open(from, bytes);
@@ -163,7 +167,7 @@ export class PeerMail implements PeerReceiver {
       if (traces !== undefined) this.#parts.spans.arrived(origin, message, traces);
       inputs.push({ kind: "message", from: origin, message });
     }
-    this.#parts.inbox.pushAll(inputs);
+    this.#parts.inbox.pushAll(inputs, "read");
   }
 
   linkLost(member: MemberId): void {

@@ -84,7 +84,7 @@ export class Stages {
   /** Entries are given to the log. @returns what `written` takes when they are on disk. */
   writing(entries: readonly Entry[], isLeader: boolean): LogWrite | undefined {
     const first = entries[0];
-    const last = entries[entries.length - 1];
+    const last = entries.at(-1);
     if (first === undefined || last === undefined) return undefined;
     const write: LogWrite = {
       first: first.index,

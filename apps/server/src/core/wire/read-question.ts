@@ -1,5 +1,6 @@
 import type { Term } from "@quorate/common";
 import type { RaftMessage } from "@quorate/raft";
+import { readFixed, writeFixed } from "./fixed-number.js";
 
 /** What a member's reads are known by, as `ReadGate` makes it. */
 export const readContextBytes = 16;
@@ -16,7 +17,7 @@ export function withAskedIn(message: Extract<Read, { kind: "read-index" }>): Raf
   if (askedIn === undefined || context.length !== readContextBytes) return message;
   const bytes = new Uint8Array(readContextBytes + termBytes);
   bytes.set(context);
-  new DataView(bytes.buffer).setBigUint64(readContextBytes, BigInt(askedIn));
+  writeFixed(bytes, readContextBytes, bytes.length, askedIn);
   return { kind: "read-index", context: bytes };
 }
 
@@ -26,6 +27,5 @@ export function withoutAskedIn(message: Read): RaftMessage {
   if (context.length !== readContextBytes + termBytes) return message;
   const short = context.subarray(0, readContextBytes);
   if (message.kind === "read-index-response") return { ...message, context: short };
-  const view = new DataView(context.buffer, context.byteOffset, context.length);
-  return { kind: "read-index", context: short, askedIn: Number(view.getBigUint64(readContextBytes)) as Term };
+  return { kind: "read-index", context: short, askedIn: readFixed(context, readContextBytes, context.length) as Term };
 }

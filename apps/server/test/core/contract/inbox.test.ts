@@ -115,4 +115,15 @@ describe("Inbox", () => {
     turns[0]?.();
     expect(rounds).toEqual([]);
   });
+
+  it("steps another member's batch after its read, unless proposals wait for the end of the turn", () => {
+    const turns: { run: () => void; after: string | undefined }[] = [];
+    const inbox = new Inbox({ turn: (run, after) => void turns.push({ run, after }) });
+    inbox.open(() => false);
+    inbox.pushAll([tick], "read");
+    turns[0]?.run();
+    inbox.push(proposal);
+    inbox.pushAll([tick], "read");
+    expect(turns.map(({ after }) => after)).toEqual(["read", undefined]);
+  });
 });

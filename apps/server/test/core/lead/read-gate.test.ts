@@ -199,4 +199,16 @@ describe("ReadGate", () => {
     clock.advance(5000);
     expect(asked).toHaveLength(2);
   });
+
+  it("gives a question its whole time, although an earlier one has set the timer", () => {
+    const { clock, asked, turn, allow } = buildGate();
+    turn("a");
+    allow(0, 0);
+    clock.advance(400);
+    turn("b");
+    clock.advance(100);
+    expect(asked).toHaveLength(2);
+    clock.advance(400);
+    expect(asked).toHaveLength(3);
+  });
 });

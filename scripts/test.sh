@@ -5,7 +5,10 @@ cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
 sh scripts/setup.sh
 status=0 # a failing step does not hide what the next ones say
-for step in test:scripts tidy unused test:packages; do
-  npx --yes pnpm@12.21.0 run "$step" || status=1
+pnpm="npx --yes pnpm@12.21.0"
+for step in test:scripts tidy unused; do
+  $pnpm run "$step" || status=1
 done
+# The recorded cases take as long as all the rest. They run beside it, and come first for the processors: some have deadlines.
+$pnpm run --no-bail --reporter=append-only "/^test:(recorded|others)$/" || status=1
 exit "$status"

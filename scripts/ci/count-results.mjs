@@ -14,7 +14,7 @@ export function countResults(output) {
     counts[kind] += Number(number ?? 0);
   };
   for (const raw of output.replace(colours, "").split("\n")) {
-    const line = raw.replace(/^\S+[: ]\S+: /, "").trim();
+    const line = raw.replace(/^(?:\S+[: ]\S+: ){1,2}/, "").trim();
     const vitest = /^Tests {2}(.*) \(\d+\)$/.exec(line);
     if (vitest !== null) {
       for (const [, number, kind] of vitest[1].matchAll(/(\d+) (passed|failed|skipped|todo)/g)) {

@@ -13,6 +13,7 @@ const cases = [
   ["vitest with failures", "      Tests  1 failed | 3 passed | 2 skipped | 4 todo (10)", 3, 1, 6],
   ["vitest in turbo's output", "@quorate/wal:test:       Tests  5 passed (5)", 5, 0, 0],
   ["a plain line in pnpm's output", "tests/x y: 3 passed, 0 failed, 1 skipped", 3, 0, 1],
+  ["turbo in pnpm's output", ". test:others: @quorate/wal:test:       Tests  5 passed (5)", 5, 0, 0],
   ["files are not tests", " Test Files  1 failed | 2 passed (3)", 0, 0, 0],
   ["node's runner", "ℹ tests 9\nℹ pass 5\nℹ fail 1\nℹ cancelled 1\nℹ skipped 1\nℹ todo 1", 5, 2, 2],
   ["a plain line", "8 passed, 1 failed, 2 skipped\n3 passed, 0 failed", 11, 1, 2],

@@ -39,6 +39,12 @@ const joinedBytesMax = 8192;
 /** How long reads wait for the quickest members before all are asked, at least, in milliseconds. */
 const readConfirmationMs = 1;
 
+/**
+ * So many promises wait behind one write, on a disk that hangs. Further ones are lost, as any
+ * message may be: the leader asks again.
+ */
+const followingMax = 4096;
+
 /** What the consensus core wants to be durable, and the messages that may leave then. */
 type Write = Readonly<{
   request: PersistRequest;
@@ -227,7 +233,7 @@ export class Driver {
     if (request.done === undefined && after.length === 0) return;
     const write: Write = { request, after, timing: undefined, following: [] };
     if (this.#lastWrite === undefined) this.#acknowledge(write);
-    else this.#lastWrite.following.push(write);
+    else if (this.#lastWrite.following.length < followingMax) this.#lastWrite.following.push(write);
   }
 
   /** The log copies the data of a large entry from where it lies. */

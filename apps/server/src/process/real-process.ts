@@ -43,7 +43,11 @@ export function realProcess(): ProcessWorld {
       end: endAtOnce,
     },
     notifyInit: systemdNotify(process.env),
-    onUncaught: (run) => process.on("uncaughtException", run),
+    onUncaught: (run) => {
+      process.on("uncaughtException", run);
+      // The core also runs in callbacks of promises. No option of Node's may let it go on with a broken invariant.
+      process.on("unhandledRejection", (reason) => run(reason instanceof Error ? reason : new Error(String(reason))));
+    },
     writeOut: (text) => process.stdout.write(text),
     writeError: (text) => {
       // As the log: whether anybody reads it must not decide how the process ends.

@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { closeSync, constants, mkdtempSync, openSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { DirectWriter, directBytesMin } from "../src/direct-writer.js";
 import { RealDisk } from "../src/real-disk.js";
+import { temporaryDirectory } from "./fixtures.js";
 
 describe("writes past the system's cache", () => {
   it.each([
@@ -31,6 +32,24 @@ describe("writes past the system's cache", () => {
       expect(readFileSync(join(directory, "segment")).equals(expected)).toBe(true);
     },
   );
+
+  it("take all of whole blocks where the file system offers them", ({ skip }) => {
+    const path = join(temporaryDirectory(), "segment");
+    const file = openSync(path, "w");
+    const writer = new DirectWriter(file);
+    onTestFinished(() => {
+      writer.close();
+      closeSync(file);
+    });
+    try {
+      closeSync(openSync(`/proc/self/fd/${file}`, constants.O_WRONLY | constants.O_DIRECT));
+    } catch {
+      skip("this system does not write past its cache");
+    }
+    const bytes = Buffer.alloc(directBytesMin, "direct");
+    expect(writer.write(bytes, 0)).toBe(bytes.length);
+    expect(readFileSync(path).equals(bytes)).toBe(true);
+  });
 
   it("leave everything to the cache where the file cannot be opened for them", () => {
     expect(new DirectWriter(-1).write(new Uint8Array(directBytesMin), 0)).toBe(0);

@@ -10,10 +10,11 @@ import { ioError } from "./wal-error.js";
 import { WritePlace } from "./write-place.js";
 
 /**
- * So many entries have to have come one by one before the next is written here. Otherwise several clients write, and the
- * thread syncs for some while this one goes on with others.
+ * So many batches have to have come one by one, each with as many entries as the last, before the next is written here: then
+ * all who write wait for it. Otherwise the thread syncs for some clients while this one goes on with others.
  */
-const loneEntriesMin = 3;
+const loneBatchesMin = 3;
+const entriesMax = 32;
 const bytesMax = 32 * 1024;
 
 /** While a sync takes longer than this on average, nothing else should have to wait for it. */
@@ -32,8 +33,9 @@ export class LoneWriter {
   readonly #flush: (() => void) | undefined;
   readonly #place: WritePlace;
   #snapshot: WalSnapshot | undefined;
-  /** Entries that came one by one, up to now. */
-  #loneEntries = 0;
+  /** Batches that came one by one, up to now, and the entries of each. */
+  #loneBatches = 0;
+  #entriesEach = 0;
   /** Moving average of all syncs, in which quick ones weigh more; infinite before the first. */
   #syncMs = Number.POSITIVE_INFINITY;
 
@@ -70,10 +72,13 @@ export class LoneWriter {
    */
   isWorthwhile(batch: WalBatch, waiting: { count: number; hasEntries: boolean }): boolean {
     const { entries, state } = batch;
-    // A state that is still on its way to the thread says nothing about how entries come.
-    const isLoneEntry = entries.length === 1 && !waiting.hasEntries;
-    if (entries.length > 0) this.#loneEntries = isLoneEntry ? this.#loneEntries + 1 : 0;
-    if (waiting.count > 0 || this.#loneEntries < loneEntriesMin || this.#syncMs > syncMsMax) return false;
+    if (entries.length > 0) {
+      // A state that is still on its way to the thread says nothing about how entries come.
+      if (waiting.hasEntries || entries.length > entriesMax) this.#loneBatches = 0;
+      else this.#loneBatches = entries.length === this.#entriesEach ? this.#loneBatches + 1 : 1;
+      this.#entriesEach = entries.length;
+    }
+    if (waiting.count > 0 || this.#loneBatches < loneBatchesMin || this.#syncMs > syncMsMax) return false;
     return this.isSmall(batch) && (entries.length > 0 || state !== undefined);
   }
 

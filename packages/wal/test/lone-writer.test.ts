@@ -58,6 +58,17 @@ describe("LoneWriter", () => {
   });
 
   it.each([
+    { sizes: [8, 8, 8, 8, 7], written: [false, false, true, true, false] },
+    { sizes: [3, 5, 3, 5], written: [false, false, false, false] },
+    { sizes: [33, 33, 33, 33], written: [false, false, false, false] },
+  ])("writes for a few clients only while all come together: batches of $sizes", ({ sizes, written }) => {
+    const { writer } = build({ descriptor: -1, roomUpTo: 0 });
+    writer.noteSync(0.2);
+    const batches = sizes.map((length) => ({ ...lone, entries: Array.from({ length }, (_, i) => buildEntry(i + 1)) }));
+    expect(batches.map((batch) => writer.isWorthwhile(batch, { count: 0, hasEntries: false }))).toEqual(written);
+  });
+
+  it.each([
     { disk: "quick, on a busy machine", syncs: [0.3, 1.5, 2.5], isWritten: true },
     { disk: "always slow", syncs: [1.2, 1.5, 1.3], isWritten: false },
   ])("tells a disk that is $disk", ({ syncs, isWritten }) => {

@@ -244,6 +244,7 @@ export class MemberCore implements CoreLink {
         ids,
         progress,
         requests,
+        proposals,
         spans,
         stages,
         notes,
@@ -465,7 +466,7 @@ export class MemberCore implements CoreLink {
    * lost meanwhile.
    */
   #whenAllApplied(): Promise<void> {
-    this.#inbox.stepNow();
+    this.#proposals.flush();
     if (!this.#leadership.isLeader) return Promise.resolve();
     const timeoutMs = electionTimeoutMs(this.#options.raft);
     return new Promise((resolve) => this.#progress.whenApplied(this.#log.lastIndex, timeoutMs, () => resolve()));

@@ -10,6 +10,7 @@ import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
 import type { Peers } from "../peers/peers.js";
 import type { Logins } from "../propose/logins.js";
+import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
 import { databaseBytesOf, putOverheadBytes } from "../state/quota.js";
 import type { MemberState } from "../state/replicated-state.js";
@@ -38,6 +39,7 @@ type ApplierParts = Readonly<{
   ids: RequestIds;
   progress: Progress;
   requests: Requests;
+  proposals: Proposals;
   spans: ProposalSpans;
   stages: Stages;
   notes: ChangeNotes;
@@ -65,6 +67,8 @@ export class Applier {
   readonly #queue: ApplyQueue;
   /** Entries up to this one were in the log when the member started. */
   readonly #lastOfStart: number;
+  /** The serial of the last entry of this member's own in the run that is being applied. */
+  #lastOwn: number | undefined;
 
   constructor(parts: ApplierParts, options: Pick<CoreOptions, "store" | "limits">, ports: CorePorts) {
     this.#parts = parts;
@@ -79,6 +83,8 @@ export class Applier {
         onRoom: (run) => mvcc.onHeadDrained(run),
         applied: (entry) => {
           parts.progress.backlog = this.#queue.backlog;
+          if (this.#lastOwn !== undefined) parts.proposals.applied(this.#lastOwn);
+          this.#lastOwn = undefined;
           parts.milestones.applied(entry);
         },
       },
@@ -144,7 +150,10 @@ export class Applier {
     const tookMs = clock.monotonicMs() - nowMs;
     observe.applied(view.field, tookMs / 1000, outcome.kind === "done");
     stages.applied(index, nowMs, tookMs);
-    if (isAwaited) stages.served(view.serial, nowMs, index);
+    if (isAwaited) {
+      stages.served(view.serial, nowMs, index);
+      this.#lastOwn = view.serial;
+    }
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs);
     if (outcome.kind === "refused") {
       state.mvcc.markApplied({ index, term });

@@ -10,6 +10,7 @@ import { stampConfChange } from "../wire/conf-change-id.js";
 import { encodeEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
+import { ReturningWriters } from "./returning-writers.js";
 
 /**
  * Delay before a change of the members is proposed again while another one is in progress, in
@@ -39,6 +40,7 @@ type PendingChange = { readonly change: ConfChange; retry: Timer | undefined };
 export class Proposals {
   readonly #parts: ProposalParts;
   readonly #held: HeldProposals;
+  readonly #writers: ReturningWriters;
   readonly #clock: Clock;
   readonly #observe: Pick<CoreObserver, "proposalFailed">;
   readonly #changes = new Map<number, PendingChange>();
@@ -50,15 +52,26 @@ export class Proposals {
   ) {
     this.#parts = parts;
     this.#held = new HeldProposals(options, ports);
+    this.#writers = new ReturningWriters(parts.inbox, ports);
     this.#clock = ports.clock;
     this.#observe = ports.observe;
   }
 
   /** Proposes a client's request. @param entry encoded with the same serial. */
   propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
-    const { inbox, spans } = this.#parts;
-    spans.proposed(serial, caller);
-    inbox.push({ kind: "propose", data: entry, proposalId: serial });
+    this.#parts.spans.proposed(serial, caller);
+    this.#writers.propose(serial, entry);
+  }
+
+  /** Has everything stepped now that was proposed so far. */
+  flush(): void {
+    this.#writers.flush();
+    this.#parts.inbox.stepNow();
+  }
+
+  /** A run of entries is applied. @param serial of the last one that this member has proposed. */
+  applied(serial: number): void {
+    this.#writers.answered(serial);
   }
 
   /**
@@ -132,6 +145,7 @@ export class Proposals {
   }
 
   stop(): void {
+    this.#writers.stop();
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 

@@ -29,12 +29,17 @@ const rare = new Set([
     "fs/promises",
     "https",
     "inspector/promises",
+    "module",
     "stream/promises",
     "tls",
     "zlib",
   ].map((name) => `node:${name}`),
   "@node-rs/bcrypt",
 ]);
+
+// What libraries bring and we do not use: a client for a gateway of metrics, which loads all of Node's HTTP, and the logger's own outputs.
+const unused = ["/prom-client/lib/pushgateway.js", "/sonic-boom/index.js", "/thread-stream/index.js"];
+const leftOut = 'module.exports = class { constructor() { throw new Error("left out of the bundle"); } };';
 
 const bundle = await rolldown({
   input: {
@@ -47,12 +52,19 @@ const bundle = await rolldown({
   plugins: [
     {
       name: "unused-parts",
-      // The metrics library brings a client for a gateway that we do not use, and that loads all of Node's HTTP.
-      load: (id) => (/\/prom-client\/lib\/pushgateway\.js$/.test(id) ? "module.exports = undefined;" : undefined),
+      load: (id) => (unused.some((file) => id.endsWith(file)) ? leftOut : undefined),
+    },
+    {
+      name: "sqlite-addon",
+      // The library's fifteen small files are bundled. The one that finds its compiled code has to look where that is installed.
+      transform(code, id) {
+        if (!id.endsWith("/better-sqlite3/lib/binding.js")) return undefined;
+        return { code: code.replaceAll("__dirname", 'path.dirname(require.resolve("better-sqlite3"))'), map: null };
+      },
     },
   ],
   // Compiled code stays where its package manager has put it; so does the exporter of traces, which requires its gRPC library by name.
-  external: [/^@opentelemetry\/exporter-/, /^better-sqlite3$/, /^@node-rs\//],
+  external: [/^@opentelemetry\/exporter-/, /^@node-rs\//],
 });
 const { output } = await bundle.write({
   dir: directory,

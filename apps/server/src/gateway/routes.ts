@@ -29,11 +29,20 @@ export const routes: ReadonlyMap<string, Route> = new Map(
 
 function routeOf(method: MethodDescriptor): Route {
   const both = (name: string): Route["request"] => ({ json: jsonCodecOf(name), wire: codecOf(name) });
+  // A start would take long over the codecs of all routes, and few members are asked by HTTP.
+  let request: Route["request"] | undefined;
+  let response: Route["response"] | undefined;
   return {
     path: method.path,
     takesMany: method.clientStreaming,
     answersMany: method.serverStreaming,
-    request: both(method.request),
-    response: both(method.response),
+    get request() {
+      request ??= both(method.request);
+      return request;
+    },
+    get response() {
+      response ??= both(method.response);
+      return response;
+    },
   };
 }

@@ -1,5 +1,5 @@
-import { randomBytes } from "node:crypto";
-import { existsSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { randomFillSync } from "node:crypto";
+import { closeSync, existsSync, openSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
 
@@ -33,8 +33,7 @@ export class DiskRoom {
     this.#freeBytes = ports.freeBytes ?? freeBytesOf;
     const spare = join(directories[0], spareName);
     if (this.#leastFree().bytes < roomBytesMin) rmSync(spare, { force: true });
-    // Random, since some file systems keep no room for zeros.
-    else if (!existsSync(spare)) writeFileSync(spare, randomBytes(spareBytes), { mode: 0o600 });
+    else if (!existsSync(spare)) writeSpare(spare);
     this.hasRoom(); // says at once what is missing
   }
 
@@ -57,6 +56,17 @@ export class DiskRoom {
   #leastFree(): { directory: string; bytes: number } {
     const found = this.#directories.map((directory) => ({ directory, bytes: this.#freeBytes(directory) }));
     return found.reduce((least, one) => (one.bytes < least.bytes ? one : least));
+  }
+}
+
+/** Random, since some file systems keep no room for zeros. In pieces, since a start would take long to get the memory for all. */
+function writeSpare(path: string): void {
+  const piece = new Uint8Array(spareBytes / 16);
+  const file = openSync(path, "w", 0o600);
+  try {
+    for (let at = 0; at < spareBytes; at += piece.length) writeFileSync(file, randomFillSync(piece));
+  } finally {
+    closeSync(file);
   }
 }
 

@@ -1,4 +1,15 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { constants, Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
@@ -8,6 +19,8 @@ const headBytes = 8;
 
 /** So many builds keep their code in one directory. That of older ones goes. */
 const buildsMax = 4;
+
+const wrapping = ["(function (exports, require, module, __filename, __dirname) {", "\n})"] as const;
 
 type Loaded = { exports: unknown };
 type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: string, directory: string) => void;
@@ -41,24 +54,28 @@ export class KeptCode {
     const module: Loaded = { exports: {} };
     this.#loaded.set(file, module);
     const path = join(this.#directory, file);
+    const text = readBriefly(path, ...wrapping).toString("latin1");
     const code = this.#cache === undefined ? undefined : readCode(`${this.#cache}/${file}.code`);
-    const script = new Script(
-      `(function (exports, require, module, __filename, __dirname) {${readFileSync(path, "latin1")}\n})`,
-      {
-        filename: path,
-        ...(code === undefined ? {} : { cachedData: code }),
-        importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-      },
-    );
+    const script = new Script(text, {
+      filename: path,
+      ...(code === undefined ? {} : { cachedData: code }),
+      importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+    });
     if (code === undefined || script.cachedDataRejected === true) this.#fresh.set(file, script);
     const require = (id: string): unknown => (id.startsWith("./") ? this.run(id.slice(2)) : this.#outside(id));
+    require.resolve = this.#outside.resolve;
     (script.runInThisContext() as Wrapped)(module.exports, require, module, path, this.#directory);
     return module.exports;
   }
 
+  /** Whether a file has run of which nothing is kept yet. */
+  get hasNew(): boolean {
+    return this.#fresh.size > 0;
+  }
+
   /** Keeps what is compiled by now, for files of which nothing was kept. A directory that cannot be written to only makes starts slower. */
   keep(): void {
-    if (this.#cache === undefined || this.#fresh.size === 0) return;
+    if (this.#cache === undefined || !this.hasNew) return;
     try {
       mkdirSync(this.#cache, { recursive: true });
       for (const [file, script] of this.#fresh) writeCode(`${this.#cache}/${file}.code`, script.createCachedData());
@@ -70,9 +87,31 @@ export class KeptCode {
   }
 }
 
+/** All files are read into the same memory: to get new memory takes longer than to read. It goes with the next collection. */
+let scratch: WeakRef<Buffer> | undefined;
+const scratchBytesMin = 1_048_576;
+
+/** @returns a file between two texts. The next call writes over it. */
+function readBriefly(path: string, before = "", after = ""): Buffer {
+  const file = openSync(path, "r");
+  try {
+    const length = before.length + fstatSync(file).size + after.length;
+    let bytes = scratch?.deref();
+    if (bytes === undefined || bytes.length < length) {
+      bytes = Buffer.allocUnsafeSlow(Math.max(length, scratchBytesMin));
+      scratch = new WeakRef(bytes);
+    }
+    let end = bytes.write(before);
+    for (let count = 1; count > 0; end += count) count = readSync(file, bytes, end, length - after.length - end, null);
+    return bytes.subarray(0, end + bytes.write(after, end));
+  } finally {
+    closeSync(file);
+  }
+}
+
 function readCode(path: string): Buffer | undefined {
   try {
-    const bytes = readFileSync(path);
+    const bytes = readBriefly(path);
     const code = bytes.subarray(headBytes);
     return bytes.length > headBytes && bytes.readUInt32LE(0) === crc32c(code) ? code : undefined;
   } catch {

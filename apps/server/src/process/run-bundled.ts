@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { availableParallelism } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { KeptCode } from "./kept-code.js";
@@ -21,21 +22,34 @@ const optimizeSooner = [
 /** With so few processors the threads that help to collect garbage only wait for each other, and the main thread for them: some hundredths of its time under load. */
 const areHelpersInTheWay = availableParallelism() <= 2;
 
+/** Compiled code is kept this long after a member began to serve: with that of its first answers and its first write to the database. */
+const keepAfterMs = 600;
+
 /**
  * Runs the daemon. The build writes the few lines that call this.
  * @param require finds what lies outside of the bundle.
  * @param file exports `started`: whether a member serves now, and so most of what a start needs has been compiled.
  */
 export function runBundled(require: NodeJS.Require, file: string): void {
+  // Compiled code does not depend on this flag.
+  if (areHelpersInTheWay) setFlagsFromString("--no-parallel-scavenge");
+  // To listen, Node needs its huge patterns of addresses. V8 compiles them twice, unless the first text is this long: 8 ms.
+  isIP(" ".repeat(1001));
   const code = new KeptCode({ directory: import.meta.dirname, require, cache: process.env.NODE_COMPILE_CACHE });
   const { started } = code.run(file) as { started: Promise<boolean> };
   void started.then((isServing) => {
     if (!isServing) return;
-    code.keep();
-    // Flags come last because V8 takes no code that was compiled with other ones, Node's own included.
-    // Large values lie outside of the heap. Counted with it they have it collected when much is in use, and not for every few of them.
-    if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
-    if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
-    if (areHelpersInTheWay) setFlagsFromString("--no-parallel-scavenge");
+    if (!code.hasNew) return tuneForServing();
+    setTimeout(() => {
+      code.keep();
+      tuneForServing();
+    }, keepAfterMs).unref();
   });
+}
+
+/** These flags come last because V8 takes no code that was compiled with other ones, Node's own included. */
+function tuneForServing(): void {
+  // Large values lie outside of the heap. Counted with it they have it collected when much is in use, and not for every few of them.
+  if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
+  if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
 }

@@ -44,6 +44,13 @@ describe("KeptCode", () => {
     expect(start(directory, undefined)).toBe(`part of main/${join(directory, "main.js")}`);
   });
 
+  it("runs a file of megabytes, and a short one after it", () => {
+    const [directory, cache] = [buildBundle(), scratchDirectory()];
+    const main = `exports.name = "${"x".repeat(3e6)}".length; exports.text = () => require("./part.js").name();`;
+    writeFileSync(join(directory, "main.js"), main);
+    expect([start(directory, cache), start(directory, cache)]).toEqual(["part of 3000000", "part of 3000000"]);
+  });
+
   it("keeps the compiled code of the first start for the next ones", () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
     const said = start(directory, cache);

@@ -128,16 +128,18 @@ function commandOf(binary) {
   throw new Skipped(`no ${name} beside ${binary}`);
 }
 
-/** One put, from the start of the program to its end. */
+/**
+ * One put, from the start of the program to its end. A shell starts it and takes the time: this process needs 5 ms
+ * for each 100 MB of its own memory to start any program.
+ */
 function putByCommand({ program, server }) {
-  const began = performance.now();
   const words = [`--endpoints=127.0.0.1:${server.port}`, "put", "key", "value"];
-  const { status, stderr } = spawnSync(program, words, {
-    env: { ...process.env, ETCDCTL_API: "3" },
+  const { status, stderr } = spawnSync("bash", ["-c", 'time "$0" "$@"', program, ...words], {
+    env: { ...process.env, ETCDCTL_API: "3", TIMEFORMAT: "%3R", LC_ALL: "C" },
     encoding: "utf8",
   });
   if (status !== 0) throw new Error(`${program} ended with ${status}: ${stderr}`);
-  return { value: performance.now() - began };
+  return { value: Number(stderr.trim().split("\n").at(-1)) * 1000 };
 }
 
 /** The command line as a single file: made of this checkout, as users get it. A peer's is one anyway. */

@@ -90,7 +90,7 @@ export const explanations = {
   },
   "memory-restarted": { text: "Just restarted. The peer keeps an index of all keys; we do not.", target: 0.3 },
   "command-put": {
-    text: "`quoratectl put` beside `etcdctl put`, each against its own server, start of the process included.",
+    text: "`quoratectl put` beside `etcdctl put`, each against its own server, start of the process included, as `time` in bash tells it.",
     limit: 100,
   },
   "command-single": {

@@ -11,6 +11,7 @@ import {
 } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";
 import { type CallChannel, type ClientTls, createCallChannel, openSocket } from "@quorate/transport";
+import { openBunSocket } from "./bun-socket.js";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";
 import { MemberCall } from "./member-call.js";
@@ -92,6 +93,9 @@ function openChannel(endpoint: Endpoint, options: TransportOptions): CallChannel
       userAgent: "quoratectl/0.1.0",
       connect: async (signal) => {
         const tls = isTls ? clientTls(port === undefined ? "localhost" : host, options) : undefined;
+        const quick = isTls ? undefined : await openBunSocket(place);
+        if (quick !== undefined) return quick;
+        signal.throwIfAborted();
         return openSocket(place, tls, signal);
       },
       connectTimeoutMs: options.connectTimeoutMs,

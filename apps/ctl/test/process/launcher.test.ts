@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -65,6 +66,22 @@ describe("bin/etcdctl and bin/quoratectl", () => {
       /^qctl version: [\d.]+\netcdctl version: 3\.7\.1\nAPI version: 3\.7\netcdctl version: 3\.7\.1\nAPI version: 3\.7\n$/,
     );
     expect(stderr).toBe("");
+  });
+
+  it.each([
+    { how: "resetAndDestroy", said: "read ECONNRESET" },
+    { how: "end", said: "the member closed the connection" },
+  ] as const)("say how the connection of a call was lost: $said", async ({ how, said }) => {
+    const server = createServer((socket) => {
+      socket.write(Buffer.from("000000040000000000", "hex")); // empty settings
+      socket.on("data", (bytes) => bytes.includes("the-value") && socket[how]());
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const { port } = server.address() as AddressInfo;
+    const { code, stderr } = await shell(`$CTL --endpoints=127.0.0.1:${port} put k the-value`);
+    server.close();
+    expect(code).toBe(1);
+    expect(stderr).toContain(`error reading from server: ${said}`);
   });
 
   it("complete commands and flags in bash", async () => {

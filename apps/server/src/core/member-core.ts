@@ -165,7 +165,7 @@ export class MemberCore implements CoreLink {
     const questions = new PeerQuestions();
     const others = new OtherMembers(state, ports);
     const peers = new Peers(
-      { state, inbox, proposals, questions, spans, heartbeats, snapshotSender, snapshotReceiver },
+      { state, raft, inbox, proposals, questions, spans, heartbeats, snapshotSender, snapshotReceiver },
       ports,
     );
 

@@ -9,7 +9,8 @@ import {
   type Random,
   type SnapshotSink,
 } from "@quorate/common";
-import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage } from "@quorate/raft";
+import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
+import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
@@ -38,6 +39,7 @@ const complainEveryMs = 10_000;
 export type MailParts = Readonly<{
   member: MemberId;
   network: PeerNetwork;
+  raft: Pick<RaftNode, "confState">;
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
@@ -94,6 +96,7 @@ export class PeerMail implements PeerReceiver {
   readonly #parts: MailParts;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #turn: Turn;
   readonly #life: number;
   readonly #encoder = new MessageEncoder();
   /** Its chunks are small, because an entry keeps the frames around it in memory. */
@@ -105,10 +108,13 @@ export class PeerMail implements PeerReceiver {
   #unreadable = 0;
   #isStopped = false;
   #isPostponing = false;
+  /** The only member that has passed on writes in this turn. */
+  #servedFirst: MemberId | undefined;
 
-  constructor(parts: MailParts, ports: { clock: Clock; random: Random; logger: Logger }) {
+  constructor(parts: MailParts, ports: { clock: Clock; random: Random; logger: Logger; turn: Turn }) {
     this.#parts = parts;
     this.#clock = ports.clock;
+    this.#turn = ports.turn;
     this.#logger = ports.logger;
     // From 1 on, since 0 stands for a life that is not known.
     this.#life = 1 + ports.random.integer(0, 2 ** 47);
@@ -127,13 +133,17 @@ export class PeerMail implements PeerReceiver {
 
   /**
    * Sends what is in the boxes, as one frame for each box, or two: urgent messages have a frame of
-   * their own.
+   * their own. What nobody waits for may stay until the end of the turn.
    */
   flush(): void {
     if (this.#nonEmpty.length === 0) return;
     const boxes = this.#nonEmpty;
     this.#nonEmpty = [];
     for (const box of boxes) {
+      if (this.#servedFirst !== undefined && box.to !== this.#servedFirst && box.parts.urgent.length === 0) {
+        this.#nonEmpty.push(box);
+        continue;
+      }
       if (!box.postponed.isEmpty) for (const message of box.postponed.release()) this.#write(box, message);
       const { proposals } = box;
       if (proposals.length > 0) box.proposals = [];
@@ -163,7 +173,7 @@ export class PeerMail implements PeerReceiver {
     if (delivered.length === 0) return;
     const inputs: RaftInput[] = [];
     for (const { from: origin, message, traces } of delivered) {
-      if (message.kind === "propose") this.#box(from).postponed.proposed(this.#clock.monotonicMs());
+      if (message.kind === "propose") this.#proposedBy(from);
       if (traces !== undefined) this.#parts.spans.arrived(origin, message, traces);
       inputs.push({ kind: "message", from: origin, message });
     }
@@ -181,6 +191,25 @@ export class PeerMail implements PeerReceiver {
   answer(from: MemberId, question: Uint8Array): Promise<Uint8Array> {
     if (this.#isStopped) return Promise.reject(new Error("the member stops"));
     return this.#parts.questions.answer(from, new Uint8Array(question));
+  }
+
+  /**
+   * A member has passed on a write. It has to store that before it answers, so where two are a quorum
+   * no third one is waited for. The others get their frames at the end of the turn: a quick disk has
+   * synced by then, and they have not been in its way.
+   */
+  #proposedBy(member: MemberId): void {
+    this.#box(member).postponed.proposed(this.#clock.monotonicMs());
+    if (this.#servedFirst === member) return;
+    if (this.#servedFirst !== undefined || this.#parts.raft.confState.voters.length > 3) {
+      this.#servedFirst = undefined;
+      return;
+    }
+    this.#servedFirst = member;
+    this.#turn(() => {
+      this.#servedFirst = undefined;
+      if (!this.#isStopped) this.flush();
+    });
   }
 
   #send(box: Box, urgency: MessageUrgency): boolean {

@@ -1,6 +1,6 @@
 import type { Logger, LogIndex, MemberId, MessageUrgency, PeerNetwork, PeerReceiver, Term } from "@quorate/common";
 import { silentLogger } from "@quorate/common";
-import type { Entry, Envelope, RaftInput, RaftMessage } from "@quorate/raft";
+import { type Entry, type Envelope, emptyConfState, type RaftInput, type RaftMessage } from "@quorate/raft";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { PeerMail } from "../../../src/core/peers/peer-mail.js";
@@ -9,7 +9,10 @@ import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questi
 const [one, two, three] = [1n, 2n, 3n] as [MemberId, MemberId, MemberId];
 type Sent = { to: MemberId; parts: readonly Uint8Array[]; urgency: MessageUrgency | undefined };
 
-function buildMail(member: MemberId, options: { isDown?: boolean; logger?: Logger; seed?: number } = {}) {
+function buildMail(
+  member: MemberId,
+  options: { isDown?: boolean; logger?: Logger; seed?: number; voters?: number } = {},
+) {
   const sent: Sent[] = [];
   const pushed: (readonly RaftInput[])[] = [];
   const unsent: RaftInput[] = [];
@@ -29,6 +32,7 @@ function buildMail(member: MemberId, options: { isDown?: boolean; logger?: Logge
     {
       member,
       network,
+      raft: { confState: { ...emptyConfState, voters: new Array(options.voters ?? 3).fill(member) } },
       inbox: { pushAll: (inputs) => pushed.push(inputs) },
       proposals: { hold: (proposals) => unsent.push(...proposals) },
       questions,
@@ -36,7 +40,12 @@ function buildMail(member: MemberId, options: { isDown?: boolean; logger?: Logge
       snapshotReceiver: { begin: () => undefined },
       spans: { isQuiet: true, leaving: () => undefined, arrived: () => {} },
     },
-    { clock, random: new SimulatedRandom(options.seed ?? Number(member)), logger: options.logger ?? silentLogger },
+    {
+      clock,
+      turn: (run) => void clock.after(0, run),
+      random: new SimulatedRandom(options.seed ?? Number(member)),
+      logger: options.logger ?? silentLogger,
+    },
   );
   expect(receiver).toBe(mail);
   return { mail, sent, pushed, unsent, clock, questions };
@@ -68,6 +77,32 @@ const proposal: RaftMessage = { kind: "propose", entries: [{ kind: "normal", dat
 const fromOne = (to: MemberId, message: RaftMessage): Envelope => ({ from: one, to, message });
 
 describe("PeerMail", () => {
+  it.each([
+    { when: "three vote", voters: 3, writers: [three], toTwo: append, atOnce: [three] },
+    { when: "five vote", voters: 5, writers: [three], toTwo: append, atOnce: [two, three] },
+    { when: "both wait", voters: 3, writers: [two, three], toTwo: append, atOnce: [two, three] },
+    { when: "it is urgent", voters: 3, writers: [three], toTwo: heartbeat, atOnce: [two, three] },
+  ])(
+    "serves who has passed on a write first, if no other is needed: $when",
+    async ({ voters, writers, toTwo, atOnce }) => {
+      const { mail, sent, clock } = buildMail(one, { voters });
+      for (const from of writers) {
+        const follower = buildMail(from);
+        mail.put([fromOne(from, heartbeat)]);
+        mail.flush();
+        deliver(follower.mail, one, sent.pop() as Sent);
+        follower.mail.put([{ from, to: one, message: proposal }]);
+        follower.mail.flush();
+        deliver(mail, from, follower.sent[0] as Sent);
+      }
+      mail.put([fromOne(two, toTwo), fromOne(three, append)]);
+      mail.flush();
+      expect(sent.map(({ to }) => to)).toEqual(atOnce);
+      await clock.advance(0);
+      expect(sent.map(({ to }) => to).sort()).toEqual([two, three]);
+    },
+  );
+
   it("sends what waits for company with the next message, or a moment later without", async () => {
     const { mail, sent, clock } = buildMail(one);
     const taken = fromOne(two, {

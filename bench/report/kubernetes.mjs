@@ -14,7 +14,7 @@ export function kubernetesText(results) {
     "## Under Kubernetes",
     "",
     `A real \`kube-apiserver\` in front of a member of each side, ${settings.inflight} requests in flight, objects of ${settings.valueBytes} bytes. It takes far more processor time than`,
-    `its store, so the rates say little beside the time that the store took for each request. Made by \`node bench/kubernetes.mjs --peer PATH --json bench/results/kubernetes.json\` and`,
+    `its store, so the rates say little beside the time that the store took for each request. Made by \`node bench/kubernetes.mjs --peer PATH --seconds 10 --json bench/results/kubernetes.json\` and`,
     `\`pnpm bench:report\`; measured on ${date.slice(0, 10)} at commit ${machine.commit}, ${machine.processors} × ${machine.processor}, beside ${peer}.`,
     "",
     kubernetesTable(results),

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import {
   type Change,
   Mirror,
@@ -215,6 +215,11 @@ class Pair {
     this.#history({ part: 0, span: all, revisionsMax: 10000, bytesMax: 1e9 });
     await this.store.whenCompacted();
     await this.#hash(this.model.revision);
+    // All reads so far may have come while the store had not yet heard what its thread has written.
+    await vi.waitUntil(() => {
+      this.#read({ span: all, revision: this.model.revision });
+      return this.mirrored > 0;
+    }, 10_000);
   }
 
   #open(): Mvcc {

@@ -1,8 +1,6 @@
 // Counts tests in the output of test runners. Usage: count-results.mjs FILE. Prints "PASSED FAILED SKIPPED".
 import { readFileSync } from "node:fs";
-
-// biome-ignore lint/suspicious/noControlCharactersInRegex: terminal colours begin with the escape character
-const colours = /\u001b\[[0-9;]*m/g;
+import { outputLines } from "./output-lines.mjs";
 
 /**
  * Adds up what the closing lines of vitest, node's own runner and plain programs ("3 passed, 1 failed") say.
@@ -13,8 +11,7 @@ export function countResults(output) {
   const add = (kind, number) => {
     counts[kind] += Number(number ?? 0);
   };
-  for (const raw of output.replace(colours, "").split("\n")) {
-    const line = raw.replace(/^(?:\S+[: ]\S+: ){1,2}/, "").trim();
+  for (const { text: line } of outputLines(output)) {
     const vitest = /^Tests {2}(.*) \(\d+\)$/.exec(line);
     if (vitest !== null) {
       for (const [, number, kind] of vitest[1].matchAll(/(\d+) (passed|failed|skipped|todo)/g)) {

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type JournalSocket, JournalWriter } from "../src/journal-writer.js";
 import { createLogger, LogOutputError } from "../src/index.js";
 
@@ -27,7 +27,7 @@ describe("JournalWriter", () => {
     for (const line of ["a\n", "b\n", "c\n"]) writer.write(line);
     expect(entries).toEqual(["a"]);
     journal.room = 10;
-    await vi.waitFor(() => expect(entries).toEqual(["a", "b", "c"]));
+    await expect.poll(() => entries).toEqual(["a", "b", "c"]);
     writer.close();
     expect(entries).toEqual(["a", "b", "c", "closed"]);
     expect(stderr).toEqual([]);

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, renameSync, truncateSync, writeFileSync }
 import { join } from "node:path";
 import { silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ResidentFile } from "../../src/ports/resident-file.js";
 import { scratchDirectory } from "../process/scratch.js";
 
@@ -21,7 +21,7 @@ describe.skipIf(process.platform !== "linux")("ResidentFile", () => {
 
     const becomes = async (kilobytes: number): Promise<void> => {
       await clock.step();
-      await vi.waitFor(() => expect(lockedNow() - before).toBe(kilobytes));
+      await expect.poll(() => lockedNow() - before).toBe(kilobytes);
     };
     appendFileSync(path, Buffer.alloc(1_048_576, 1));
     await becomes(2048);
@@ -32,7 +32,7 @@ describe.skipIf(process.platform !== "linux")("ResidentFile", () => {
     await becomes(64);
     file.stop();
     // What was about to be locked is let go when it has been.
-    await vi.waitFor(() => expect(lockedNow()).toBe(before));
+    await expect.poll(() => lockedNow()).toBe(before);
   });
 
   it("says that there is no such file", async () => {

@@ -1,4 +1,5 @@
-import { createServer } from "node:net";
+import { lookup } from "node:dns/promises";
+import { connect, createServer } from "node:net";
 import type { ListenerPlan } from "../config/config.js";
 import { codeOf } from "../failure/system-error.js";
 
@@ -8,7 +9,7 @@ type Port = Extract<Address, { port: number }>;
 /** Whether several threads can listen on one port here: Linux and some others spread connections over them. */
 export async function canSharePorts(): Promise<boolean> {
   try {
-    await bindOnce({ host: "127.0.0.1", port: 0, sharesPort: true });
+    await listenOnce({ host: "127.0.0.1", port: 0, sharesPort: true });
     return true;
   } catch (error) {
     if (codeOf(error) === "ENOTSUP" || codeOf(error) === "ENOPROTOOPT") return false;
@@ -23,11 +24,28 @@ export async function canSharePorts(): Promise<boolean> {
  * @throws the system's error: EADDRINUSE, EACCES, ...
  */
 export async function claimPort(address: Port): Promise<Port> {
-  const port = address.sharesPort === true && address.port !== 0 ? address.port : await bindOnce(address);
-  return { ...address, port, sharesPort: true };
+  if (address.port === 0) return { ...address, port: await listenOnce(address), sharesPort: true };
+  if (address.sharesPort !== true) await bindUnseen(address);
+  return { ...address, sharesPort: true };
 }
 
-function bindOnce({ host, port, sharesPort = false }: Port): Promise<number> {
+/**
+ * Binds without listening: whoever waits for the port would find it open, and then be refused until
+ * the threads have started. Node does that only for a socket that connects, here to where nobody can be.
+ */
+async function bindUnseen({ host, port }: Port): Promise<void> {
+  const { address, family } = await lookup(host);
+  const socket = connect({ localAddress: address, localPort: port, host: family === 6 ? "::1" : "127.0.0.1", port: 0 });
+  await new Promise((resolve, reject) => {
+    socket.once("connectionAttempt", () => queueMicrotask(() => socket.destroy()));
+    socket.once("error", (error: NodeJS.ErrnoException) => {
+      if (error.syscall === "bind") reject(error);
+    });
+    socket.once("close", resolve);
+  });
+}
+
+function listenOnce({ host, port, sharesPort = false }: Port): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
     server.once("error", reject);

@@ -1,0 +1,24 @@
+import { once } from "node:events";
+import { createServer, Server } from "node:net";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { claimPort } from "../../src/threads/shared-port.js";
+import { freePort } from "../support/serving-member.js";
+
+describe.each(["127.0.0.1", "localhost", "0.0.0.0"])("a port of %s that threads are to share", (host) => {
+  it("is not open to clients before the threads listen", async () => {
+    const port = await freePort();
+    const listen = vi.spyOn(Server.prototype, "listen");
+    onTestFinished(() => listen.mockRestore());
+    expect(await claimPort({ host, port })).toEqual({ host, port, sharesPort: true });
+    expect(listen).not.toHaveBeenCalled();
+  });
+
+  it("is refused when others share it, unless that is wanted", async () => {
+    const port = await freePort();
+    const other = createServer().listen({ host, port, reusePort: process.platform === "linux" });
+    onTestFinished(() => void other.close());
+    await once(other, "listening");
+    await expect(claimPort({ host, port })).rejects.toMatchObject({ code: "EADDRINUSE" });
+    expect(await claimPort({ host, port, sharesPort: true })).toMatchObject({ port });
+  });
+});

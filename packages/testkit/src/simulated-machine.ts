@@ -82,8 +82,9 @@ export class SimulatedMachine {
     for (const directory of this.#left.splice(0)) rmSync(directory, { recursive: true, force: true });
   }
 
-  /** An orderly end: nothing is lost. */
+  /** An orderly end: nothing is lost, nor by a later loss of power. */
   stopped(): void {
+    this.#dropNotes(() => true);
     this.disk.killProcess();
   }
 

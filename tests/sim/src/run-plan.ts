@@ -91,7 +91,8 @@ class Run {
       await this.#converge();
       this.#checkEnd();
     } catch (error) {
-      failure = this.#failureOf(error);
+      // What was rejected came first: a start that has failed would only show as a wait in vain.
+      failure = this.#failureOf(this.#rejected ?? error);
     } finally {
       process.off("unhandledRejection", reject);
       await this.#world.cluster.dispose();

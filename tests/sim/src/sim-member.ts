@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { type ClusterId, type MemberId, type PeerReceiver, silentLogger, silentMeter } from "@quorate/common";
+import { assert, type ClusterId, type MemberId, type PeerReceiver, silentLogger, silentMeter } from "@quorate/common";
 import {
   EntryField,
   type InitialMember,
@@ -86,6 +86,8 @@ export class SimMember implements SimulatedProcess {
     this.member.endStreams();
     await this.member.handOver();
     await this.member.stop();
+    const { flushed, durable } = this.databaseMark();
+    assert(durable === flushed, "an orderly end leaves the database durable");
   }
 
   abandon(): Promise<void> {

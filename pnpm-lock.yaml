@@ -521,12 +521,21 @@ importers:
 
   tests/released:
     devDependencies:
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../../packages/auth
+      '@quorate/bbolt':
+        specifier: workspace:*
+        version: link:../../packages/bbolt
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client
       '@quorate/common':
         specifier: workspace:*
         version: link:../../packages/common
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../../packages/datadir
       '@quorate/lease':
         specifier: workspace:*
         version: link:../../packages/lease

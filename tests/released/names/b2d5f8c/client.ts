@@ -1,0 +1,6 @@
+export {
+  splitEndpoints,
+  withoutLogin,
+  type PersistentStream,
+  type PersistentStreamHooks,
+} from "@quorate/client";

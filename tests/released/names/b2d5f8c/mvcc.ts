@@ -1,0 +1,18 @@
+export {
+  type CopyProgram,
+  type CopyRequest,
+  lowerThreadPriority,
+  checkDatabase,
+  type BuiltState,
+  DatabaseBuilder,
+  DatabaseReader,
+  changeBuckets,
+  findDamage,
+  type StoredRecord,
+  type StoreCopy,
+  isDamage,
+  Mirror,
+  type MirrorPlace,
+  type MirrorState,
+  isPassing,
+} from "@quorate/mvcc";

@@ -1,0 +1,4 @@
+export {
+  encodeEntryHead,
+  ascending,
+} from "@quorate/raft";

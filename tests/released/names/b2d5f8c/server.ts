@@ -1,0 +1,16 @@
+export {
+  type Config,
+  type ConfigExit,
+  type ConfigInput,
+  type ConfigRun,
+  type CoreObserver,
+  EntryField,
+  type InitialMember,
+  type Member,
+  type MemberOptions,
+  type MemberPorts,
+  type MemberRecord,
+  openMember,
+  readConfig,
+  silentObserver,
+} from "@quorate/server";

@@ -1,0 +1,13 @@
+export {
+  type Counts,
+  type LineFacts,
+  type JournalSocket,
+  type LogOutputPorts,
+  logTime,
+  type LogRotation,
+  type Exemplar,
+  openMetricsContentType,
+  type MetricsExport,
+  type MetricsExportOptions,
+  startMetricsExport,
+} from "@quorate/telemetry";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import type { Clock, ClusterId, MemberId, Random } from "@quorate/common";
+import type { Clock, ClusterId, MemberId, Random, Timer } from "@quorate/common";
 import { Passwords } from "@quorate/auth";
 import { createMeter } from "@quorate/telemetry";
 import {
@@ -18,6 +18,7 @@ import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
 import { discoveryFailed, fatal, panic, type StartFailure } from "./failure/start-failure.js";
 import { codeOf, reasonOf } from "./failure/system-error.js";
+import type { Readiness } from "./front/health-service.js";
 import { strayCallPage } from "./gateway/gateway.js";
 import type { ProcessView } from "./http/debug-pages.js";
 import type { HealthPorts } from "./http/health-page.js";
@@ -55,10 +56,12 @@ export type ComposePorts = Readonly<{ clock: Clock; random: Random; turn: Turn; 
 const storageVersion = "3.7.0";
 /** The oldest server that this one can be in a cluster with. */
 const minClusterVersion = "3.0.0";
+/** Election timeouts after which a starting member stops expecting a leader. An election takes at most two. */
+const quorumWaitElections = 3;
 
 /**
- * Says how a member is started: bind its ports, take its directory, open log and database, lead or
- * find a leader, and only then serve. What was opened is closed again when a later step fails.
+ * Says how a member is started: bind its ports, take its directory, open log and database, and
+ * serve when it has found a leader or given up waiting for one. What was opened is closed again when a later step fails.
  */
 export function memberStarter(ports: ComposePorts): StartMember {
   return async (context) => {
@@ -76,7 +79,8 @@ export function memberStarter(ports: ComposePorts): StartMember {
 }
 
 class ServingMember implements RunningMember {
-  readonly ended: Promise<undefined>;
+  readonly ready: Promise<void>;
+  readonly ended: Promise<StartFailure | undefined>;
   readonly #context: StartContext;
   readonly #ports: ComposePorts;
   readonly #peerServices = new GrpcServices();
@@ -90,7 +94,11 @@ class ServingMember implements RunningMember {
   #spareMemory: SpareMemory | undefined;
   #view: MemberView | undefined;
   #network: GrpcPeerNetwork | undefined;
-  #tellRemoved: () => void = () => {};
+  #quorumTimer: Timer | undefined;
+  #isReady = false;
+  #isEnding = false;
+  #tellReady: () => void = () => {};
+  #tellEnded: (failure: StartFailure | undefined) => void = () => {};
 
   constructor(context: StartContext, ports: ComposePorts) {
     this.#context = context;
@@ -102,12 +110,15 @@ class ServingMember implements RunningMember {
     const tracer = tracing?.tracer("@quorate/transport");
     this.#clients = new ClientSide(config, { ...ports, logger, metrics, tracer, pages, room });
     this.#threads = new FrontThreads(config, { ...ports, logger, metrics, pages, room, fatal });
+    this.ready = new Promise((resolve) => {
+      this.#tellReady = resolve;
+    });
     this.ended = new Promise((resolve) => {
-      this.#tellRemoved = () => resolve(undefined);
+      this.#tellEnded = resolve;
     });
   }
 
-  /** @returns why it cannot start, or undefined when it serves. */
+  /** @returns why it cannot start, or undefined when it runs. */
   async start(): Promise<StartFailure | undefined> {
     const { config, metrics, life } = this.#context;
     const failure = (await this.#makeCertificates()) ?? (await this.#openPorts());
@@ -158,21 +169,42 @@ class ServingMember implements RunningMember {
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list()));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
     life.listening(member.id);
-    const removed = member.core.cluster.removed.then(() => this.#removed());
-    const isRemoved = await Promise.race([member.ready.then(() => false), removed.then(() => true)]);
-    if (isRemoved) return undefined;
-    if (config.checksDataAtStart) {
-      const differing = await member.core.corruptionCheck.findDifferences();
-      if (differing.length > 0) return this.#dataDiffers(member, differing);
+    void member.core.cluster.removed.then(() => this.#removed());
+    member.ready.then(() => this.#serve(member, "ready")).catch(this.#context.crash);
+    this.#awaitQuorum(member);
+    return undefined;
+  }
+
+  /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */
+  #awaitQuorum(member: Member): void {
+    this.#quorumTimer = this.#ports.clock.after(quorumWaitElections * this.#context.config.raft.electionMs, () => {
+      if (this.#isReady) return;
+      if (member.canServeLocally()) this.#serve(member, "no-quorum").catch(this.#context.crash);
+      else this.#awaitQuorum(member);
+    });
+  }
+
+  /** Opens the client ports. A member that opened them without a quorum comes here again when it is ready. */
+  async #serve(member: Member, readiness: Readiness): Promise<void> {
+    const { config, life } = this.#context;
+    const isChecked = config.checksDataAtStart && !this.#isEnding;
+    const differing = isChecked ? await member.core.corruptionCheck.findDifferences() : [];
+    if (this.#isEnding || this.#isReady) return;
+    if (differing.length > 0) {
+      await this.close();
+      return this.#tellEnded(this.#dataDiffers(member, differing));
     }
+    member.reportReadiness(readiness);
     this.#clients.open();
-    this.#threads.open();
+    this.#threads.open(readiness);
+    if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
+    this.#isReady = true;
     for (const plan of config.clientListeners) life.servingClients(plan);
     this.#spareMemory = new SpareMemory(
       this.#ports,
       ownMemory(() => member.state.mvcc.releasePages()),
     );
-    return undefined;
+    this.#tellReady();
   }
 
   /** @see etcd 3.7.1, where the database cannot be opened when it cannot be locked. */
@@ -219,11 +251,13 @@ class ServingMember implements RunningMember {
     const { logger } = this.#context;
     logger.warn("server error", { error: "the member has been permanently removed from the cluster" });
     logger.warn("data-dir used by this member must be removed");
-    this.#tellRemoved();
+    this.#isEnding = true;
+    this.#tellEnded(undefined);
   }
 
   /** Ends streams at once, gives unary calls the request timeout, and closes all files. */
   async stop(): Promise<void> {
+    this.#isEnding = true;
     await this.#member?.handOver();
     this.#member?.endStreams();
     this.#threads.endStreams();
@@ -233,6 +267,8 @@ class ServingMember implements RunningMember {
 
   /** Closes whatever is open, in the reverse order of the start. */
   async close(): Promise<void> {
+    this.#isEnding = true;
+    this.#quorumTimer?.cancel();
     this.#spareMemory?.stop();
     await this.#stopClients({ graceMs: 0 });
     await this.#member?.stop();

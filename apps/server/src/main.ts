@@ -34,7 +34,11 @@ async function run(): Promise<boolean> {
     // What only says a version or refuses its settings need not load a database.
     const { memberStarter } = await import("./compose.js");
     const member = await memberStarter(ports)(context);
-    isServing = !("kind" in member);
+    if (!("kind" in member)) {
+      void member.ready.then(() => {
+        isServing = true;
+      });
+    }
     return member;
   });
   return isServing;

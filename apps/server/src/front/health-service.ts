@@ -4,14 +4,17 @@ import { decodeRequest } from "./front.js";
 
 const service = "/grpc.health.v1.Health/";
 
+/** Why a client port is open: the member has joined its cluster, or has started without a quorum. */
+export type Readiness = "ready" | "no-quorum";
+
 /**
- * The standard health service. Only the service with the empty name is known, and it serves as long
- * as the port is open.
+ * The standard health service. Only the service with the empty name is known, and it serves from
+ * the moment the member is ready until it stops.
  * @see gRPC Health Checking Protocol.
  */
 export class HealthService {
   readonly #watchers = new Set<StreamCall>();
-  #isServing = true;
+  #state: Readiness | "stopped" = "ready";
 
   register(services: GrpcServices): void {
     services.unary(`${service}Check`, (call, message) => {
@@ -33,10 +36,16 @@ export class HealthService {
     });
   }
 
+  report(readiness: Readiness): void {
+    if (this.#state === "stopped" || this.#state === readiness) return;
+    this.#state = readiness;
+    for (const call of this.#watchers) if (!call.isOver) call.send(this.#answer());
+  }
+
   /** Says from now on that calls are not taken. */
   stop(): void {
-    if (!this.#isServing) return;
-    this.#isServing = false;
+    if (this.#state === "stopped") return;
+    this.#state = "stopped";
     for (const call of this.#watchers) {
       if (call.isOver) continue;
       call.send(this.#answer());
@@ -45,6 +54,6 @@ export class HealthService {
   }
 
   #answer(): Uint8Array {
-    return HealthCheckResponse.encode({ status: this.#isServing ? Serving.SERVING : Serving.NOT_SERVING });
+    return HealthCheckResponse.encode({ status: this.#state === "ready" ? Serving.SERVING : Serving.NOT_SERVING });
   }
 }

@@ -7,7 +7,7 @@ import { registerElection } from "../front/concurrency/election-service.js";
 import { registerLock } from "../front/concurrency/lock-service.js";
 import { WaitingCalls } from "../front/concurrency/waiting-calls.js";
 import type { Front } from "../front/front.js";
-import { HealthService } from "../front/health-service.js";
+import { HealthService, type Readiness } from "../front/health-service.js";
 import { registerInsight } from "../front/insight-service.js";
 import { registerKv } from "../front/kv-service.js";
 import { registerLease } from "../front/lease-service.js";
@@ -39,6 +39,10 @@ export class FrontServices {
     this.#health.register(services);
     registerInsight(services, front);
     registerAbsent(services);
+  }
+
+  reportReadiness(readiness: Readiness): void {
+    this.#health.report(readiness);
   }
 
   /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */

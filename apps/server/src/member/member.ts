@@ -13,8 +13,10 @@ import type { Watch } from "../core/watch/watch-streams.js";
 import { HeaderWriter } from "../core/wire/message-builder.js";
 import { RequestIds } from "../core/wire/request-ids.js";
 import { Front } from "../front/front.js";
+import type { Readiness } from "../front/health-service.js";
 import { FrontRouter } from "./front-router.js";
 import { FrontServices } from "./front-services.js";
+import { canServeLocally } from "./local-service.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { noteDamage } from "./damaged-database.js";
 import { recoverMember, type RecoveredMember } from "./recover.js";
@@ -39,6 +41,10 @@ export type Member = Readonly<{
   hub: WatchHub<Watch>;
   /** Resolves when clients may be served. */
   ready: Promise<void>;
+  /** Whether clients may be answered from this member's own data while it has no leader. */
+  canServeLocally(): boolean;
+  /** Sets what the health service of gRPC reports. */
+  reportReadiness(readiness: Readiness): void;
   /** Registers the services that clients call. */
   register(services: GrpcServices): void;
   /**
@@ -92,6 +98,8 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     joinFront: (place, receive) => router.join(place, receive),
     hub,
     ready: core.ready,
+    canServeLocally: () => canServeLocally({ ...recovered, state }),
+    reportReadiness: (readiness) => clients.reportReadiness(readiness),
     register: (services) => clients.register(services),
     endStreams: () => clients.endStreams(),
     handOver: () => core.handOver(),

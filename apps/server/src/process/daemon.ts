@@ -25,7 +25,7 @@ import type { OpenRegistry } from "./discover-cluster.js";
 import { type Prepared, prepareStart } from "./prepare-start.js";
 import type { ResolveService } from "./srv-discovery.js";
 import { type SignalPort, stopOnSignals } from "./signals.js";
-import { bootstrapFailed, discoveryFailed, exitCodes, type StartFailure } from "../failure/start-failure.js";
+import { bootstrapFailed, exitCodes, type StartFailure } from "../failure/start-failure.js";
 import { reasonOf } from "../failure/system-error.js";
 
 /** The process around a member, as real or as simulated as a test wants it. */
@@ -65,10 +65,12 @@ export type StartContext = Readonly<{
   crash: (error: Error) => void;
 }>;
 
-/** A member that serves. */
+/** A member whose log and database are open. */
 export interface RunningMember {
+  /** Resolves when it has joined its cluster and serves all requests. Without a quorum it stays pending. */
+  readonly ready: Promise<void>;
   /** Resolves when it ends by itself: undefined when it was removed from its cluster, else why. */
-  readonly ended: Promise<Error | undefined>;
+  readonly ended: Promise<StartFailure | undefined>;
   /** Lets what runs finish, then closes everything. */
   stop(): Promise<void>;
 }
@@ -111,7 +113,8 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
     return fail(world, logger, member);
   }
   const isOver = supervise(world, context, member);
-  await noticeReady(world.notifyInit, { logger, isOver });
+  const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
+  if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
 }
 
 /** Logs and writes what an early end has to say, then ends. */
@@ -190,14 +193,15 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
   const deadlineMs = config.limits.requestTimeoutMs + stopMarginMs;
   stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger });
   const ended = async (): Promise<void> => {
-    const error = await member.ended;
+    const failure = await member.ended;
     if (stopped !== undefined) return; // the signal that asked for it ends the process
-    if (error === undefined) {
+    if (failure === undefined) {
       await stop();
       return world.end(exitCodes.ok);
     }
     isFailed = true;
-    fail(world, logger, discoveryFailed(error.message));
+    await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
+    fail(world, logger, failure);
   };
   ended().catch((error: unknown) => crash(world, logger, error instanceof Error ? error : new Error(String(error))));
   return () => stopped !== undefined || isFailed;

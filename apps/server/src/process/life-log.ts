@@ -54,6 +54,15 @@ export class LifeLog {
     if (plan.takesTls) this.#logger.info("serving client traffic securely", fields);
   }
 
+  /** The client sockets are open, but the member is not ready. */
+  servingWithoutQuorum(member: MemberId): void {
+    this.#logger.warn("no leader is reachable; serving only requests that need no quorum", {
+      "local-member-id": member.toString(16),
+      advice:
+        'Start the other members. If they are lost for good, save a snapshot with "quoratectl snapshot save", then restart this member once with --force-new-cluster.',
+    });
+  }
+
   servingMetrics(plan: ListenerPlan): void {
     this.#logger.info("serving metrics", { address: plan.urls.join(",") });
   }

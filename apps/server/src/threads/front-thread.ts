@@ -94,6 +94,7 @@ class FrontThread {
       case "join":
         return this.#join(message);
       case "open":
+        this.#services?.reportReadiness(message.readiness);
         return this.#clients?.open();
       case "count":
         return void this.#count();

@@ -5,6 +5,7 @@ import type { Config, ListenerPlan } from "../config/config.js";
 import type { EndedCall } from "../core/insight/request-traces.js";
 import { listenFailed } from "../failure/listen-failure.js";
 import type { StartFailure } from "../failure/start-failure.js";
+import type { Readiness } from "../front/health-service.js";
 import type { Member } from "../member/member.js";
 import { type ClientLoad, sumOfLoads } from "../metrics/collect-traffic.js";
 import { clockOriginMs } from "../ports/thread-clock.js";
@@ -121,8 +122,8 @@ export class FrontThreads {
     this.#ports.metrics.onCollect(() => this.#count());
   }
 
-  open(): void {
-    for (const { line } of this.#threads) line.tell({ kind: "open" });
+  open(readiness: Readiness): void {
+    for (const { line } of this.#threads) line.tell({ kind: "open", readiness });
   }
 
   /** Sends the answers that are there now. */

@@ -6,6 +6,7 @@ import type { Config, ListenerPlan } from "../config/config.js";
 import type { EndedCall } from "../core/insight/request-traces.js";
 import type { FrontPlace } from "../core/wire/request-ids.js";
 import type { StartFailure } from "../failure/start-failure.js";
+import type { Readiness } from "../front/health-service.js";
 import type { ClientLoad } from "../metrics/collect-traffic.js";
 import type { RequestStages } from "../front/call-recorder.js";
 
@@ -54,7 +55,7 @@ export type ToFrontThread =
   | ArrayBuffer
   /** The member is there. */
   | { kind: "join"; member: MemberId; startMs: number; store: MirrorPlace }
-  | { kind: "open" }
+  | { kind: "open"; readiness: Readiness }
   | { kind: "count" }
   | { kind: "page"; id: number; answer: PageAnswer }
   | { kind: "stages"; id: number; stages: RequestStages }

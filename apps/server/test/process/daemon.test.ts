@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type ProcessWorld, type RunningMember, runDaemon, type StartMember } from "../../src/process/daemon.js";
 import { listenFailed } from "../../src/failure/listen-failure.js";
+import { discoveryFailed } from "../../src/failure/start-failure.js";
 import type { StopSignal } from "../../src/process/signals.js";
 import { scratchDirectory } from "./scratch.js";
 
@@ -60,6 +61,7 @@ const running = (
   stop: () => Promise<void> = () => Promise.resolve(),
   ended: RunningMember["ended"] = forever,
 ): RunningMember => ({
+  ready: Promise.resolve(),
   stop,
   ended,
 });
@@ -173,9 +175,25 @@ describe("runDaemon", () => {
     await settle();
     expect(removed.said).toEqual(["exit 0"]);
     const failed = build();
-    await runDaemon(failed.world, async () => running(undefined, Promise.resolve(new Error("disk gone"))));
+    await runDaemon(failed.world, async () => running(undefined, Promise.resolve(discoveryFailed("disk gone"))));
     await settle();
     expect([failed.said, failed.lines().at(-1)?.error]).toEqual([["exit 1"], "disk gone"]);
+  });
+
+  it("never tells the init system that a member without a quorum is ready, and stops it at a signal", async () => {
+    const { world, said, send } = build();
+    const notices: string[] = [];
+    const notifyInit = async (notice: string): Promise<void> => void notices.push(notice);
+    const opened = Promise.withResolvers<void>();
+    void runDaemon({ ...world, notifyInit }, async () => {
+      opened.resolve();
+      return { ...running(), ready: forever };
+    });
+    await opened.promise;
+    await settle();
+    send("SIGTERM");
+    await settle();
+    expect([notices, said]).toEqual([["STOPPING=1"], ["raise SIGTERM"]]);
   });
 
   it("does not take the end of a stopped member for one of its own", async () => {

@@ -24,7 +24,13 @@ export type ServingMember = Readonly<{
 /** Starts a member. It is stopped at the end of the test. */
 export async function serve(
   flags: readonly string[],
-  given: { scheme?: "http" | "https"; port?: number; directory?: string; filesMax?: number } = {},
+  given: {
+    scheme?: "http" | "https";
+    port?: number;
+    directory?: string;
+    filesMax?: number;
+    awaitsReadiness?: boolean;
+  } = {},
 ): Promise<ServingMember> {
   const port = given.port ?? (await freePort());
   const peer = `http://127.0.0.1:${await freePort()}`;
@@ -52,11 +58,14 @@ export async function serve(
     process: { ...realProcessView, fileDescriptorLimit: () => given.filesMax ?? realProcessView.fileDescriptorLimit() },
   };
   let running: RunningMember | undefined;
-  await runDaemon(world, async (context) => {
+  const opened = Promise.withResolvers<void>();
+  const daemon = runDaemon(world, async (context) => {
     const member = await memberStarter(ports)(context);
     if (!("kind" in member)) running = member;
+    if (running !== undefined && given.awaitsReadiness === false) opened.resolve();
     return member;
   });
+  await Promise.race([daemon, opened.promise]);
   const stop = async (): Promise<void> => {
     const member = running;
     running = undefined;

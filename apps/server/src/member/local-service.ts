@@ -1,0 +1,29 @@
+import type { LogIndex } from "@quorate/common";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
+import type { MemberState } from "../core/state/replicated-state.js";
+import { EntryField, fieldOf } from "../core/wire/entry-codec.js";
+
+type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog }>;
+
+/**
+ * Whether a member that is not ready may answer clients from its own data, as it would if it had
+ * lost its quorum while running. A member that is still joining or replaying its log may not: its
+ * snapshot would be incomplete, and it might not know yet that authentication is enabled.
+ */
+export function canServeLocally(parts: Parts): boolean {
+  const { state, raft } = parts;
+  if (raft.leader !== undefined) return false;
+  const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
+  const hasReplayed = state.mvcc.applied.index >= raft.status().commit;
+  return hasServedBefore && hasReplayed && !isAuthenticationPending(parts);
+}
+
+/** The commit index is not synced, so an entry beyond it may have been acknowledged before a crash. */
+function isAuthenticationPending({ state, log }: Parts): boolean {
+  if (state.auth.isEnabled) return false;
+  for (let index = state.mvcc.applied.index + 1; index <= log.lastIndex; index++) {
+    const entry = log.at(index as LogIndex);
+    if (entry?.kind === "normal" && entry.data.length > 0 && fieldOf(entry.data) === EntryField.authEnable) return true;
+  }
+  return false;
+}

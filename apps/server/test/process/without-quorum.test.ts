@@ -1,0 +1,96 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Client, type ClientOptions, createClient, rpcs } from "@quorate/client";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { freePort, serve, type ServingMember } from "../support/serving-member.js";
+import { scratchDirectory } from "./scratch.js";
+
+const fast = ["--heartbeat-interval=10", "--election-timeout=100", "--bcrypt-cost=4"];
+const fixture = (name: string): string =>
+  join(import.meta.dirname, "../../../../packages/transport/test/fixtures", name);
+
+function clientOf({ port }: ServingMember, options: Partial<ClientOptions> = {}): Client {
+  const scheme = options.tls === undefined ? "http" : "https";
+  const client = createClient({ endpoints: `${scheme}://127.0.0.1:${port}`, timeoutMs: 600_000, ...options });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function snapshotOf(client: Client): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  for await (const { bytes } of client.maintenance.snapshot()) chunks.push(bytes);
+  return Buffer.concat(chunks);
+}
+
+const messages = (member: ServingMember): string[] => member.log().map(({ msg }) => msg);
+
+describe("a member that is restarted without a quorum", () => {
+  it.each([0, 2])(
+    "serves its own data with %i front threads, and is ready when the quorum is back",
+    async (threads) => {
+      const [own, other] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+      const at = (url: string): string[] => [`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`];
+      const cluster = `--initial-cluster=one=${own},two=${other}`;
+      const [one, two] = [{ directory: scratchDirectory() }, { directory: scratchDirectory() }];
+      const flagsOfTwo = [...fast, ...at(other), cluster, "--name=two"];
+      const first = await Promise.all([serve([...fast, ...at(own), cluster], one), serve(flagsOfTwo, two)]);
+      await clientOf(first[0]).text.put("colour", "crimson");
+      for (const member of first) await member.stop();
+      const before = messages(first[0]).length;
+
+      const flags = [...fast, ...at(own), cluster, `--front-threads=${threads}`];
+      const survivor = await serve(flags, { ...one, awaitsReadiness: false });
+      const client = clientOf(survivor);
+      expect((await snapshotOf(client)).includes("crimson")).toBe(true);
+      expect(await client.text.get("colour", { serializable: true })).toMatchObject({ value: "crimson" });
+      expect((await client.cluster.members({ serializable: true })).members).toHaveLength(2);
+      expect((await client.maintenance.status()).errors).toEqual(["etcdserver: no leader"]);
+      expect((await client.maintenance.hashKv()).hash).toBeGreaterThan(0);
+      await client.maintenance.defragment();
+      expect((await client.call(rpcs.diagnose, {})).findings).not.toEqual([]);
+      const statusOf = async (path: string) => (await fetch(`http://127.0.0.1:${survivor.port}${path}`)).status;
+      const paths = ["/livez", "/metrics", "/version", "/health"];
+      expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503]);
+      expect(await client.maintenance.isServing()).toBe(false);
+      expect(messages(survivor).slice(before)).not.toContain("ready to serve client requests");
+      expect(messages(survivor).slice(before)).not.toContain("notifying init daemon");
+
+      await serve(flagsOfTwo, two);
+      await survivor.running?.ready;
+      await expect.poll(() => client.maintenance.isServing()).toBe(true);
+      expect(messages(survivor).slice(before)).toContain("ready to serve client requests");
+    },
+  );
+
+  it("enforces authentication, and gives a snapshot to an administrator with a client certificate", async () => {
+    const flags = [
+      ...fast,
+      `--cert-file=${fixture("server.crt")}`,
+      `--key-file=${fixture("server.key")}`,
+      `--trusted-ca-file=${fixture("ca.crt")}`,
+      "--client-cert-auth",
+    ];
+    const tlsOf = (name: string) => ({
+      ca: readFileSync(fixture("ca.crt")),
+      cert: readFileSync(fixture(`${name}.crt`)),
+      key: readFileSync(fixture(`${name}.key`)),
+    });
+    const place = { scheme: "https", directory: scratchDirectory() } as const;
+    const first = await serve(flags, place);
+    const alice = clientOf(first, { tls: tlsOf("client") });
+    await alice.text.put("colour", "crimson");
+    for (const user of ["root", "alice"]) {
+      await alice.auth.addUser(user, undefined);
+      await alice.auth.grantRole(user, "root");
+    }
+    await alice.auth.enable();
+    await alice.cluster.add([`http://127.0.0.1:${await freePort()}`]);
+    await first.stop();
+
+    const survivor = await serve(flags, { ...place, awaitsReadiness: false });
+    expect((await snapshotOf(clientOf(survivor, { tls: tlsOf("client") }))).includes("crimson")).toBe(true);
+    const anonymous = clientOf(survivor, { tls: tlsOf("nocn") });
+    await expect(snapshotOf(anonymous)).rejects.toThrow("user name is empty");
+    await expect(anonymous.text.get("colour", { serializable: true })).rejects.toThrow("user name is empty");
+  });
+});

@@ -28,6 +28,9 @@ type CorruptionParts = Readonly<{
 /** A hash of the history up to one revision, which members with the same data share. */
 type HistoryHash = Readonly<{ member: MemberId; hash: number; compacted: number }>;
 
+/** The result of one comparison. A peer that cannot answer for that revision is not checked. */
+type Comparison = Readonly<{ peers: number; peersChecked: number; isConsistent: boolean }>;
+
 /** Hashing a large database takes minutes. */
 const answerMs = 300_000;
 
@@ -59,7 +62,7 @@ export class CorruptionCheck {
   }
 
   start(): void {
-    this.#every(this.#options.corruptCheckMs, () => this.#compare(this.#parts.state.mvcc.revision));
+    this.#every(this.#options.corruptCheckMs, () => this.#compareHistory());
     this.#every(this.#options.compactHashCheckMs, () => this.#compareCompaction());
   }
 
@@ -74,10 +77,21 @@ export class CorruptionCheck {
    * @returns the members whose data differs.
    */
   async findDifferences(): Promise<readonly MemberId[]> {
-    const hashes = await this.#gather(this.#parts.state.mvcc.revision);
-    const [own, ...others] = hashes;
+    const local = { "local-member-id": this.#parts.state.member.toString(16) };
+    this.#logger.info("starting initial corruption check", local);
+    const [own, ...others] = await this.#gather(this.#parts.state.mvcc.revision);
     if (own === undefined) return [];
-    return others.filter((one) => one.compacted === own.compacted && one.hash !== own.hash).map(({ member }) => member);
+    const differing = others.filter((one) => one.compacted === own.compacted && one.hash !== own.hash);
+    for (const { member, hash } of differing) {
+      this.#logger.warn("found different hash values from remote peer", {
+        ...local,
+        "local-member-hash": own.hash,
+        "remote-peer-id": member.toString(16),
+        "remote-peer-hash": hash,
+      });
+    }
+    if (differing.length === 0) this.#logger.info("initial corruption checking passed; no corruption", local);
+    return differing.map(({ member }) => member);
   }
 
   /** One after the other: a comparison that takes longer than the interval delays the next. */
@@ -91,24 +105,43 @@ export class CorruptionCheck {
     this.#timers.add(timer);
   }
 
-  async #compareCompaction(): Promise<void> {
-    const { compactedRevision } = this.#parts.state.mvcc;
-    if (compactedRevision === undefined || compactedRevision === this.#compared) return;
-    if (await this.#compare(compactedRevision)) this.#compared = compactedRevision;
+  async #compareHistory(): Promise<void> {
+    const { peersChecked } = await this.#compare(this.#parts.state.mvcc.revision);
+    this.#logger.info("finished peer corruption check", { "number-of-peers-checked": peersChecked });
   }
 
-  /** @returns false when a member could not be compared. */
-  async #compare(revision: Revision): Promise<boolean> {
+  /** Logs etcd's lines for every pass, also one with nothing new to compare: tools wait for them. */
+  async #compareCompaction(): Promise<void> {
+    const { member, mvcc } = this.#parts.state;
+    const revision = mvcc.compactedRevision;
+    const isNew = revision !== undefined && revision !== this.#compared;
+    this.#logger.info("starting compact hash check", { "local-member-id": member.toString(16) });
+    if (isNew) {
+      const { peers, peersChecked, isConsistent } = await this.#compare(revision);
+      const fields = { "number-of-peers-checked": peersChecked, "number-of-peers": peers, revision };
+      if (peersChecked < peers) {
+        this.#logger.warn("skipped revision in compaction hash check; was not able to check all peers", fields);
+      } else {
+        this.#compared = revision;
+        if (isConsistent) this.#logger.info("successfully checked hash on whole cluster", fields);
+      }
+      if (!isConsistent) this.#logger.error("Detected compaction hash mismatch", fields);
+    }
+    this.#logger.info("finished compaction hash check", { "number-of-hashes-checked": isNew ? 1 : 0 });
+  }
+
+  async #compare(revision: Revision): Promise<Comparison> {
     const members = this.#parts.state.membership.list().length;
-    if (members < 2) return true;
+    const unchecked = { peers: members - 1, peersChecked: 0, isConsistent: true };
+    if (members < 2) return unchecked;
     const hashes = await this.#gather(revision);
     const [own] = hashes;
-    if (own === undefined || this.#isStopped || !this.#parts.leadership.isLeader) return false;
+    if (own === undefined || this.#isStopped || !this.#parts.leadership.isLeader) return unchecked;
     // Histories that were cut at different places have different hashes, and say nothing.
     const comparable = hashes.filter(({ compacted }) => compacted === own.compacted);
-    for (const member of findCorrupt(comparable, members)) this.#raise(member, revision);
-    this.#logger.debug("finished corruption check", { revision, "number-of-members-checked": comparable.length });
-    return comparable.length === members;
+    const corrupt = findCorrupt(comparable, members);
+    for (const member of corrupt) this.#raise(member, revision);
+    return { peers: members - 1, peersChecked: comparable.length - 1, isConsistent: corrupt.length === 0 };
   }
 
   /** This member's own hash first; members that cannot answer are left out. */

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { MemberId } from "@quorate/common";
+import { type MemberId, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { findCorrupt } from "../../../src/core/maintain/corruption-check.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
@@ -53,6 +53,27 @@ describe("CorruptionCheck", () => {
     await harness.must(first, "KV/Compact", { revision: "3" });
     await harness.cluster.until(() => harness.member(first).state.alarms.list(0).length > 0);
     expect(harness.member(first).state.alarms.list(0)).toEqual([{ memberID: third, alarm: 2 }]);
+    await harness.dispose();
+  });
+
+  it("logs each check with etcd's messages", async () => {
+    const lines: string[] = [];
+    const logger = () => ({ ...silentLogger, info: (message: string) => void lines.push(message) });
+    const intervals = { corruptCheckMs: 1000, compactHashCheckMs: 1000 };
+    const harness = await ClusterHarness.started({
+      logger,
+      options: { maintenance: { ...maintenance, ...intervals } },
+    });
+    const [first] = harness.founders as [MemberId];
+    const logged = (message: string) => harness.cluster.until(() => lines.includes(message));
+    await logged("finished compaction hash check");
+    await logged("finished peer corruption check");
+    expect(lines).not.toContain("successfully checked hash on whole cluster");
+    await harness.must(first, "KV/Put", { key: "a", value: "1" });
+    await harness.must(first, "KV/Compact", { revision: "2" });
+    await logged("successfully checked hash on whole cluster");
+    await harness.cluster.finished(harness.member(first).core.corruptionCheck.findDifferences());
+    expect(lines).toContain("initial corruption checking passed; no corruption");
     await harness.dispose();
   });
 

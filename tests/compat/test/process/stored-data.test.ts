@@ -9,24 +9,45 @@ const releases = fileURLToPath(new URL("../../testdata/stored/", import.meta.url
 const command = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 
 /** Runs a command line against the member. @returns what it prints, without the term, which every start raises. */
-function ask(member: MemberProcess, ...words: string[]): string {
-  const output = execFileSync(command, [`--endpoints=${member.clientUrl}`, ...words], { encoding: "utf8" });
+function run(member: MemberProcess, ...words: string[]): string {
+  const output = execFileSync(command, [`--endpoints=${member.clientUrl}`, ...words], {
+    encoding: "utf8",
+    stdio: "pipe",
+  });
   return output.replace(/"raft_term":\d+/, '"raft_term":0');
 }
 
 /** The answers that are recorded for each release, as the member gives them. */
 function answersOf(member: MemberProcess, expected: string): Record<string, string> {
+  const [, login] = /^login (.*)$/m.exec(expected) ?? [];
+  const ask = (...words: string[]): string => run(member, ...(login ? [`--user=${login}`] : []), ...words);
   const everything = ["get", "", "--prefix", "-w", "json"];
-  const all = ask(member, ...everything);
+  const all = ask(...everything);
   const hashes = [...expected.matchAll(/^hashkv (\d+) /gm)].map(([, revision]) => {
-    const [, hash] = ask(member, "endpoint", "hashkv", `--rev=${revision}`).trim().split(", ");
+    const [, hash] = ask("endpoint", "hashkv", `--rev=${revision}`).trim().split(", ");
     return `hashkv ${revision} ${hash}`;
   });
   const [, revision] = /"revision":(\d+)/.exec(all) ?? [];
   const [, keys] = /"count":(\d+)/.exec(all) ?? [];
-  const [, lease] = ask(member, "lease", "list").split("\n");
-  const numbers = [...hashes, `revision ${revision}`, `lease ${lease}`, `keys ${keys}`, ""].join("\n");
-  return { "all.json": all, "at-70.json": ask(member, ...everything, "--rev=70"), "expected.txt": numbers };
+  const [, lease] = ask("lease", "list").split("\n");
+  const numbers = [
+    ...hashes,
+    `revision ${revision}`,
+    `lease ${lease}`,
+    `keys ${keys}`,
+    ...(login ? [`login ${login}`] : []),
+    "",
+  ].join("\n");
+  return { "all.json": all, "at-70.json": ask(...everything, "--rev=70"), "expected.txt": numbers };
+}
+
+/** Authentication is still enabled, and the user `reader` may read `/app/` and nothing else. */
+function expectPermissions(member: MemberProcess): void {
+  const reader = "--user=reader:secret";
+  expect(run(member, reader, "get", "/app/", "--prefix", "--keys-only")).toMatch(/^\/app\//);
+  expect(() => run(member, reader, "get", "/other")).toThrow("permission denied");
+  expect(() => run(member, reader, "put", "/app/new", "1")).toThrow("permission denied");
+  expect(() => run(member, "get", "/app/")).toThrow("user name is empty");
 }
 
 const commits = readdirSync(releases, { withFileTypes: true }).flatMap((entry) =>
@@ -48,6 +69,7 @@ describe("a data directory that a released version has written", () => {
       member.start();
       await member.waitForPort(member.clientPort);
       expect(answersOf(member, recorded["expected.txt"] as string)).toEqual(recorded);
+      if (/^login /m.test(read("expected.txt"))) expectPermissions(member);
       await member.stop();
     }
   });

@@ -1,3 +1,5 @@
+import { join } from "node:path";
+import { createClient } from "@quorate/client";
 import { findFreePort, MemberProcess } from "@quorate/tests-compat";
 import { MemberClient } from "@quorate/tests-crash";
 import { type Cut, PeerProxy } from "./peer-proxy.js";
@@ -17,6 +19,8 @@ export type ClusterOptions = {
   readonly flags?: readonly string[];
   /** Flags that only the member of this name has. */
   readonly flagsOf?: (name: string) => readonly string[];
+  /** Keeps each member's whole log, at level info, and the cause of each exit in `NAME.log` there. */
+  readonly logDirectory?: string | undefined;
 };
 
 const pollMs = 10;
@@ -97,6 +101,15 @@ export class ChaosCluster implements AsyncDisposable {
     }
   }
 
+  /** Transfers leadership to a member. */
+  async moveLeader(target: ChaosMember): Promise<void> {
+    const { leader } = await this.waitForLeader();
+    if (leader === target) return;
+    await using client = createClient({ endpoints: [leader.process.clientUrl] });
+    const { members } = await client.cluster.members();
+    await client.maintenance.moveLeader(members.find(({ name }) => name === target.name)?.id ?? 0n);
+  }
+
   async kill(member: ChaosMember): Promise<void> {
     this.resume(member);
     await member.process.stop("SIGKILL");
@@ -158,6 +171,13 @@ export class ChaosCluster implements AsyncDisposable {
     this.#members.splice(this.#members.indexOf(member), 1);
   }
 
+  /** A sentence for each member that has exited without being told to. `heal` would otherwise hide that. */
+  get unexpectedExits(): string[] {
+    return this.#members.flatMap(({ name, process: { unexpectedExit: exit } }) =>
+      exit === undefined ? [] : [`${name} exited unexpectedly with ${exit.signal ?? `status ${exit.code}`}`],
+    );
+  }
+
   /** What the members logged last, for reports. */
   get lastWords(): string {
     return this.#members
@@ -173,13 +193,14 @@ export class ChaosCluster implements AsyncDisposable {
     this.#made += 1;
     const name = `m${this.#made}`;
     const peerUrl = `http://127.0.0.1:${proxyPort}`;
-    const { binary, flags: common = [], flagsOf } = this.#options;
+    const { binary, flags: common = [], flagsOf, logDirectory } = this.#options;
     const process = await MemberProcess.prepare({
       name,
       binary,
+      logFile: logDirectory === undefined ? undefined : join(logDirectory, `${name}.log`),
       flags: [
         `--initial-advertise-peer-urls=${peerUrl}`,
-        "--log-level=warn",
+        `--log-level=${logDirectory === undefined ? "warn" : "info"}`,
         ...flags,
         ...common,
         ...(flagsOf?.(name) ?? []),

@@ -1,10 +1,8 @@
-import { CrashModel, type MemberClient, observe, SeededRandom, Worker } from "@quorate/tests-crash";
-import { ChaosCluster, type ChaosMember } from "./chaos-cluster.js";
-import { faults } from "./faults.js";
-import { Reader } from "./reader.js";
-
-const workersPerMember = 4;
-const keysPerWorker = 20;
+import { setTimeout as sleep } from "node:timers/promises";
+import { SeededRandom } from "@quorate/tests-crash";
+import { ChaosCluster } from "./chaos-cluster.js";
+import { CheckedLoad } from "./checked-load.js";
+import { type Fault, faults } from "./faults.js";
 
 export type ChaosOptions = {
   readonly rounds: number;
@@ -26,151 +24,90 @@ export type ChaosReport = {
   readonly elections: readonly number[];
 };
 
-/** Everybody who asks for something, and the clients they ask through. */
-type Load = { readonly clients: readonly MemberClient[]; readonly done: Promise<unknown> };
-
 /** Every other member serves its clients in another thread. */
-function flagsOf(name: string): readonly string[] {
+export function alternateFrontThreads(name: string): readonly string[] {
   return Number(name.slice(1)) % 2 === 0 ? ["--front-threads=1"] : [];
 }
 
 /** Harms a cluster in one way after the other under load, and checks after each that it kept its word. Ends at the first problem. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
-  const loop = new ChaosLoop(options);
-  return loop.run();
+  const binary = options.binary ?? process.env.QUORATE_BINARY;
+  const own = binary === undefined ? { flagsOf: alternateFrontThreads } : { binary }; // another program knows no such flag
+  await using cluster = await ChaosCluster.start({ size: options.size ?? 3, ...own });
+  const loop = new ChaosLoop(cluster, options);
+  while (loop.report.rounds < options.rounds && loop.report.problems.length === 0) {
+    await loop.inject(loop.random.pick(options.faults ?? Object.keys(faults)));
+  }
+  return loop.report;
 }
 
-class ChaosLoop {
-  readonly #options: ChaosOptions;
-  readonly #random: SeededRandom;
-  readonly #model = new CrashModel();
-  readonly #workers: readonly Worker[];
-  readonly #readers: readonly Reader[];
+/** Runs rounds against one cluster. Each is followed by a check of everything that clients were told. */
+export class ChaosLoop {
+  readonly random: SeededRandom;
+  readonly load: CheckedLoad;
+  readonly #cluster: ChaosCluster;
+  readonly #print: ChaosOptions["print"];
   readonly #elections: number[] = [];
-  readonly #size: number;
+  readonly #problems: string[] = [];
+  #rounds = 0;
 
-  constructor(options: ChaosOptions) {
-    this.#options = options;
-    this.#random = new SeededRandom(options.seed);
-    this.#size = options.size ?? 3;
-    // Half of them begin before the fault, half after it.
-    this.#workers = Array.from({ length: 2 * workersPerMember * this.#size }, (_one, index) => {
-      return new Worker(`w${index}`, this.#model, new SeededRandom(options.seed * 1000 + index));
+  constructor(cluster: ChaosCluster, { seed, print }: Pick<ChaosOptions, "seed" | "print">) {
+    this.random = new SeededRandom(seed);
+    this.load = new CheckedLoad(cluster, this.random, seed);
+    this.#cluster = cluster;
+    this.#print = print;
+  }
+
+  get report(): ChaosReport {
+    const { model, reads } = this.load;
+    const { acknowledged } = model.counts;
+    return { problems: this.#problems, rounds: this.#rounds, acknowledged, reads, elections: this.#elections };
+  }
+
+  /** A round in which a fault hits the cluster under load and is then healed. */
+  inject(name: string, fault = faults[name]): Promise<void> {
+    return this.round(name, async () => {
+      if (fault === undefined)
+        throw new Error(`there is no fault ${name}; there are ${Object.keys(faults).join(", ")}`);
+      return this.#underLoad(name, fault);
     });
-    this.#readers = Array.from({ length: 2 * this.#size }, () => new Reader());
   }
 
-  async run(): Promise<ChaosReport> {
-    const binary = this.#options.binary ?? process.env.QUORATE_BINARY;
-    const own = binary === undefined ? { flagsOf } : { binary }; // another program knows no such flag
-    await using cluster = await ChaosCluster.start({ size: this.#size, ...own });
-    const problems: string[] = [];
-    let rounds = 0;
-    while (rounds < this.#options.rounds && problems.length === 0) {
-      rounds += 1;
-      const name = this.#random.pick(this.#options.faults ?? Object.keys(faults));
-      try {
-        problems.push(...(await this.#round(cluster, name)));
-      } catch (error) {
-        problems.push(error instanceof Error ? error.message : String(error)); // a refusal, a member that does not come up
-      }
-      const { acknowledged, unanswered, landed } = this.#model.counts;
-      this.#options.print?.(
-        `round ${rounds} (${name}): revision ${this.#model.checkedRevision}, ${acknowledged} acknowledged, ${landed} of ${unanswered} unanswered landed, ${this.#reads} reads`,
-      );
+  /** Runs `work`, which leaves all members serving and returns its own problems, then the check. */
+  async round(name: string, work: () => Promise<readonly string[]>): Promise<void> {
+    const problems = this.#problems;
+    this.#rounds += 1;
+    try {
+      problems.push(...(await work()), ...(await this.load.check()));
+    } catch (error) {
+      problems.push(error instanceof Error ? error.message : String(error)); // a refusal, a member that does not come up
     }
-    if (problems.length > 0) this.#options.print?.(cluster.lastWords);
-    const { acknowledged } = this.#model.counts;
-    return { problems, rounds, acknowledged, reads: this.#reads, elections: this.#elections };
+    problems.push(...this.#cluster.unexpectedExits);
+    const { model, reads } = this.load;
+    const { acknowledged, unanswered, landed } = model.counts;
+    this.#print?.(
+      `round ${this.#rounds} (${name}): revision ${model.checkedRevision}, ${acknowledged} acknowledged, ${landed} of ${unanswered} unanswered landed, ${reads} reads`,
+    );
+    if (problems.length > 0) this.#print?.(this.#cluster.lastWords);
   }
 
-  get #reads(): number {
-    return this.#readers.reduce((sum, reader) => sum + reader.answered, 0);
-  }
-
-  async #round(cluster: ChaosCluster, name: string): Promise<string[]> {
-    const fault = faults[name];
-    if (fault === undefined) throw new Error(`there is no fault ${name}; there are ${Object.keys(faults).join(", ")}`);
-    let isOver = false;
-    const half = this.#workers.length / 2;
-    const before = this.#begin(cluster, cluster.members, { from: 0, isOver: () => isOver });
-    await this.#sleep(100, 700);
+  async #underLoad(name: string, fault: Fault): Promise<string[]> {
+    const cluster = this.#cluster;
+    const { counts } = this.load.model;
+    const before = this.load.startHalf("first", cluster.members);
+    await sleep(this.random.between(100, 700));
     const began = performance.now();
-    const { victims, needsElection } = await fault(cluster, this.#random);
+    const { victims, needsElection } = await fault(cluster, this.random);
     await cluster.waitForLeader();
     if (needsElection) this.#elections.push(performance.now() - began);
     const survivors = cluster.members.filter((member) => !victims.includes(member));
     for (const member of survivors) await cluster.waitUntilServing(member);
-    const acknowledged = this.#model.counts.acknowledged;
-    const after = this.#begin(cluster, survivors, { from: half, isOver: () => isOver });
-    await this.#sleep(300, 1000);
+    const { acknowledged } = counts;
+    const after = this.load.startHalf("second", survivors);
+    await sleep(this.random.between(300, 1000));
     await cluster.heal();
-    await this.#sleep(100, 300);
-    isOver = true;
-    await Promise.all([before.done, after.done]);
-    for (const client of [...before.clients, ...after.clients]) client.close();
-    const problems = await this.#check(cluster);
-    if (this.#model.counts.acknowledged === acknowledged) problems.push(`no write was acknowledged after ${name}`);
-    return problems;
-  }
-
-  /** Half of the workers and readers, spread over the members. */
-  #begin(
-    cluster: ChaosCluster,
-    members: readonly ChaosMember[],
-    options: { from: number; isOver: () => boolean },
-  ): Load {
-    const { isOver, from } = options;
-    const clients = members.map((member) => cluster.clientOf(member));
-    const at = (index: number): MemberClient => clients[index % clients.length] as MemberClient;
-    const workers = this.#workers.slice(from, from + this.#workers.length / 2);
-    const runs = workers.map((worker, index) => worker.run(at(index), isOver));
-    const readers = this.#readers.slice(from === 0 ? 0 : this.#size, from === 0 ? this.#size : undefined);
-    const told = (): number => this.#model.highestSeen;
-    const reads = readers.map((reader, index) =>
-      reader.run(at(index), { nextKey: () => this.#anyKey(), told, isOver }),
-    );
-    const done = Promise.all([...runs, ...reads]);
-    done.catch(() => {}); // awaited by the round
-    return { clients, done };
-  }
-
-  #anyKey(): string {
-    const worker = this.#random.between(0, this.#workers.length - 1);
-    return `w${worker}/${String(this.#random.between(0, keysPerWorker - 1)).padStart(2, "0")}`;
-  }
-
-  async #check(cluster: ChaosCluster): Promise<string[]> {
-    const client = cluster.clientOf(this.#random.pick(cluster.members));
-    try {
-      const seen = await observe(client, this.#model.compactRevision);
-      const problems = this.#model.check(seen);
-      for (const reader of this.#readers) problems.push(...reader.check(seen));
-      for (const worker of this.#workers) worker.settle(seen.leases);
-      return problems.concat(await this.#compareMembers(cluster, seen.revision));
-    } finally {
-      client.close();
-    }
-  }
-
-  /** All members hold the same revisions. */
-  async #compareMembers(cluster: ChaosCluster, revision: number): Promise<string[]> {
-    const hashes = await Promise.all(
-      cluster.members.map(async (member) => {
-        const client = cluster.clientOf(member);
-        try {
-          await client.get("catch-up"); // linearizable: the member has applied all there was
-          return `${member.name} ${await client.hashKv(revision)}`;
-        } finally {
-          client.close();
-        }
-      }),
-    );
-    const isEqual = new Set(hashes.map((one) => one.split(" ")[1])).size === 1;
-    return isEqual ? [] : [`members differ at revision ${revision}: ${hashes.join(", ")}`];
-  }
-
-  #sleep(low: number, high: number): Promise<void> {
-    return new Promise((resolve) => setTimeout(resolve, this.#random.between(low, high)));
+    await sleep(this.random.between(100, 300));
+    await Promise.all([before.stop(), after.stop()]);
+    return counts.acknowledged === acknowledged ? [`no write was acknowledged after ${name}`] : [];
   }
 }

@@ -4,7 +4,9 @@ import type { Attempt, CrashModel } from "./model.js";
 import type { SeededRandom } from "./random.js";
 
 const keysPerWorker = 20;
-const longTtlSeconds = 3_600;
+/** Longer than any run, a soak test included. */
+const longTtlSeconds = 30 * 86_400;
+const leasesPerWorkerMax = 100;
 const shortTtlSeconds = 3;
 /** Keys that live as long as their lease, a few seconds. */
 export const shortLivedPrefix = "short/";
@@ -57,7 +59,7 @@ export class Worker {
     if (dice < 0.75) return this.#put(client, this.#severalChanges());
     if (dice < 0.85) return this.#delete(client);
     if (dice < 0.88) return this.#compact(client);
-    if (dice < 0.92) return this.#grant(client);
+    if (dice < 0.92) return this.#leases.length < leasesPerWorkerMax ? this.#grant(client) : this.#revoke(client);
     if (dice < 0.96) return this.#putWithLease(client);
     if (dice < 0.98) return this.#revoke(client);
     return this.#shortLease(client);

@@ -1,7 +1,7 @@
 import { runCrashLoop } from "./crash-loop.js";
 
 const rounds = Number(process.env.ROUNDS ?? 50);
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 1_000_000_000));
+const seed = Number(process.env.SEED ?? 1);
 console.log(`crash loop: ${rounds} rounds, SEED=${seed}`);
 const report = await runCrashLoop({ rounds, seed, print: (line) => console.log(line) });
 for (const problem of report.problems.slice(0, 50)) console.log(`problem: ${problem}`);

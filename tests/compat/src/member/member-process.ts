@@ -18,6 +18,8 @@ export type MemberOptions = {
   readonly peerPort?: number | undefined;
   /** Scheme of the client URLs. */
   readonly scheme?: "http" | "https" | undefined;
+  /** A file to which all output and the cause of each exit are appended. */
+  readonly logFile?: string | undefined;
 };
 
 /** How a process ended. Exactly one of the two is set. */
@@ -69,6 +71,7 @@ export class MemberProcess {
       words: [...defaults.filter((flag) => !given.has(flagName(flag))), ...flags],
       directory,
       environment: options.environment,
+      logFile: options.logFile,
     });
   }
 
@@ -110,6 +113,16 @@ export class MemberProcess {
   /** Resolves when the process that runs now (or ran last) has ended. */
   get exit(): Promise<MemberExit> {
     return this.#process.exit;
+  }
+
+  /** The first exit that `stop` did not ask for. A later start does not clear it. */
+  get unexpectedExit(): MemberExit | undefined {
+    return this.#process.unexpectedExit;
+  }
+
+  /** Later starts run this program with the same flags and data, as after an upgrade. */
+  replaceBinary(binary: string): void {
+    this.#process.replaceProgram(binary);
   }
 
   /** Runs the program, with the same flags and data each time. */

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { appendFileSync } from "node:fs";
 import { connect } from "node:net";
 
 /** What to run, and where; the environment is added to that of this process. */
@@ -9,6 +10,8 @@ export type ProgramOptions = {
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** Runs it as another user; only root may ask for that. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;
+  /** A file to which all output and the cause of each exit are appended. */
+  readonly logFile?: string | undefined;
 };
 
 /** How a process ended. Exactly one of the two is set. */
@@ -33,10 +36,12 @@ export function killPrograms(): void {
 
 /** A program that goes on until it is stopped, and can be started again. One that is forgotten dies with this process. */
 export class ProgramProcess {
-  readonly #options: ProgramOptions;
+  #options: ProgramOptions;
   #child: ChildProcess | undefined;
   #exit: Promise<ProgramExit> = Promise.resolve({ code: undefined, signal: "never started" });
   #log = "";
+  #isStopping = false;
+  #unexpectedExit: ProgramExit | undefined;
 
   constructor(options: ProgramOptions) {
     this.#options = options;
@@ -60,9 +65,20 @@ export class ProgramProcess {
     return this.#exit;
   }
 
+  /** The first exit that `stop` did not ask for. A later start does not clear it. */
+  get unexpectedExit(): ProgramExit | undefined {
+    return this.#unexpectedExit;
+  }
+
+  /** Later starts run this program with the same arguments, as after an upgrade. */
+  replaceProgram(program: string): void {
+    this.#options = { ...this.#options, program };
+  }
+
   start(): void {
     if (this.#child !== undefined) throw new Error("it runs already");
-    const { program, words, directory, environment, user } = this.#options;
+    this.#isStopping = false;
+    const { program, words, directory, environment, user, logFile } = this.#options;
     const child = spawn(program, words, {
       cwd: directory,
       env: { ...process.env, ...environment },
@@ -73,12 +89,16 @@ export class ProgramProcess {
     running.add(child);
     const keep = (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString("utf8")).slice(-logBytesMax);
+      if (logFile !== undefined) appendFileSync(logFile, chunk);
     };
     child.stdout?.on("data", keep);
     child.stderr?.on("data", keep);
     this.#exit = new Promise((resolve) => {
       const ended = (exit: ProgramExit) => {
         running.delete(child);
+        if (!this.#isStopping) this.#unexpectedExit ??= exit;
+        const record = { ts: new Date(), msg: "process exited", ...exit, requested: this.#isStopping };
+        if (logFile !== undefined) appendFileSync(logFile, `${JSON.stringify(record)}\n`);
         if (this.#child === child) this.#child = undefined;
         resolve(exit);
       };
@@ -105,6 +125,7 @@ export class ProgramProcess {
   async stop(signal: "SIGTERM" | "SIGKILL" | "SIGINT" = "SIGTERM", withinMs = hangMs): Promise<ProgramExit> {
     const child = this.#child;
     if (child === undefined) return this.#exit;
+    this.#isStopping = true;
     child.kill(signal);
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<"late">((resolve) => {

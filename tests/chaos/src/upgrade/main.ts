@@ -1,0 +1,53 @@
+// Upgrades a cluster of the last release to this checkout, member by member and under load.
+// RELEASED_BINARY names a launcher of that release; without it, the release is built from git.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { memberBinary } from "@quorate/tests-compat";
+import { ChaosCluster } from "../chaos-cluster.js";
+import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
+import { finish } from "../finish.js";
+import { buildRelease, hasCommit } from "./build-release.js";
+
+const release = "b2d5f8c";
+const seed = Number(process.env.SEED ?? 1);
+
+let released = process.env.RELEASED_BINARY;
+if (released === undefined) {
+  if (!hasCommit(release)) {
+    console.log(`SKIPPED the rolling upgrade: this clone does not have commit ${release}`);
+    console.log("0 passed, 0 failed, 1 skipped");
+    process.exit(0);
+  }
+  const directory = mkdtempSync(join(tmpdir(), "quorate-release-"));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  released = buildRelease(release, directory);
+}
+finish("upgrade", seed, await upgrade(released));
+
+async function upgrade(binary: string): Promise<ChaosReport> {
+  // With so short a log, a member that was down catches up from a snapshot of the other version.
+  const flags = ["--snapshot-count=50", "--snapshot-catchup-entries=20"];
+  await using cluster = await ChaosCluster.start({ size: 3, binary, flags, flagsOf: alternateFrontThreads });
+  const loop = new ChaosLoop(cluster, { seed, print: console.log });
+  for (const member of cluster.members) {
+    await loop.inject(`upgrade ${member.name}`, async () => {
+      const exit = await member.process.stop("SIGTERM");
+      if (exit.code !== 0 && exit.signal !== "SIGTERM") throw new Error(`${member.name}: ${JSON.stringify(exit)}`);
+      member.process.replaceBinary(memberBinary());
+      return { victims: [member], needsElection: false };
+    });
+    // In each mix of versions, every member leads once while another one is killed and catches up.
+    for (const [index, leader] of cluster.members.entries()) {
+      if (loop.report.problems.length > 0) return loop.report;
+      const victim = cluster.members.at(index - 1) ?? leader;
+      await loop.inject(`${leader.name} leads, ${victim.name} is killed`, async () => {
+        await cluster.moveLeader(leader);
+        await cluster.kill(victim);
+        return { victims: [victim], needsElection: false };
+      });
+      if (member === cluster.members.at(-1)) break;
+    }
+  }
+  return loop.report;
+}

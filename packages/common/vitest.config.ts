@@ -1,6 +1,3 @@
-import { defineConfig } from "vitest/config";
+import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-// Limits that only a test that hangs meets, however busy the machine is.
-export default defineConfig({
-  test: { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 600_000 } } },
-});
+export default sharedConfig();

@@ -1,12 +1,6 @@
-import { defineConfig } from "vitest/config";
+import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-// Benchmarks measure what is shipped: built files are loaded by Node itself, not through the test runner's module wrappers.
-// Limits that only a test that hangs meets, however busy the machine is.
-export default defineConfig({
-  test: {
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
-    expect: { poll: { timeout: 600_000 } },
-    server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
-  },
+export default sharedConfig({
+  // Benchmarks measure what is shipped: Node loads built files itself, without the test runner's module wrappers.
+  server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
 });

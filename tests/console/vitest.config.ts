@@ -1,6 +1,3 @@
-import { defineConfig } from "vitest/config";
+import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-// Limits that only a test that hangs meets. A million keys are written while the other files run.
-export default defineConfig({
-  test: { testTimeout: 600_000, hookTimeout: 600_000 },
-});
+export default sharedConfig();

@@ -60,7 +60,7 @@ describe("KeySet", () => {
           (endOf(asked) !== undefined || ends.includes(undefined));
         expect(new KeySet(granted).hasRange(asked)).toBe(isCovered);
       }),
-      { seed: 11, numRuns: 2000 },
+      { numRuns: 2000 },
     );
   });
 });

@@ -428,7 +428,7 @@ describe.each([
           await pair.close().catch(() => {});
         }
       }),
-      { numRuns, seed: 20261122 },
+      { numRuns },
     );
   });
 });

@@ -179,7 +179,7 @@ describe("RecentKeys", () => {
           }
         }
       }),
-      { seed: 7, numRuns: 100 },
+      { numRuns: 100 },
     );
   });
 });

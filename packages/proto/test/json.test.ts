@@ -88,7 +88,7 @@ describe("fromJson", () => {
           expect(fromJson(name, JSON.parse(JSON.stringify(json)) as JsonValue)).toStrictEqual(message);
         },
       ),
-      { numRuns: 20, seed: 10 },
+      { numRuns: 20 },
     );
   });
 

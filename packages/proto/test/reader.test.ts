@@ -46,7 +46,7 @@ describe("damaged bytes", () => {
         const bytes = codecOf(name).encode(message);
         for (let end = 0; end < Math.min(bytes.length, 300); end++) outcome(name, bytes.subarray(0, end));
       }),
-      { numRuns: 3, seed: 7 },
+      { numRuns: 3 },
     );
   });
 
@@ -58,7 +58,7 @@ describe("damaged bytes", () => {
         for (const [at, value] of list) if (bytes.length > 0) bytes[at % bytes.length] = value;
         outcome(name, bytes);
       }),
-      { numRuns: 30, seed: 8 },
+      { numRuns: 30 },
     );
   });
 
@@ -69,7 +69,7 @@ describe("damaged bytes", () => {
         const inside = Uint8Array.of(...behind, ...bytes, ...behind);
         expect(outcome(name, inside, behind.length, behind.length + bytes.length)).toStrictEqual(alone);
       }),
-      { numRuns: 60, seed: 9 },
+      { numRuns: 60 },
     );
   });
 

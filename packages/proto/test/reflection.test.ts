@@ -30,7 +30,7 @@ describe("protobufjs", () => {
         const bytes = codec.encode(message);
         expect(Uint8Array.from(type.encode(toReflected(name, message as Properties)).finish())).toEqual(bytes);
       }),
-      { numRuns: 40, seed: 5 },
+      { numRuns: 40 },
     );
   });
 
@@ -42,7 +42,7 @@ describe("protobufjs", () => {
         const bytes = codec.encode(message);
         expect(fromReflected(name, type.decode(bytes) as unknown as Properties)).toStrictEqual(message);
       }),
-      { numRuns: 40, seed: 6 },
+      { numRuns: 40 },
     );
   });
 });

@@ -17,7 +17,7 @@ describe("every message", () => {
         codec.write(message, writer);
         expect(writer.take().subarray(3)).toEqual(bytes);
       }),
-      { numRuns: 60, seed: 3 },
+      { numRuns: 60 },
     );
   });
 
@@ -36,7 +36,7 @@ describe("every message", () => {
         expect(Object.keys(codec.decode(codec.encode(message)) as object)).toEqual(keys);
         expect(Object.keys(codec.create(message) as object)).toEqual(keys);
       }),
-      { numRuns: 5, seed: 4 },
+      { numRuns: 5 },
     );
   });
 });

@@ -23,7 +23,6 @@ describe("varints", () => {
       fc.property(fc.maxSafeNat(), (value) => {
         expect(written((writer) => writer.counter(value))).toEqual(written((writer) => writer.int64(BigInt(value))));
       }),
-      { seed: 1 },
     );
   });
 

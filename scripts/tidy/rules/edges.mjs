@@ -89,6 +89,8 @@ function isDeclared(manifest, name, part) {
 
 function checkRelative(file, directory, { specifier, line }, report) {
   const target = resolveRelative(file, specifier);
+  // Test settings are the workspace's, like tsconfig.base.json.
+  if (file === `${directory}/vitest.config.ts` && target === "scripts/testing/shared-config.mjs") return;
   if (directory !== undefined && !target.startsWith(`${directory}/`)) {
     report(file, line, "deep-import", `${specifier} leaves the package: import it by its name`);
   } else if (directory === undefined && /^(packages|apps|tests)\/[^/]+\/(src|test)\//.test(target)) {

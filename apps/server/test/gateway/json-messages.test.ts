@@ -2,7 +2,6 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { JsonMessages } from "../../src/gateway/json-messages.js";
 
-const seed = Number(process.env.SEED ?? 21);
 const numRuns = Number(process.env.RUNS ?? 300);
 const text = (messages: readonly Uint8Array[]): string[] => messages.map((one) => Buffer.from(one).toString());
 
@@ -32,7 +31,7 @@ describe("JsonMessages", () => {
           expect([messages.isBroken, messages.heldBytes]).toEqual([false, 0]);
         },
       ),
-      { seed, numRuns },
+      { numRuns },
     );
   });
 
@@ -46,7 +45,7 @@ describe("JsonMessages", () => {
         expect(messages.heldBytes).toBeLessThanOrEqual(20);
         if (messages.isBroken) expect(messages.push(Buffer.from("{}"))).toEqual([]);
       }),
-      { seed, numRuns },
+      { numRuns },
     );
   });
 });

@@ -40,7 +40,7 @@ describe("jsonPieces", () => {
         const { wire, json } = route.response;
         expect([...jsonPieces(route, message, bytesMax)].join("")).toBe(json.format(wire.decode(message) as object));
       }),
-      { seed: 31, numRuns: 200 },
+      { numRuns: 200 },
     );
   });
 });

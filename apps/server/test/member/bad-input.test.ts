@@ -112,7 +112,6 @@ const waitsForOthers = /^\/v3(?:lockpb\.Lock\/Lock|electionpb\.Election\/Campaig
 
 describe("malformed requests", () => {
   it("are refused by every method, and the member lives", async () => {
-    const seed = Math.floor(Math.random() * 2 ** 31);
     const harness = await mustStart({ options: { requestTimeoutMs: 7000 } });
     const unanswered = new Set<FakeUnary | FakeStream>();
     const property = fc.asyncProperty(fc.nat(), anyMessage, async (which, message) => {
@@ -130,7 +129,7 @@ describe("malformed requests", () => {
       } else if (route.kind === "unary" && !call.isOver && !waitsForOthers.test(route.path)) unanswered.add(call);
       else call.cancel();
     });
-    await fc.assert(property, { seed, numRuns: 3000, endOnFailure: true });
+    await fc.assert(property, { numRuns: 3000, endOnFailure: true });
     await harness.advance(20_000);
     for (const call of unanswered) expect([call.path, call.isOver]).toEqual([call.path, true]);
     const { alarms } = await harness.must("Maintenance/Alarm", {});

@@ -4,7 +4,6 @@ import { HistoryRun } from "../model/run-history.js";
 import { histories, type Operation } from "../model/operations.js";
 import { Harness } from "../support/harness.js";
 
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31));
 const runs = Number(process.env.RUNS ?? 60);
 
 const shrinks = process.env.SHRINK !== undefined;
@@ -42,12 +41,12 @@ type Details = Readonly<{
 }>;
 
 describe("a member under random histories", () => {
-  it(`answers as the model does (seed ${seed})`, async () => {
+  it("answers as the model does", async () => {
     let steps = 0;
     const property = fc.asyncProperty(histories, fc.nat(), async (history, harnessSeed) => {
       steps += await runHistory(history, harnessSeed);
     });
-    const details = await fc.check(property, { seed, numRuns: runs, endOnFailure: !shrinks });
+    const details = await fc.check(property, { numRuns: runs, endOnFailure: !shrinks });
     if (details.failed) throw new Error(reportOf(details), { cause: details.errorInstance });
     expect(steps).toBeGreaterThan(runs * 15);
   });

@@ -27,7 +27,6 @@ describe("seqOfRevision", () => {
           expect(at(found)).toBe(kept.find((row) => row.main >= revision)?.seq ?? seq + 1);
         }
       }),
-      { seed: 1 },
     );
   });
 

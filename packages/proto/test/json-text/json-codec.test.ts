@@ -36,7 +36,7 @@ describe("format", () => {
         expect(JSON.parse(written)).toEqual(expected);
         expect(jsonCodecOf(name).parse(written)).toStrictEqual(fromJson(name, expected));
       }),
-      { numRuns: 20, seed: 11 },
+      { numRuns: 20 },
     );
   });
 
@@ -81,7 +81,6 @@ describe("parse", () => {
         expect(decodeAny(written)).toEqual(value);
         expect(decodeBase64(written)).toEqual(value);
       }),
-      { seed: 13 },
     );
   });
 

@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { jsonCodecOf, ProtoError, toJson } from "../../src/index.js";
 import { messageArbitrary } from "../message-arbitrary.js";
 
-const seed = Number(process.env.SEED ?? 12);
 const numRuns = Number(process.env.RUNS ?? 300);
 const name = "etcdserverpb.TxnRequest";
 const codec = jsonCodecOf(name);
@@ -45,7 +44,7 @@ describe("random texts", () => {
         const ends = [...json.matchAll(/\}/g)].map(({ index }) => json.slice(0, index + 1));
         expect(ends.some(isJson)).toBe(true);
       }),
-      { numRuns, seed },
+      { numRuns },
     );
   });
 
@@ -54,7 +53,7 @@ describe("random texts", () => {
       fc.property(fc.jsonValue({ maxDepth: 8 }), (value) => {
         expect(isTaken(JSON.stringify({ unknown: value }, undefined, 1))).toBe(true);
       }),
-      { numRuns, seed },
+      { numRuns },
     );
   });
 });

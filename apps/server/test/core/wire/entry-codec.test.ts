@@ -114,7 +114,7 @@ describe("signEntry", () => {
         if (header.ID === 0n) return; // left out by the encoder, never given away
         expect(Buffer.from(signed)).toEqual(Buffer.from(InternalRaftRequest.encode({ put, header })));
       }),
-      { seed: 5, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 });

@@ -48,6 +48,7 @@ export class InlineWal implements Wal {
 
   release(upTo: LogIndex): void {
     if (!this.#isOpen()) return;
+    if (this.#log.isDiskFull) return this.#log.release(upTo); // It may free the space that is waited for.
     this.#releaseUpTo = upTo;
     this.#schedule();
   }
@@ -57,19 +58,30 @@ export class InlineWal implements Wal {
     this.#isClosed = true;
     return new Promise((resolve) => {
       this.#closing = resolve;
-      this.#schedule();
+      if (this.#log.isDiskFull) this.#abandon();
+      else this.#schedule();
     });
   }
 
   stats(): WalStats {
-    const { segmentCount: segments, offset: segmentBytes } = this.#log;
-    return { segments, segmentBytes, pendingAppends: this.#pending.count, ...this.#pending.totals };
+    const { segmentCount: segments, offset: segmentBytes, isDiskFull } = this.#log;
+    return { segments, segmentBytes, pendingAppends: this.#pending.count, ...this.#pending.totals, isDiskFull };
   }
 
   /** The disk has failed: nothing is acknowledged any more. */
   fail(): void {
     this.#hasFailed = true;
     this.#closing?.();
+  }
+
+  /** A write has found the disk full. A log that is being closed does not wait for space. */
+  diskFull(): void {
+    if (this.#isClosed) this.#abandon();
+  }
+
+  #abandon(): void {
+    this.#log.close();
+    this.fail();
   }
 
   /** @returns false after a failure. @throws WalError "wal/closed". */

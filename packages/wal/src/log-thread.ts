@@ -1,24 +1,30 @@
 import process from "node:process";
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { LogIndex } from "@quorate/common";
+import { noSpaceRetryMs } from "./disk-space.js";
 import { segmentName } from "./format.js";
-import { RealDisk, type RealDiskFile } from "./real-disk.js";
-import { type Segment, SegmentLog } from "./segment-log.js";
+import { identifyFile, RealDisk } from "./real-disk.js";
+import { type Segment, SegmentLog, type SegmentLogPorts } from "./segment-log.js";
 import { SharedReportsWriter } from "./shared-reports.js";
 import { SharedBatchesTaker, type TakenBatch } from "./shared-batches.js";
-import { SharedTurn } from "./shared-turn.js";
 import type { FromLogThread, LogThreadData, ToLogThread } from "./threaded-wal.js";
-import { ioError } from "./wal-error.js";
+import { ioError, removedError } from "./wal-error.js";
 
 /** The log has to have been quiet for so long before space is prepared while no one waits for it. */
 const quietMs = 20;
+
+/** An idle log checks this often that its segment still has its name. */
+const idleCheckMs = 1000;
+
+const pause = new Int32Array(new SharedArrayBuffer(4));
 
 /** The thread blocks: on its disk, and on the owner's signal. It has no use for an event loop. */
 class LogThread {
   readonly #data: LogThreadData;
   readonly #batches: SharedBatchesTaker;
   readonly #reports: SharedReportsWriter;
-  readonly #turn: SharedTurn;
+  /** The step that has found the disk full. */
+  #retry: (() => void) | undefined;
   #isOver = false;
   #isClosing = false;
   #releaseUpTo: LogIndex | undefined;
@@ -27,16 +33,11 @@ class LogThread {
     this.#data = data;
     this.#batches = new SharedBatchesTaker(data.control);
     this.#reports = new SharedReportsWriter(data.reports);
-    this.#turn = new SharedTurn(data.turn);
   }
 
   run(): void {
     try {
-      const log = this.#open();
-      // The owner may have written meanwhile.
-      this.#turn.takeBack(log.place);
-      send({ kind: "opened" });
-      this.#loop(log);
+      this.#loop(this.#open());
     } catch (error) {
       if (!this.#isOver) this.#fail(error);
     }
@@ -46,59 +47,65 @@ class LogThread {
     const { options, tail, spaceUpTo } = this.#data;
     const disk = new RealDisk({ skipsCache: !options.unsafeNoSync });
     const last = tail.segments.at(-1) as Segment;
-    const file = disk.open(`${options.directory}/${segmentName(last.sequence, last.firstIndex)}`, "write");
+    const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
+    if (identifyFile(path) === undefined) throw removedError(path);
+    const file = disk.open(path, "write");
     // Only a new segment needs it, and loading it takes a start longer than opening the log.
     const randomUint32 = (): number => process.getBuiltinModule("node:crypto").randomBytes(4).readUInt32LE();
-    const failed = (error: unknown): void => this.#fail(error);
-    const ports = { disk, monotonicMs: () => performance.now(), randomUint32, failed };
+    const ports: SegmentLogPorts = {
+      disk,
+      monotonicMs: () => performance.now(),
+      randomUint32,
+      identify: identifyFile,
+      waitForSpace: (retry) => {
+        this.#retry = retry;
+      },
+      spaceChanged: ({ isFull }) => send({ kind: "space", isFull }),
+      failed: (error) => this.#fail(error),
+    };
     return new SegmentLog(options, ports, tail, { file, spaceUpTo });
   }
 
   #loop(log: SegmentLog): void {
     const receive = (): void => this.#receive();
-    let hasSpaceToPrepare = true;
+    // Not before the first batch: on a nearly full disk the database needs the space to open.
+    let hasSpaceToPrepare = false;
     let patienceMs = quietMs;
     while (!this.#isOver) {
       const { signal } = this.#batches;
       receive();
+      if (this.#retry !== undefined) {
+        this.#retryAfterPause(log, this.#retry);
+        continue;
+      }
       const batch = this.#batches.take(receive);
       if (batch !== undefined) {
         this.#write(log, batch);
         hasSpaceToPrepare = true;
         patienceMs = quietMs;
-        if (log.isSpaceShort) log.prepareSpace();
+        if (!log.isDiskFull && log.isSpaceShort) log.prepareSpace();
       } else if (this.#releaseUpTo !== undefined) {
         log.release(this.#releaseUpTo);
         this.#releaseUpTo = undefined;
       } else if (this.#isClosing) {
         log.sync(() => this.#finish(log));
-      } else {
-        const { offset } = log;
-        const isWoken = this.#sleep(log, signal, hasSpaceToPrepare ? patienceMs : undefined);
-        // The owner has used some of the space meanwhile.
-        if (log.offset !== offset) hasSpaceToPrepare = true;
-        if (isWoken) continue;
-        this.#lend(log);
-        hasSpaceToPrepare = log.prepareSpace();
-        this.#turn.takeBack(log.place);
+      } else if (!this.#batches.wait(signal, hasSpaceToPrepare ? patienceMs : idleCheckMs)) {
+        if (hasSpaceToPrepare) hasSpaceToPrepare = log.prepareSpace();
+        else log.checkName();
         patienceMs = 0;
       }
     }
   }
 
-  /** Waits for work. Meanwhile the owner may write by itself. @returns false when the time is over. */
-  #sleep(log: SegmentLog, signal: number, timeoutMs: number | undefined): boolean {
-    this.#lend(log);
-    const isWoken = this.#batches.wait(signal, timeoutMs);
-    this.#turn.takeBack(log.place);
-    return isWoken;
-  }
-
-  /** Lets the owner write, where a sync of data is all that a write needs. */
-  #lend(log: SegmentLog): void {
-    const { file, sequence, firstIndex, roomUpTo } = log.last;
-    const descriptor = (file as RealDiskFile).settledDescriptor;
-    if (descriptor !== undefined) this.#turn.leave(log.place, { sequence, firstIndex, roomUpTo, descriptor });
+  #retryAfterPause(log: SegmentLog, retry: () => void): void {
+    if (this.#isClosing) return this.#finish(log);
+    // A release may free the space that is waited for.
+    if (this.#releaseUpTo !== undefined) log.release(this.#releaseUpTo);
+    this.#releaseUpTo = undefined;
+    // New appends do not shorten the pause.
+    Atomics.wait(pause, 0, 0, noSpaceRetryMs);
+    this.#retry = undefined;
+    retry();
   }
 
   #receive(): void {

@@ -1,11 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { assert, type Disk, type DiskFile, type LogIndex } from "@quorate/common";
+import { logSpaceChange, noSpaceRetryMs } from "./disk-space.js";
 import { encodeSegmentHeader, putBatchHead, segmentHeaderBytes, segmentName } from "./format.js";
 import { InlineWal } from "./inline-wal.js";
 import { Instruments } from "./instruments.js";
 import { type LogReading, readLog } from "./read-log.js";
-import { RealDisk, RealDiskFile } from "./real-disk.js";
+import { identifyFile, RealDisk, RealDiskFile } from "./real-disk.js";
 import { rewriteTail } from "./rewrite-tail.js";
 import { type LogTail, openingBatch, type Segment, SegmentLog, type SegmentLogOptions } from "./segment-log.js";
 import { nextSegmentFile, SpaceAhead } from "./space-ahead.js";
@@ -66,20 +67,29 @@ function start(
   if (settings.fillAhead) {
     assert(file instanceof RealDiskFile, "a log with its own thread is on the machine's disk");
     const spaceUpTo = prepareSpace(settings, tail, { disk, file });
-    return new ThreadedWal(
-      settings,
-      { tail, file, spaceUpTo },
-      { instruments, flush: ports.flush, fatal: ports.fatal },
-    );
+    file.close(); // The thread opens it again.
+    return new ThreadedWal(settings, { tail, spaceUpTo }, { ...ports, instruments });
   }
   const randomUint32 = (): number => ports.random?.integer(0, 0xffffffff) ?? randomBytes(4).readUInt32LE();
   const failed = (error: Error): void => {
     wal.fail();
     ports.fatal(error);
   };
+  const spaceChanged = (change: { isFull: boolean }): void => {
+    logSpaceChange(ports.logger, settings.directory, change);
+    if (change.isFull) wal.diskFull();
+  };
   const log = new SegmentLog(
     settings,
-    { disk, monotonicMs: () => ports.clock.monotonicMs(), randomUint32, failed },
+    {
+      disk,
+      monotonicMs: () => ports.clock.monotonicMs(),
+      randomUint32,
+      identify: disk instanceof RealDisk ? identifyFile : undefined,
+      waitForSpace: (retry) => void ports.clock.after(noSpaceRetryMs, retry),
+      spaceChanged,
+      failed,
+    },
     tail,
     { file, spaceUpTo: tail.offset },
   );

@@ -10,6 +10,7 @@ import {
   readdirSync,
   readSync,
   renameSync,
+  statSync,
   unlinkSync,
   writeSync,
   writevSync,
@@ -64,8 +65,24 @@ export class RealDisk implements Disk {
   }
 }
 
+/**
+ * Identifies the file that a path leads to. An open file keeps its inode number to itself.
+ * @returns undefined when the path leads to nothing.
+ * @throws the system's error when it cannot tell.
+ */
+export function identifyFile(path: string): string | undefined {
+  try {
+    const { dev, ino } = statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR" || code === "ESTALE") return undefined;
+    throw error;
+  }
+}
+
 /** Writes all bytes, or throws the reason. */
-export function writeAt(descriptor: number, bytes: Uint8Array, position: number): void {
+function writeAt(descriptor: number, bytes: Uint8Array, position: number): void {
   let written = 0;
   while (written < bytes.length) {
     written += writeSync(descriptor, bytes, written, bytes.length - written, position + written);

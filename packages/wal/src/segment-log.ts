@@ -3,7 +3,7 @@ import { BatchBuffer } from "./batch-buffer.js";
 import { batchRecordBytes, encodeSegmentHeader, segmentHeaderBytes, segmentName } from "./format.js";
 import { SpaceAhead } from "./space-ahead.js";
 import type { WalSnapshot } from "./wal.js";
-import { ioError, type WalError } from "./wal-error.js";
+import { ioError, isNoSpace, removedError, type WalError } from "./wal-error.js";
 import { WritePlace, type WrittenBatch } from "./write-place.js";
 
 /** A segment on disk. */
@@ -36,9 +36,18 @@ export type SegmentLogPorts = Readonly<{
   disk: Disk;
   monotonicMs: () => number;
   randomUint32: () => number;
+  /** See `identifyFile`. Absent on a disk from which nothing disappears. */
+  identify?: ((path: string) => string | undefined) | undefined;
+  /** The disk is full: `retry` has to be called after a pause, unless the log is closed first. */
+  waitForSpace: (retry: () => void) => void;
+  /** The log has begun or ceased to wait for free space. */
+  spaceChanged: (change: { isFull: boolean }) => void;
   /** Called once; the log does nothing afterwards. */
   failed: (error: WalError) => void;
 }>;
+
+/** A batch is acknowledged only if the segment was found under its name at most this long ago. */
+const nameCheckMs = 5;
 
 /** What a batch cost. One object for all batches: read it before the next. */
 export type BatchOutcome = { bytes: number; writeMs: number; syncMs: number | undefined };
@@ -61,6 +70,10 @@ export class SegmentLog {
   #coveredUpTo: number;
   #releasedUpTo = 0;
   #hasFailed = false;
+  #isDiskFull = false;
+  /** What the name of the last segment led to when it was opened. */
+  #identity: string | undefined;
+  #nameCheckedMs = Number.NEGATIVE_INFINITY;
 
   /** `last.file` is the last segment, whose bytes up to `tail.offset` have been synced; it has its space up to `last.spaceUpTo`. */
   constructor(
@@ -79,6 +92,12 @@ export class SegmentLog {
     this.#coveredUpTo = tail.snapshot?.index ?? 0;
     this.#ahead = new SpaceAhead(options, ports.disk);
     this.#ahead.begin(last.file, this.#fileName(), last.spaceUpTo);
+    this.#identity = ports.identify?.(this.#fileName());
+  }
+
+  /** True while a write waits for free space. */
+  get isDiskFull(): boolean {
+    return this.#isDiskFull;
   }
 
   get segmentCount(): number {
@@ -90,30 +109,23 @@ export class SegmentLog {
     return this.#place.offset;
   }
 
-  /** Where the next batch goes. */
-  get place(): WritePlace {
-    return this.#place;
-  }
-
-  /** The last segment, and up to where batches find their space in it. */
-  get last(): Segment & { file: DiskFile; roomUpTo: number } {
-    const roomUpTo = Math.min(this.#ahead.filledUpTo, this.#options.segmentBytesMax - 1);
-    const { sequence, firstIndex } = this.#last();
-    return { sequence, firstIndex, file: this.#file, roomUpTo };
-  }
-
   /** Writes one batch. `done` runs when it is as durable as asked; `ready` when the next may be written, after a cut if one was due. */
   write(batch: WrittenBatch, mustSync: boolean, done: (outcome: BatchOutcome) => void, ready: () => void): void {
     if (this.#hasFailed) return;
-    const outcome = this.#outcome;
     const began = this.#ports.monotonicMs();
     this.#seal(batch);
-    try {
-      this.#file.write(this.#place.offset, [batch.bytes.subarray(0, batch.used)]);
-    } catch (error) {
-      this.#fail("write", this.#fileName(), error);
-      return;
-    }
+    const write = (): void => this.#file.write(this.#place.offset, [batch.bytes.subarray(0, batch.used)]);
+    this.#whenSpace("write", undefined, write, () => this.#finishBatch(batch, mustSync, began, done, ready));
+  }
+
+  #finishBatch(
+    batch: WrittenBatch,
+    mustSync: boolean,
+    began: number,
+    done: (outcome: BatchOutcome) => void,
+    ready: () => void,
+  ): void {
+    const outcome = this.#outcome;
     this.#place.offset += batch.used;
     this.#ahead.wrote(batch.used);
     outcome.bytes = batch.used;
@@ -121,6 +133,8 @@ export class SegmentLog {
     outcome.writeMs = written - began;
     outcome.syncMs = undefined;
     const finish = (): void => {
+      this.checkName();
+      if (this.#hasFailed) return;
       done(outcome);
       if (this.#place.offset >= this.#options.segmentBytesMax) this.#cut(ready);
       else ready();
@@ -133,6 +147,19 @@ export class SegmentLog {
       outcome.syncMs = this.#ports.monotonicMs() - written;
       finish();
     });
+  }
+
+  /**
+   * Ends the log if the last segment's name no longer leads to the open file. Writes and syncs of
+   * such a file succeed, but the next start would not find them.
+   */
+  checkName(): void {
+    const { identify, monotonicMs } = this.#ports;
+    if (identify === undefined) return;
+    const nowMs = monotonicMs();
+    if (nowMs - this.#nameCheckedMs < nameCheckMs) return;
+    this.#nameCheckedMs = nowMs;
+    if (this.#isRemoved()) this.#end(removedError(this.#fileName()));
   }
 
   /** Makes everything written durable. */
@@ -159,13 +186,15 @@ export class SegmentLog {
       if (second.firstIndex > upTo + 1) return;
       const path = this.#path(segmentName(oldest.sequence, oldest.firstIndex));
       try {
-        // One at a time: a gap between segments would look like a lost one.
-        this.#ports.disk.remove(path);
-        this.#ports.disk.syncDirectory(this.#options.directory);
+        // An operator may have deleted it to free space.
+        if (this.#ports.disk.exists(path)) this.#ports.disk.remove(path);
       } catch (error) {
-        this.#fail("remove", path, error);
+        // A copy-on-write file system needs space to remove a file. The next release tries again.
+        if (!isNoSpace(error)) this.#fail("remove", path, error);
         return;
       }
+      // One at a time: a gap between segments would look like a lost one.
+      if (!this.#syncDirectory("remove", path)) return;
       this.#segments.shift();
     }
   }
@@ -193,10 +222,10 @@ export class SegmentLog {
     this.#hasFailed = true;
   }
 
-  #sync(done: () => void): void {
+  #sync(done: () => void, file: DiskFile = this.#file): void {
     const upTo = this.#place.offset;
     const covered = this.#snapshot?.index ?? 0;
-    this.#file.sync((failure) => {
+    file.sync((failure) => {
       if (failure !== undefined) {
         this.#fail("sync", this.#fileName(), failure);
         return;
@@ -215,70 +244,102 @@ export class SegmentLog {
   /** Ends the segment and begins the next. The old one is durable before the new one has a name: a segment that is followed is whole. */
   #cut(ready: () => void): void {
     this.sync(() => {
+      // The next segment must not be made in a directory that has taken the place of the log's.
+      if (this.#isRemoved()) return this.#end(removedError(this.#fileName()));
       const segment: Segment = {
         sequence: this.#last().sequence + 1,
         firstIndex: (this.#place.lastIndex + 1) as LogIndex,
       };
-      const { directory } = this.#options;
-      let temporary: { path: string; file: DiskFile };
-      let salt: number;
-      let chain: number;
-      let opening: BatchBuffer;
-      try {
-        temporary = this.#ahead.takeNext();
-        salt = this.#ports.randomUint32();
-        const header = encodeSegmentHeader({
-          ...segment,
-          salt,
-          previousChain: this.#place.chain,
-          previousEnd: this.#place.offset,
-        });
-        chain = header.chain;
-        opening = openingBatch(this.#metadata, this.#place.state, this.#snapshot);
+      const salt = this.#ports.randomUint32();
+      const header = encodeSegmentHeader({
+        ...segment,
+        salt,
+        previousChain: this.#place.chain,
+        previousEnd: this.#place.offset,
+      });
+      const create = (): { path: string; file: DiskFile } => {
+        const temporary = this.#ahead.takeNext();
         temporary.file.write(0, [header.bytes]);
-      } catch (error) {
-        this.#fail("cut", directory, error);
-        return;
-      }
-      const old = this.#file;
-      this.#file = temporary.file;
-      this.#place.salt = salt;
-      this.#place.chain = chain;
-      this.#place.offset = segmentHeaderBytes;
-      this.#place.durable = 0;
-      this.#writeOpening(opening, temporary.path, segment, () => {
-        old.close();
-        this.#purge();
-        ready();
+        return temporary;
+      };
+      this.#whenSpace("cut", this.#options.directory, create, (temporary) => {
+        this.#place.salt = salt;
+        this.#place.chain = header.chain;
+        this.#place.offset = segmentHeaderBytes;
+        this.#place.durable = 0;
+        this.#writeOpening(temporary, segment, ready);
       });
     });
   }
 
-  #writeOpening(opening: BatchBuffer, temporary: string, segment: Segment, done: () => void): void {
-    const { directory } = this.#options;
+  #writeOpening(temporary: { path: string; file: DiskFile }, segment: Segment, ready: () => void): void {
+    const { file } = temporary;
     const path = this.#path(segmentName(segment.sequence, segment.firstIndex));
-    const name = (): void => {
-      try {
-        this.#ports.disk.rename(temporary, path);
-        this.#ports.disk.syncDirectory(directory);
-      } catch (error) {
-        this.#fail("cut", path, error);
-        return;
-      }
+    const named = (): void => {
+      if (!this.#syncDirectory("cut", path)) return;
+      this.#file.close();
+      this.#file = file;
       this.#segments.push(segment);
-      this.#ahead.begin(this.#file, path, this.#place.offset);
-      done();
+      this.#ahead.begin(file, path, this.#place.offset);
+      this.#identity = this.#ports.identify?.(path);
+      this.#purge();
+      ready();
     };
+    const name = (): void => this.#whenSpace("cut", path, () => this.#ports.disk.rename(temporary.path, path), named);
+    const opening = openingBatch(this.#metadata, this.#place.state, this.#snapshot);
     this.#seal(opening);
+    const write = (): void => file.write(this.#place.offset, [opening.bytes.subarray(0, opening.used)]);
+    this.#whenSpace("cut", path, write, () => {
+      this.#place.offset += opening.used;
+      if (this.#options.unsafeNoSync) name();
+      else this.#sync(name, file);
+    });
+  }
+
+  /**
+   * Runs a step, again and again while the disk is full. Only for steps before a sync, which can be
+   * repeated with the same bytes: a crash in between leaves a torn batch that nobody was told of.
+   * @param path named in an error; undefined for the last segment.
+   */
+  #whenSpace<T>(operation: string, path: string | undefined, step: () => T, next: (result: T) => void): void {
+    if (this.#hasFailed) return;
+    let result: T;
     try {
-      this.#file.write(this.#place.offset, [opening.bytes.subarray(0, opening.used)]);
+      result = step();
     } catch (error) {
-      this.#fail("cut", path, error);
+      if (!isNoSpace(error) || this.#isRemoved()) return this.#fail(operation, path ?? this.#fileName(), error);
+      this.#setDiskFull(true);
+      this.#ports.waitForSpace(() => this.#whenSpace(operation, path, step, next));
       return;
     }
-    this.#place.offset += opening.used;
-    if (this.#options.unsafeNoSync) name();
-    else this.#sync(name);
+    this.#setDiskFull(false);
+    next(result);
+  }
+
+  #setDiskFull(isFull: boolean): void {
+    if (isFull === this.#isDiskFull) return;
+    this.#isDiskFull = isFull;
+    if (!isFull) this.#ahead.resume();
+    this.#ports.spaceChanged({ isFull });
+  }
+
+  /** @returns false when it has failed, which ends the log. */
+  #syncDirectory(operation: string, path: string): boolean {
+    try {
+      this.#ports.disk.syncDirectory(this.#options.directory);
+      return true;
+    } catch (error) {
+      this.#fail(operation, path, error);
+      return false;
+    }
+  }
+
+  #isRemoved(): boolean {
+    try {
+      return this.#ports.identify?.(this.#fileName()) !== this.#identity;
+    } catch {
+      return false; // A lookup that is denied or fails does not show that the file is gone.
+    }
   }
 
   #last(): Segment {
@@ -295,9 +356,13 @@ export class SegmentLog {
   }
 
   #fail(operation: string, file: string, cause: unknown): void {
+    this.#end(this.#isRemoved() ? removedError(this.#fileName()) : ioError(operation, file, cause));
+  }
+
+  #end(error: WalError): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#ports.failed(ioError(operation, file, cause));
+    this.#ports.failed(error);
   }
 }
 

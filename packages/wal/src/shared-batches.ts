@@ -60,17 +60,6 @@ export class SharedBatchesOwner {
     this.#fill((buffer) => buffer.add(batch), batch.mustSync);
   }
 
-  /** Bytes of the batch that is being filled. */
-  get filledBytes(): number {
-    return (this.#slots[Atomics.load(this.#words, Word.filling)] as BatchBuffer).used;
-  }
-
-  /** Takes what has been filled, as the thread does. Only for who may write to the log. */
-  take(): TakenBatch | undefined {
-    const taken = takeFilled(this.#words, Lock.owner);
-    return taken && { ...taken, bytes: (this.#slots[taken.slot] as BatchBuffer).bytes };
-  }
-
   /** Adds the record of a snapshot. The thread has to be woken for it. */
   addSnapshot(snapshot: WalSnapshot): void {
     this.#fill((buffer) => buffer.addSnapshot(snapshot), true);
@@ -123,10 +112,10 @@ export class SharedBatchesOwner {
 type Filled = { slot: number; used: number; appends: number; mustSync: boolean; generation: number };
 
 /** Takes the filled slot, if anything is in it, and has the other one filled from now on. */
-function takeFilled(words: Int32Array, holder: number): Filled | undefined {
+function takeFilled(words: Int32Array): Filled | undefined {
   const slot = Atomics.load(words, Word.filling);
   if (Atomics.load(words, slotWord(slot, SlotWord.appends)) === 0) return undefined;
-  lockFor(words, holder);
+  lockFor(words, Lock.thread);
   const appends = Atomics.load(words, slotWord(slot, SlotWord.appends));
   const used = Atomics.load(words, slotWord(slot, SlotWord.used));
   const mustSync = Atomics.load(words, slotWord(slot, SlotWord.mustSync)) === 1;
@@ -169,7 +158,7 @@ export class SharedBatchesTaker {
 
   /** Takes what has been filled. `receive` has to bring the messages that were sent so far. */
   take(receive: () => void): TakenBatch | undefined {
-    const taken = takeFilled(this.#words, Lock.thread);
+    const taken = takeFilled(this.#words);
     if (taken === undefined) return undefined;
     const { slot, generation, used, appends, mustSync } = taken;
     if (this.#memory[slot]?.generation !== generation) receive();

@@ -58,6 +58,12 @@ export class SharedReportsReader {
     }
   }
 
+  /** Blocks this thread until there is a report, for `timeoutMs` at most, and handles it. */
+  waitBriefly(timeoutMs: number): void {
+    Atomics.wait(this.#words, Word.written, this.#read, timeoutMs);
+    this.drain();
+  }
+
   /** Nothing is handled any more. */
   close(): void {
     this.#isOver = true;

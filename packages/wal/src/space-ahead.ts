@@ -1,4 +1,5 @@
 import type { Disk, DiskFile } from "@quorate/common";
+import { isNoSpace } from "./wal-error.js";
 
 /** Zeros written in one go: about a third of a millisecond with its sync on the disks this was measured on. */
 const sliceBytes = 256 * 1024;
@@ -104,11 +105,15 @@ export class SpaceAhead {
       this.#nextFilled = this.#fill(this.#next, this.#nextFilled);
       return true;
     } catch (error) {
-      const code = error instanceof Error && "code" in error ? error.code : undefined;
-      if (code !== "ENOSPC" && code !== "EDQUOT") throw error;
+      if (!isNoSpace(error)) throw error;
       this.#hasGivenUp = true;
       return false;
     }
+  }
+
+  /** The disk has free space again. */
+  resume(): void {
+    this.#hasGivenUp = false;
   }
 
   /** The file of the next segment, prepared or not; the caller writes its front and gives it its name. */

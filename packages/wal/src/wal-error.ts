@@ -14,6 +14,8 @@ export type WalFault =
   | { code: "wal/no-space"; file: string; operation: string }
   /** The operating system failed an operation. Nothing of the batch was acknowledged. */
   | { code: "wal/io"; file: string; operation: string; reason: string }
+  /** The segment that is being written is no longer found under its name. */
+  | { code: "wal/removed"; file: string; reason: string }
   /** The log thread ended by itself. */
   | { code: "wal/thread-ended"; reason: string }
   /** More bytes wait for the disk than the log may hold. */
@@ -33,8 +35,21 @@ export class WalError extends CodedError<WalFault> {}
 /** Names a failed operation of the operating system. */
 export function ioError(operation: string, file: string, cause: unknown): WalError {
   if (cause instanceof WalError) return cause;
-  const code = cause instanceof Error && "code" in cause ? String(cause.code) : undefined;
-  if (code === "ENOSPC" || code === "EDQUOT") return new WalError({ code: "wal/no-space", file, operation }, { cause });
+  if (isNoSpace(cause)) return new WalError({ code: "wal/no-space", file, operation }, { cause });
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new WalError({ code: "wal/io", file, operation, reason }, { cause });
+}
+
+/** Whether an error of the operating system says that the disk is full or a quota is used up. */
+export function isNoSpace(error: unknown): boolean {
+  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  return code === "ENOSPC" || code === "EDQUOT";
+}
+
+/** The error for a segment that was taken away while it was open. */
+export function removedError(file: string): WalError {
+  const reason =
+    "the WAL file or its directory was removed, renamed, replaced or unmounted while it was in use; " +
+    "put it back before the next start, or else replace the member or restore a snapshot";
+  return new WalError({ code: "wal/removed", file, reason });
 }

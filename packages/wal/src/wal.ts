@@ -72,11 +72,11 @@ export type WalPorts = Readonly<{
   /** Where salts of segments come from; the system's own source when absent. */
   random?: Random | undefined;
   /**
-   * Sends what the caller has queued for others. Called before a lone batch is written in the caller's thread, which waits
-   * for the disk then (see `LoneWriter`), and when those who waited for the batch have been told.
+   * Sends what the caller has queued for others. Called before the caller's thread blocks briefly for
+   * the log thread (see `ShortWait`), and afterwards.
    */
   flush?: (() => void) | undefined;
-  /** A write or a sync failed, or the thread died: nothing more is acknowledged, and the process has to end. */
+  /** A sync failed, a write failed for another reason than a full disk, the log was removed, or the thread died: nothing more is acknowledged, and the process has to end. */
   fatal: (error: Error) => void;
 }>;
 
@@ -94,6 +94,8 @@ export type WalStats = Readonly<{
   /** Entries and bytes written since the log was opened. */
   entries: number;
   bytes: number;
+  /** True while a write waits for free space on the disk. */
+  isDiskFull?: boolean;
 }>;
 
 /**
@@ -114,7 +116,7 @@ export interface Wal {
    * recorded snapshot covers.
    */
   release(upTo: LogIndex): void;
-  /** Waits for everything appended, syncs it and lets go of the files. */
+  /** Waits for everything appended, syncs it and lets go of the files. What waits for free space is dropped unacknowledged. */
   close(): Promise<void>;
   stats(): WalStats;
 }

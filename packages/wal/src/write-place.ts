@@ -6,9 +6,6 @@ import type { WalSnapshot } from "./wal.js";
 /** A gathered batch: records in `[0, used)`, room for the batch's front before them. */
 export type WrittenBatch = Readonly<{ bytes: Uint8Array; used: number }>;
 
-/** Numbers of a place, as they are kept in shared memory. */
-export const placeNumbers = 7;
-
 /** Where the next batch goes in a segment, and what a later segment has to repeat of those before. */
 export class WritePlace {
   salt: number;
@@ -65,28 +62,6 @@ export class WritePlace {
       }
     });
     return snapshot;
-  }
-
-  save(numbers: Float64Array): void {
-    const { salt, offset, durable, chain, batchNumber, lastIndex, state } = this;
-    numbers[0] = salt;
-    numbers[1] = offset;
-    numbers[2] = durable;
-    numbers[3] = chain;
-    numbers[4] = batchNumber;
-    numbers[5] = lastIndex;
-    numbers[6] = state?.length ?? -1;
-  }
-
-  load(numbers: Float64Array, state: Uint8Array): void {
-    this.salt = numbers[0] as number;
-    this.offset = numbers[1] as number;
-    this.durable = numbers[2] as number;
-    this.chain = numbers[3] as number;
-    this.batchNumber = numbers[4] as number;
-    this.lastIndex = numbers[5] as LogIndex;
-    const length = numbers[6] as number;
-    this.state = length < 0 ? undefined : state.slice(0, length);
   }
 }
 

@@ -30,7 +30,7 @@ function append({ wal, done }: Harness, index: number, data = "x".repeat(100)): 
 describe("a disk that fails", () => {
   const failures: [string, DiskOperation["kind"], string, Partial<WalFault>][] = [
     ["a write", "write", "EIO", { code: "wal/io", operation: "write" }],
-    ["a write on a full disk", "write", "ENOSPC", { code: "wal/no-space", operation: "write" }],
+    ["a sync on a full disk", "sync", "ENOSPC", { code: "wal/no-space", operation: "sync" }],
     ["a sync", "sync", "EIO", { code: "wal/io", operation: "sync" }],
   ];
   for (const [title, kind, code, fault] of failures) {
@@ -64,14 +64,14 @@ describe("a disk that fails", () => {
   for (const [title, isIt] of cuts) {
     it(`ends the log when the next segment cannot be begun: ${title}`, async () => {
       const harness = await start();
-      harness.disk.failWhen((operation) => (isIt(operation) ? "ENOSPC" : undefined));
+      harness.disk.failWhen((operation) => (isIt(operation) ? "EIO" : undefined));
       append(harness, 1, "x".repeat(3000));
       await harness.clock.advance(10);
       append(harness, 2);
       await harness.clock.advance(10);
       // The batch that filled the segment is safe; the one behind the cut is not.
       expect(harness.done).toEqual(["1"]);
-      expect(harness.faults.map((fault) => fault.code)).toEqual(["wal/no-space"]);
+      expect(harness.faults.map((fault) => fault.code)).toEqual(["wal/io"]);
       harness.disk.failWhen(() => undefined);
       harness.disk.killProcess();
       const { clock, disk } = harness;
@@ -82,6 +82,48 @@ describe("a disk that fails", () => {
       wal.append({ entries: [buildEntry(2)], mustSync: true }, () => harness.done.push("2"));
       await clock.advance(20);
       expect(harness.done).toEqual(["1", "2"]);
+    });
+  }
+
+  const beforeSync: typeof cuts = [
+    ["writing a batch", ({ kind }) => kind === "write"],
+    ...cuts.filter(([title]) => !title.startsWith("syncing")),
+  ];
+  for (const [title, isIt] of beforeSync) {
+    const fill = async (code: string): Promise<Harness> => {
+      const harness = await start();
+      harness.disk.failWhen((operation) => (isIt(operation) ? code : undefined));
+      append(harness, 1, "x".repeat(3000));
+      await harness.clock.advance(10);
+      append(harness, 2);
+      await harness.clock.advance(5000);
+      expect(harness.done).not.toContain("2");
+      expect(harness.wal.stats().isDiskFull).toBe(true);
+      return harness;
+    };
+    const reopen = async ({ disk, clock }: Harness): Promise<string[]> => {
+      const opening = mustOpen({ directory: "/wal", segmentBytesMax: 2000 }, { disk, clock });
+      await clock.advance(20);
+      return (await opening).recovered.entries.map(({ index }) => String(index));
+    };
+
+    it.each(["ENOSPC", "EDQUOT"])(`waits for space after %s and then goes on: ${title}`, async (code) => {
+      const harness = await fill(code);
+      harness.disk.failWhen(() => undefined);
+      await harness.clock.advance(200);
+      expect([harness.done, harness.faults, harness.wal.stats().isDiskFull]).toEqual([["1", "2"], [], false]);
+      harness.disk.crash();
+      expect(await reopen(harness)).toEqual(["1", "2"]);
+    });
+
+    it(`can be closed while it waits for space, and keeps what it acknowledged: ${title}`, async () => {
+      const harness = await fill("ENOSPC");
+      await harness.wal.close();
+      harness.disk.failWhen(() => undefined);
+      await harness.clock.advance(200);
+      expect(harness.faults).toEqual([]);
+      expect(harness.done).not.toContain("2");
+      expect(await reopen(harness)).toEqual(harness.done);
     });
   }
 

@@ -1,125 +1,98 @@
-import { rmSync } from "node:fs";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
 import type { LogIndex } from "@quorate/common";
 import type { WalError } from "../src/index.js";
-import { LoneWriter } from "../src/lone-writer.js";
 import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text } from "./fixtures.js";
 
-/** Counts the threads that this one starts. The disk seems to take no time, since a slow one is a reason to start one. */
-function countThreads(): { started: number } {
-  const threads = { started: 0 };
-  const count = (): void => {
-    threads.started += 1;
-  };
-  process.on("worker", count);
-  vi.spyOn(performance, "now").mockReturnValue(0);
-  onTestFinished(() => {
-    process.off("worker", count);
-    vi.restoreAllMocks();
+const lastSegment = (directory: string): string =>
+  `${directory}/${readdirSync(directory)
+    .filter((name) => name.endsWith(".wal"))
+    .sort()
+    .at(-1)}`;
+
+const removals: Record<string, (directory: string) => void> = {
+  "its directory is removed": (directory) => rmSync(directory, { recursive: true }),
+  "its directory is renamed": (directory) => renameSync(directory, `${directory}.old`),
+  "its directory is replaced by a copy": (directory) => {
+    renameSync(directory, `${directory}.old`);
+    cpSync(`${directory}.old`, directory, { recursive: true });
+  },
+  "an empty directory takes its place, as after an unmount": (directory) => {
+    renameSync(directory, `${directory}.old`);
+    mkdirSync(directory);
+  },
+  "its last segment is removed": (directory) => rmSync(lastSegment(directory)),
+};
+
+describe.each([true, false])("a log with thread: %s", (thread) => {
+  it.each(Object.entries(removals))("ends and acknowledges nothing more when %s", async (_, remove) => {
+    const directory = `${temporaryDirectory()}/wal`;
+    const failures: WalError[] = [];
+    const fatal = (error: Error): void => void failures.push(error as WalError);
+    const { wal } = await mustOpen({ directory, thread }, { fatal });
+    await append(wal, [buildEntry(1)]);
+    remove(directory);
+    await new Promise((resolve) => setTimeout(resolve, 10)); // The name is checked once in 5 ms at most.
+    const acknowledged: number[] = [];
+    wal.append({ entries: [buildEntry(2)], mustSync: true }, () => acknowledged.push(2));
+    await wal.close();
+    expect(failures.map(({ fault }) => fault.code)).toEqual(["wal/removed"]);
+    expect(failures[0]?.message).toContain("removed, renamed, replaced or unmounted");
+    expect(acknowledged).toEqual([]);
   });
-  return threads;
-}
+
+  it("goes on when somebody has deleted a segment that is no longer needed", async () => {
+    const directory = `${temporaryDirectory()}/wal`;
+    const settings = { directory, thread, segmentBytesMax: 1000, segmentsKept: 1 };
+    const { wal } = await mustOpen(settings);
+    const first = lastSegment(directory);
+    await append(wal, [buildEntry(1, "x".repeat(1000))]);
+    await saveSnapshot(wal, 1, "one");
+    rmSync(first);
+    wal.release(1 as LogIndex);
+    await append(wal, [buildEntry(2)]);
+    await wal.close();
+    const { wal: again, recovered } = await mustOpen(settings);
+    await again.close();
+    expect([text(recovered.snapshot?.data), ...shown(recovered.entries)]).toEqual(["one", "2=entry 2"]);
+  });
+});
 
 describe("the log thread", () => {
-  it("ends the log when the disk fails it, tells why, and acknowledges nothing more", async () => {
+  it("notices a removed log while nothing is appended", async () => {
     const directory = `${temporaryDirectory()}/wal`;
-    let fail: (error: Error) => void = () => {};
-    const failed = new Promise<Error>((resolve) => {
-      fail = resolve;
-    });
-    let failures = 0;
-    const fatal = (error: Error): void => {
-      failures += 1;
-      fail(error);
-    };
-    const { wal } = await mustOpen({ directory, thread: true, segmentBytesMax: 10_000 }, { fatal });
-    // Too much for its owner, so the log has its thread from now on. The next entry waits until there is a second segment.
-    await append(wal, [buildEntry(1, "x".repeat(40_000))]);
-    await append(wal, [buildEntry(2)]);
-    rmSync(directory, { recursive: true });
-    const acknowledged: number[] = [];
-    // The first fills the segment; its successor cannot be made any more.
-    wal.append({ entries: [buildEntry(3, "x".repeat(10_000))], mustSync: true }, () => acknowledged.push(3));
-    const error = (await failed) as WalError;
-    wal.append({ entries: [buildEntry(4)], mustSync: true }, () => acknowledged.push(4));
-    await wal.close();
-    expect(error.fault).toMatchObject({ code: "wal/io", operation: "cut" });
-    expect(error.message).toContain("ENOENT");
-    expect(acknowledged).toEqual([3]);
-    expect(failures).toBe(1);
-  });
-
-  it("is not started for a log that holds little, which is as complete when it is opened again", async () => {
-    const settings = { directory: `${temporaryDirectory()}/wal`, thread: true };
-    const threads = countThreads();
-    const { wal } = await mustOpen(settings);
-    const done: number[] = [];
-    for (const index of [1, 2]) wal.append({ entries: [buildEntry(index)], mustSync: true }, () => done.push(index));
-    expect(done).toEqual([]);
-    await append(wal, [buildEntry(3)], "term 1");
-    expect(done).toEqual([1, 2]);
-    await saveSnapshot(wal, 2, "two");
-    wal.release(2 as LogIndex);
-    await append(wal, [], "term 2", false);
-    await append(wal, []);
-    await append(wal, [], undefined, false);
-    wal.append({ entries: [buildEntry(4)], mustSync: false }, () => done.push(4));
-    await wal.close();
-    expect(done).toEqual([1, 2, 4]);
-    const { wal: again, recovered } = await mustOpen(settings);
-    await again.close();
-    expect([text(recovered.snapshot?.data), text(recovered.state)]).toEqual(["two", "term 2"]);
-    expect(shown(recovered.entries)).toEqual(["3=entry 3", "4=entry 4"]);
-    expect(threads.started).toBe(0);
-  });
-
-  it("has its owner send what it has to say before it waits for the disk, and what follows from the write", async () => {
-    const said: string[] = [];
-    const settings = { directory: `${temporaryDirectory()}/wal`, thread: true };
-    const { wal } = await mustOpen(settings, { flush: () => said.push("sent") });
-    await new Promise<void>((resolve) =>
-      wal.append({ entries: [buildEntry(1)], mustSync: true }, () => {
-        said.push("written");
-        queueMicrotask(resolve);
-      }),
-    );
-    await wal.close();
-    expect(said).toEqual(["sent", "written", "sent"]);
-  });
-
-  it("is started beside an owner that goes on writing, and takes the snapshot over that was written before", async () => {
-    const settings = {
-      directory: `${temporaryDirectory()}/wal`,
-      thread: true,
-      segmentBytesMax: 200_000,
-      segmentsKept: 1,
-    };
-    const threads = countThreads();
-    const { wal } = await mustOpen(settings);
+    const failure = Promise.withResolvers<Error>();
+    const { wal } = await mustOpen({ directory, thread: true }, { fatal: failure.resolve });
     await append(wal, [buildEntry(1)]);
-    await saveSnapshot(wal, 1, "one");
-    for (let index = 2; index <= 300; index++) await append(wal, [buildEntry(index, "x".repeat(1000))]);
-    expect(threads.started).toBe(1);
-    await wal.close();
-    const { wal: again, recovered } = await mustOpen(settings);
-    await again.close();
-    expect(text(recovered.snapshot?.data)).toBe("one");
-    expect(recovered.entries.map(({ index }) => index)).toEqual(Array.from({ length: 299 }, (_, i) => i + 2));
+    rmSync(lastSegment(directory));
+    expect(await failure.promise).toMatchObject({ fault: { code: "wal/removed" } });
   });
 
-  it("is not needed to end the log when its owner cannot write", async () => {
-    const failures: Error[] = [];
-    const threads = countThreads();
-    const options = { directory: `${temporaryDirectory()}/wal`, thread: true };
-    const { wal } = await mustOpen(options, { fatal: (error) => failures.push(error) });
-    vi.spyOn(LoneWriter.prototype, "write").mockImplementation(() => {
-      throw new Error("broken");
-    });
-    const done: number[] = [];
-    for (const index of [1, 2]) wal.append({ entries: [buildEntry(index)], mustSync: true }, () => done.push(index));
-    await wal.close();
-    expect([failures.map(String), done, threads.started]).toEqual([["Error: broken"], [], 0]);
-  });
+  it("keeps the order of single appends and bursts, across segments", async () => {
+    const step = fc.record({ appends: fc.constantFrom(1, 1, 1, 1, 2, 9), bytes: fc.constantFrom(10, 300, 40_000) });
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
+        const settings = { directory: `${temporaryDirectory()}/wal`, thread: true, segmentBytesMax: 300_000 };
+        const { wal } = await mustOpen(settings);
+        const lengths: number[] = [];
+        for (const { appends, bytes } of steps) {
+          const waiting: Promise<void>[] = [];
+          for (let i = 0; i < appends; i++) {
+            lengths.push(bytes);
+            waiting.push(append(wal, [buildEntry(lengths.length, "x".repeat(bytes))]));
+          }
+          await Promise.all(waiting);
+        }
+        await wal.close();
+        const { wal: again, recovered } = await mustOpen(settings);
+        await again.close();
+        expect(recovered.repairedBytes).toBe(0);
+        expect(recovered.entries.map((entry) => entry.data.length)).toEqual(lengths);
+      }),
+      { seed: 11, numRuns: 4 },
+    );
+  }, 60_000);
 
   it("gathers what arrives while it is busy", async () => {
     const { wal } = await mustOpen({

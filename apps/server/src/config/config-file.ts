@@ -1,20 +1,21 @@
 import { readSavedText } from "@quorate/common";
-import { parseDocument, type YAMLParseError } from "yaml";
+import { type Document, parseDocument, visit, type YAMLParseError } from "yaml";
 import type { Given } from "./parse-flags.js";
-import { type SettingName, settingNames, settingOf } from "./settings.js";
+import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
+import { readPlainValue } from "./plain-value.js";
 
 /** Reads a whole file. @throws the system's error, with its `code`. */
 export type ReadFile = (path: string) => Uint8Array;
 
 /** What a file says. `plain` mistakes are written to stderr as they are, the others become log lines. */
 export type ParsedFile =
-  | { kind: "file"; given: Given; unknownKeys: readonly string[] }
+  | { kind: "file"; given: Given; unknownKeys: readonly string[]; isEmpty: boolean }
   | { kind: "invalid"; error: string }
   | { kind: "plain"; text: string }
   | { kind: "panic"; text: string };
 
 /** Settings that etcd keeps in another struct while it reads a file, which its messages name. */
-const textSettings: ReadonlySet<SettingName> = new Set<SettingName>([
+const textSettings: ReadonlySet<AcceptedName> = new Set<AcceptedName>([
   "listen-peer-urls",
   "listen-client-urls",
   "listen-client-http-urls",
@@ -46,23 +47,49 @@ export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
   const [mistake] = document.errors;
   if (mistake !== undefined)
     return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${yamlReason(mistake)}` };
-  const root: unknown = document.toJS() ?? {};
+  let root: unknown;
+  try {
+    root = document.toJS() ?? {};
+  } catch (error) {
+    // Aliases are resolved only now: one may lack its anchor.
+    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${(error as Error).message}` };
+  }
   if (typeOf(root) !== "object") return wrongType(typeOf(root), "Go value of type embed.configYAML");
-  return readSettings(root as Readonly<Record<string, unknown>>);
+  return readSettings(root as Readonly<Record<string, unknown>>, asWritten(document));
 }
 
-function readSettings(root: Readonly<Record<string, unknown>>): ParsedFile {
-  const given = new Map<SettingName, unknown>();
+/** The document with each number, date and truth value as the text that the file has for it. */
+function asWritten(document: Document): unknown {
+  const copy = document.clone();
+  visit(copy, {
+    Scalar: (place, scalar) => {
+      if (place !== "key" && scalar.value !== null && typeof scalar.value !== "string") scalar.value = scalar.source;
+    },
+  });
+  return copy.toJS();
+}
+
+function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unknown): ParsedFile {
+  const given = new Map<AcceptedName, unknown>();
   const urlMistakes: string[] = [];
-  for (const name of settingNames) {
-    const { file, fileKey } = settingOf(name);
+  for (const name of acceptedNames) {
+    const setting = syntaxOf(name);
+    const { file, fileKey } = setting;
     if (fileKey === "") continue;
     const key = fileKey ?? name;
     const found = at(root, key.split("."));
     if (found.kind === "absent") continue;
     if (found.kind === "wrong")
       return wrongType(typeOf(found.json), `${fieldOf(name, found.key)} of type ${structOf(found.key)}`);
-    const parsed = file.read(found.json);
+    let parsed = file.read(found.json);
+    if (parsed === undefined) {
+      // Templates write an empty text where they have no value.
+      if (found.json === "") continue;
+      const written = at(writtenRoot, key.split("."));
+      const plain = written.kind === "found" ? readPlainValue(setting, written.json) : undefined;
+      // The mistake in a list is in one of its parts. Any other value is refused for its type.
+      if (plain?.kind === "value" || file.parts !== undefined) parsed = plain;
+    }
     if (parsed === undefined) return wrongValue(found.json, fieldOf(name, key), file.type);
     if (parsed.kind === "value") given.set(name, parsed.value);
     else if (file.isUrls === true)
@@ -72,10 +99,11 @@ function readSettings(root: Readonly<Record<string, unknown>>): ParsedFile {
   }
   const [mistake] = urlMistakes;
   if (mistake !== undefined) return { kind: "plain", text: mistake };
-  return { kind: "file", given, unknownKeys: unknownKeys(root, "") };
+  return { kind: "file", given, unknownKeys: unknownKeys(root, ""), isEmpty: Object.keys(root).length === 0 };
 }
 
-const knownKeys: readonly string[] = settingNames.map((name) => settingOf(name).fileKey ?? name);
+/** The keys of all settings that a file can have, with dots between nested ones. */
+const knownKeys: readonly string[] = acceptedNames.map((name) => syntaxOf(name).fileKey ?? name);
 
 /** Keys that no setting is read from, with dots between nested ones. */
 function unknownKeys(object: Readonly<Record<string, unknown>>, parent: string): readonly string[] {
@@ -138,7 +166,7 @@ const structures: readonly (readonly [prefix: string, structure: string])[] = [
   ["discovery-config.", "DiscoveryConfig.Config"],
 ];
 
-function fieldOf(name: SettingName, key: string): string {
+function fieldOf(name: AcceptedName, key: string): string {
   const outer = textSettings.has(name) ? "configYAML.configJSON" : "configYAML.Config";
   const structure = structures.find(([prefix]) => key.startsWith(prefix))?.[1] ?? outer;
   return `Go struct field ${structure}.${key}`;
@@ -150,7 +178,7 @@ function structOf(key: string): string {
 }
 
 /** etcd calls the one by the name of the other in this message. */
-function urlsTitle(name: SettingName): string {
+function urlsTitle(name: AcceptedName): string {
   return name === "advertise-client-urls" ? "advertise-peer-urls" : name;
 }
 

@@ -2,7 +2,8 @@ import type { LogLine } from "./log-line.js";
 import type { Given } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
 import { strayCharacter } from "./stray-characters.js";
-import { type SettingName, settingNames, settingOf } from "./settings.js";
+import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
+import { withoutSecret } from "./secrets.js";
 
 /** Variables of a process, in their order. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -20,14 +21,14 @@ const prefix = "ETCD_";
 const versionVariable = "ETCD_VERSION";
 
 /** The variable of a setting: `ETCD_DATA_DIR` for `data-dir`. */
-export function variableOf(name: SettingName): string {
+export function variableOf(name: AcceptedName): string {
   return `${prefix}${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
 /** Takes settings from variables that are not given as flags. Variables that begin with `ETCD_` and mean nothing are only warned of. */
 export function parseEnvironment(environment: Environment, flags: Given): ParsedEnvironment {
   const logs: LogLine[] = [];
-  const given = new Map<SettingName, unknown>();
+  const given = new Map<AcceptedName, unknown>();
   const used = new Set<string>();
   const errors: string[] = [];
   const version = environment[versionVariable];
@@ -36,18 +37,18 @@ export function parseEnvironment(environment: Environment, flags: Given): Parsed
     const fields = { key: versionVariable, value: version };
     logs.push({ level: "warn", message: "cannot set special environment variable", fields });
   }
-  for (const name of settingNames) {
+  for (const name of acceptedNames) {
     const variable = variableOf(name);
     const text = environment[variable] ?? "";
     if (flags.has(name) || used.has(variable) || text === "") continue;
     used.add(variable);
-    const parsed = settingOf(name).parse(text);
+    const parsed = syntaxOf(name).parse(text);
     if (parsed.kind === "invalid") {
       errors.unshift(`invalid value ${JSON.stringify(text)} for ${variable}: ${parsed.reason}${strayCharacter(text)}`);
       continue;
     }
     given.set(name, parsed.value);
-    const fields = { "variable-name": variable, "variable-value": text };
+    const fields = { "variable-name": variable, "variable-value": withoutSecret(name, text) };
     logs.push({ level: "info", message: "recognized and used environment variable", fields });
   }
   const { lines, conflict } = reportRest(environment, used, flags);
@@ -72,7 +73,7 @@ function reportRest(
     }
     if (variable.startsWith(prefix)) {
       lines.push({ level: "warn", message: "unrecognized environment variable", fields });
-      const nearest = nearestName(variable.slice(prefix.length), settingNames);
+      const nearest = nearestName(variable.slice(prefix.length), acceptedNames);
       if (nearest === undefined || variableOf(nearest) === variable) continue;
       const message = "an environment variable that means nothing is called nearly as one that does";
       lines.push({ level: "info", message, fields: { ...fields, "did-you-mean": variableOf(nearest) } });

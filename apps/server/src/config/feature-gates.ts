@@ -39,7 +39,13 @@ const names = Object.keys(gates) as readonly FeatureGate[];
 export function featureGates(help: string): Setting<GateSettings> {
   const read = (json: unknown): Parsed<GateSettings> | undefined =>
     typeof json === "string" ? parseGates(json) : undefined;
-  return { default: new Map(), help, isBoolean: false, parse: parseGates, file: { type: "string", read } };
+  return {
+    default: new Map(),
+    help,
+    isBoolean: false,
+    parse: parseGates,
+    file: { type: "string", read, parts: "pairs" },
+  };
 }
 
 function parseGates(text: string): Parsed<GateSettings> {

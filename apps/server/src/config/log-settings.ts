@@ -27,11 +27,7 @@ const streams: readonly string[] = ["default", "stderr", "stdout", "systemd/jour
 export function parseLogSettings(settings: Settings): ParsedLogSettings {
   const outputs = settings["log-outputs"];
   if (settings.logger !== "zap") {
-    const reason =
-      settings.logger === "capnslog"
-        ? "--logger=capnslog is removed in v3.5"
-        : `unknown logger option ${JSON.stringify(settings.logger)}`;
-    return { kind: "invalid", error: reason };
+    return { kind: "invalid", error: `unknown logger option ${JSON.stringify(settings.logger)}` };
   }
   if (outputs.length > 1 && outputs.includes("default")) {
     return { kind: "invalid", error: 'multi logoutput for "default" is not supported yet' };
@@ -41,7 +37,7 @@ export function parseLogSettings(settings: Settings): ParsedLogSettings {
   const level = parseLevel(settings["log-level"]);
   if (level === undefined)
     return { kind: "panic", text: `unrecognized level: ${JSON.stringify(settings["log-level"])}` };
-  const format = settings["log-format"];
+  const format = settings["log-format"] || "json";
   if (format !== "json" && format !== "console") {
     return { kind: "invalid", error: `unknown log format: ${format}, supported values json, console` };
   }

@@ -1,9 +1,10 @@
 import { strayCharacter } from "./stray-characters.js";
 import { nearestName } from "./nearest-name.js";
-import { ignoredFlags, type SettingName, settingNames, settingOf, settings } from "./settings.js";
+import { type AcceptedName, acceptedNames, isFormerName, syntaxOf } from "./former-settings.js";
+import { ignoredFlags, settings } from "./settings.js";
 
 /** Values that were given, by setting. */
-export type Given = ReadonlyMap<SettingName, unknown>;
+export type Given = ReadonlyMap<AcceptedName, unknown>;
 
 /** What the words of a command line say. `usage` is a mistake that is answered with the usage text; `more` are hints and further mistakes. */
 export type ParsedFlags =
@@ -16,7 +17,7 @@ export type ParsedFlags =
  * ends them, and so does `--`.
  */
 export function parseFlags(argv: readonly string[]): ParsedFlags {
-  const given = new Map<SettingName, unknown>();
+  const given = new Map<AcceptedName, unknown>();
   const rest = [...argv];
   const mistakes: string[] = [];
   const hints: string[] = [];
@@ -33,10 +34,10 @@ export function parseFlags(argv: readonly string[]): ParsedFlags {
     const name = equals < 0 ? body : body.slice(0, equals);
     const attached = equals < 0 ? undefined : body.slice(equals + 1);
     if (ignoredFlags.includes(name)) continue;
-    if (!isSettingName(name)) {
+    if (!isAccepted(name)) {
       if (name === "help" || name === "h") return { kind: "help" };
       mistakes.push(`flag provided but not defined: -${name}`);
-      const nearest = nearestName(name, settingNames);
+      const nearest = nearestName(name, acceptedNames);
       if (nearest !== undefined) hints.push(`-${name}: did you mean --${nearest}?`);
       // The word behind it may be its value, and is no reason to stop looking for mistakes.
       if (attached === undefined && rest[0]?.startsWith("-") === false) rest.shift();
@@ -50,18 +51,18 @@ export function parseFlags(argv: readonly string[]): ParsedFlags {
   return { kind: "flags", given, positional: rest };
 }
 
-function isSettingName(name: string): name is SettingName {
-  return Object.hasOwn(settings, name);
+function isAccepted(name: string): name is AcceptedName {
+  return Object.hasOwn(settings, name) || isFormerName(name);
 }
 
 /** Takes one flag's value, the next word where it has none attached. @returns what is wrong with it, if anything. */
 function take(
-  given: Map<SettingName, unknown>,
-  name: SettingName,
+  given: Map<AcceptedName, unknown>,
+  name: AcceptedName,
   attached: string | undefined,
   rest: string[],
 ): string | undefined {
-  const setting = settingOf(name);
+  const setting = syntaxOf(name);
   const text = attached ?? (setting.isBoolean ? "true" : rest.shift());
   if (text === undefined) return `flag needs an argument: -${name}`;
   const parsed = setting.parse(text);

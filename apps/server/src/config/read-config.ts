@@ -7,7 +7,9 @@ import type { LogLine } from "./log-line.js";
 import { defaultLogSettings, type LogSettings, parseLogSettings } from "./log-settings.js";
 import { type Given, type ParsedFlags, parseFlags } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
-import { defaultSettings, type SettingName, settingNames, type Settings } from "./settings.js";
+import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
+import { type Source, translateFormer } from "./translate-former.js";
+import { defaultSettings, type SettingName, type Settings } from "./settings.js";
 import { checkStart } from "./start-checks.js";
 import { flagsText, type Runtime, usageText, versionText } from "./usage.js";
 import { unsetAdvertiseError, validate, warningsOf } from "./validate.js";
@@ -37,7 +39,12 @@ export type ConfigExit = Readonly<{
 /** A member is to run; the lines are to be logged first. */
 export type ConfigRun = Readonly<{ kind: "run"; config: Config; lines: readonly LogLine[] }>;
 
-type Sources = { given: Given; isFromFile: boolean; lines: readonly LogLine[] };
+type Sources = {
+  given: Given;
+  isFromFile: boolean;
+  sourceOf: (name: AcceptedName) => Source;
+  lines: readonly LogLine[];
+};
 
 /** Turns words, variables and a file into one configuration, or says how the program ends instead. Pure but for `readFile`. */
 export function readConfig(input: ConfigInput): ConfigRun | ConfigExit {
@@ -78,13 +85,21 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";
   const lines: readonly LogLine[] = [
     { level: "info", message, fields: { path } },
-    ...file.unknownKeys.map((key): LogLine => {
-      const nearest = nearestName(key, settingNames);
-      const fields = nearest === undefined ? { key } : { key, "did-you-mean": nearest };
-      return { level: "warn", message: "the configuration file has a key that means nothing", fields };
-    }),
+    ...(file.isEmpty ? [{ level: "warn", message: emptyFileMessage, fields: { path } } as const] : []),
+    ...file.unknownKeys.map(unknownKeyLine),
   ];
-  return { given: file.given, isFromFile: true, lines };
+  return { given: file.given, isFromFile: true, sourceOf: () => "file", lines };
+}
+
+const emptyFileMessage = "the configuration file is empty; all settings have their defaults";
+
+/** Names the key that was probably meant. That of many flags is nested, and some flags have none. */
+function unknownKeyLine(key: string): LogLine {
+  const nearest = nearestName(key, acceptedNames);
+  const meant = nearest === undefined ? undefined : (syntaxOf(nearest).fileKey ?? nearest);
+  const hint = meant === "" ? { reason: `--${nearest} can only be a flag or a variable` } : { "did-you-mean": meant };
+  const fields = meant === undefined ? { key } : { key, ...hint };
+  return { level: "warn", message: "the configuration file has a key that means nothing", fields };
 }
 
 function gatherEnvironment(environment: Environment, flags: Given): Sources | ConfigExit {
@@ -92,7 +107,8 @@ function gatherEnvironment(environment: Environment, flags: Given): Sources | Co
   if (variables.conflict) return end({ exitCode: 1, lines: variables.logs });
   const [error, ...others] = variables.errors;
   if (error !== undefined) return refused(error, [...variables.logs, ...others.map(wrongToo)], defaultLogSettings);
-  return { given: new Map([...flags, ...variables.given]), isFromFile: false, lines: variables.logs };
+  const sourceOf = (name: AcceptedName): Source => (variables.given.has(name) ? "variable" : "flag");
+  return { given: new Map([...flags, ...variables.given]), isFromFile: false, sourceOf, lines: variables.logs };
 }
 
 /** The usage text behind the first mistake, as etcd has it, and then what else there is to say. */
@@ -102,20 +118,22 @@ function usageOf({ message, more }: Extract<ParsedFlags, { kind: "usage" }>): st
 }
 
 function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
-  const { given, isFromFile } = sources;
+  const { isFromFile } = sources;
+  const { given, ...former } = translateFormer(sources.given, sources.sourceOf);
   const isGiven = (name: SettingName): boolean => given.has(name);
   const settings = withDefaults(given, isFromFile);
   const parsedLog = parseLogSettings(settings);
   if (parsedLog.kind === "panic")
     return end({ exitCode: 2, stderr: `panic: ${parsedLog.text}\n`, lines: sources.lines });
   const broken = [
+    ...former.errors,
     ...(parsedLog.kind === "invalid" ? [parsedLog.error] : []),
     ...validate(settings, (name) => !isFromFile && isGiven(name)),
   ];
   const start = checkStart(settings, input.readFile);
   const [error, ...others] = [...broken, ...start.errors];
   const log = parsedLog.kind === "log" ? parsedLog.log : defaultLogSettings;
-  const lines = [...sources.lines];
+  const lines = [...sources.lines, ...former.lines];
   if (parsedLog.kind === "log") lines.push(...warningsOf(settings, isGiven), ...warnWithoutEffect(settings, isGiven));
   if (broken.length === 0) lines.push(...start.lines);
   // etcd names one mistake at a time. Its line comes last, as it does there.

@@ -23,6 +23,8 @@ export type FileForm<Value> = Readonly<{
   read: (json: unknown) => Parsed<Value> | undefined;
   /** True for values whose form is checked on its own, with the message `unexpected error setting up`. */
   isUrls?: boolean;
+  /** What the flag's value has between its commas. A file may have a list instead, or a mapping for `name=value` pairs. */
+  parts?: "words" | "pairs";
 }>;
 
 const value = <Value>(one: Value): Parsed<Value> => ({ kind: "value", value: one });
@@ -32,9 +34,15 @@ const readString = (json: unknown): string | undefined => (typeof json === "stri
 type Common = Readonly<{ fileKey?: string }>;
 
 /** Any text. */
-export function text(fallback: string, help: string, common: Common = {}): Setting<string> {
+export function text(
+  fallback: string,
+  help: string,
+  options: Common & Pick<FileForm<string>, "parts"> = {},
+): Setting<string> {
+  const { parts, ...common } = options;
   const read = (json: unknown): Parsed<string> | undefined => (typeof json === "string" ? value(json) : undefined);
-  return { default: fallback, help, isBoolean: false, parse: value, file: { type: "string", read }, ...common };
+  const file = { type: "string", read, ...(parts === undefined ? {} : { parts }) };
+  return { default: fallback, help, isBoolean: false, parse: value, file, ...common };
 }
 
 /**
@@ -136,7 +144,8 @@ export function words(
     const given = readString(json);
     return given === undefined ? undefined : parse(given);
   };
-  const file = isTextInFile === true ? { type: "string", read: readText } : { type: "[]string", read: readList };
+  const form = isTextInFile === true ? { type: "string", read: readText } : { type: "[]string", read: readList };
+  const file = { ...form, parts: "words" } as const;
   return { default: fallback, help, isBoolean: false, parse, file, ...(fileKey === undefined ? {} : { fileKey }) };
 }
 
@@ -158,7 +167,7 @@ export function urls(fallback: readonly string[], help: string): Setting<readonl
     help,
     isBoolean: false,
     parse,
-    file: { type: "string", read, isUrls: true },
+    file: { type: "string", read, isUrls: true, parts: "words" },
   };
 }
 
@@ -174,7 +183,7 @@ export function origins(help: string): Setting<readonly string[]> {
     const given = readString(json);
     return given === undefined ? undefined : parse(given);
   };
-  return { default: all, help, isBoolean: false, parse, file: { type: "string", read } };
+  return { default: all, help, isBoolean: false, parse, file: { type: "string", read, parts: "words" } };
 }
 
 function withoutRepeats(list: readonly MemberUrl[]): readonly MemberUrl[] {

@@ -78,7 +78,7 @@ const clustering = {
     [peerUrl],
     "List of this member's peer URLs to advertise to the rest of the cluster.",
   ),
-  "initial-cluster": text(`default=${peerUrl}`, "Initial cluster configuration for bootstrapping."),
+  "initial-cluster": text(`default=${peerUrl}`, "Initial cluster configuration for bootstrapping.", { parts: "pairs" }),
   "initial-cluster-state": choice(
     "new",
     ["new", "existing"],
@@ -129,7 +129,7 @@ const clustering = {
   "auto-compaction-mode": text("periodic", "Interpret 'auto-compaction-retention' one of: periodic|revision."),
   "v2-deprecation": choice(
     "write-only",
-    ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
+    ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
     "Deprecated and without effect.",
     { isList: true },
   ),

@@ -2,6 +2,7 @@ import { formatGoDuration, type LogFields } from "@quorate/common";
 import { describeCluster, parseInitialCluster } from "@quorate/datadir";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { gateStates } from "./feature-gates.js";
+import { withoutSecret } from "./secrets.js";
 import type { Settings } from "./settings.js";
 import { parseRetention } from "./start-checks.js";
 
@@ -65,7 +66,7 @@ function isByRevision(settings: Settings): boolean {
 function discoveryFields(settings: Settings): LogFields {
   return {
     "discovery-token": settings["discovery-token"],
-    "discovery-endpoints": settings["discovery-endpoints"].join(","),
+    "discovery-endpoints": withoutSecret("discovery-endpoints", settings["discovery-endpoints"].join(",")),
     "discovery-dial-timeout": formatGoDuration(settings["discovery-dial-timeout"]),
     "discovery-request-timeout": formatGoDuration(settings["discovery-request-timeout"]),
     "discovery-keepalive-time": formatGoDuration(settings["discovery-keepalive-time"]),
@@ -75,6 +76,6 @@ function discoveryFields(settings: Settings): LogFields {
     "discovery-cert": settings["discovery-cert"],
     "discovery-key": settings["discovery-key"],
     "discovery-cacert": settings["discovery-cacert"],
-    "discovery-user": settings["discovery-user"],
+    "discovery-user": withoutSecret("discovery-user", settings["discovery-user"]),
   };
 }

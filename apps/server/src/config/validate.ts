@@ -118,7 +118,7 @@ const rules: readonly Rule[] = [
   (settings) => {
     const mode = settings["auto-compaction-mode"];
     if (mode === "periodic" || mode === "revision") return undefined;
-    return mode === "" ? "undefined auto-compaction-mode" : `unknown auto-compaction-mode ${JSON.stringify(mode)}`;
+    return `unknown auto-compaction-mode ${JSON.stringify(mode)}`;
   },
   (settings) => {
     const on = new Set(

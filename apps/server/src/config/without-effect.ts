@@ -35,6 +35,11 @@ export function warnWithoutEffect(settings: Settings, isGiven: (name: SettingNam
     gatesWithoutEffect[name],
   ]);
   return [...flags, ...gates].flatMap(([flag, reason]): readonly LogLine[] =>
-    reason === undefined ? [] : [{ level: "warn", message: "setting has no effect here", fields: { flag, reason } }],
+    reason === undefined ? [] : [withoutEffectLine(String(flag), reason)],
   );
+}
+
+/** The warning for a setting that is accepted and changes nothing. */
+export function withoutEffectLine(flag: string, reason: string): LogLine {
+  return { level: "warn", message: "setting has no effect here", fields: { flag, reason } };
 }

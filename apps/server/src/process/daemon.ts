@@ -14,6 +14,7 @@ import {
 } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
 import type { LogSettings } from "../config/log-settings.js";
+import { withoutSecrets } from "../config/secrets.js";
 import { type ConfigExit, type ConfigInput, readConfig } from "../config/read-config.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
@@ -89,7 +90,7 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
   const logger = openLogger(config.log, world);
   if (logger === undefined) return;
   writeLines(logger, result.lines);
-  logger.info("Running: ", { args: world.argv });
+  logger.info("Running: ", { args: withoutSecrets(world.argv) });
   world.onUncaught((error) => crash(world, logger, error));
   const directory = identifyDataDirectory(config.dataDir);
   writeLines(logger, directory.lines);

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { arch, availableParallelism, networkInterfaces, platform } from "node:os";
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
+import { withoutSecrets } from "../config/secrets.js";
 import type { Wait } from "../http/profiles.js";
 import type { ProcessView } from "../http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors } from "@quorate/telemetry";
@@ -62,7 +63,7 @@ export function realProcess(): ProcessWorld {
 
 /** The process as `/debug` shows it. */
 export const realProcessView: ProcessView = {
-  argv: process.argv,
+  argv: withoutSecrets(process.argv),
   memory: () => ({ ...process.memoryUsage() }),
   heapBytesMax: () => getHeapStatistics().heap_size_limit,
   fileDescriptorLimit: () => readFileDescriptors().limit,

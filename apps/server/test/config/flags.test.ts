@@ -44,7 +44,7 @@ describe("parseFlags", () => {
     [["---name=a"], "bad flag syntax: ---name=a"],
     [["--=a"], "bad flag syntax: --=a"],
     [["--experimental-x=1"], "flag provided but not defined: -experimental-x"],
-    [["--discovery=http://x"], "flag provided but not defined: -discovery"],
+    [["--proxy=maybe"], 'invalid value "maybe" for flag -proxy: invalid value'],
     [["--name"], "flag needs an argument: -name"],
     [["--pre-vote=yes"], 'invalid boolean value "yes" for -pre-vote: parse error'],
     [
@@ -72,7 +72,7 @@ describe("parseFlags", () => {
       'invalid value "http://a b:1" for flag -advertise-client-urls: parse "http://a b:1": invalid character " " in host name',
     ],
     [["--max-wals=5 "], 'invalid value "5 " for flag -max-wals: parse error (the value ends with a space)'],
-    [["--v2-deprecation=not-yet"], 'invalid value "not-yet" for flag -v2-deprecation: invalid value "not-yet"'],
+    [["--v2-deprecation=never"], 'invalid value "never" for flag -v2-deprecation: invalid value "never"'],
     [
       ["--peer-cert-allowed-cn="],
       'invalid value "" for flag -peer-cert-allowed-cn: the list names nobody, and would let nobody in',

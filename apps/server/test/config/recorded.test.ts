@@ -14,6 +14,14 @@ const later =
 /** Lines of a start that goes on, from parts that come after the configuration. */
 const laterLines = /check file permission|found invalid file|automatically generate certificates/;
 
+/** Steps that start a member here, with these warnings (`tests/compat/differences.md`). */
+const different: Readonly<Record<string, readonly string[]>> = {
+  "etcd-config-file-1 13": [],
+  "etcd-config-file-1 17": [],
+  "etcd-config-file-2 7": [],
+  "etcd-env 8": ["setting was renamed"],
+};
+
 function missingFile(path: string): never {
   throw Object.assign(new Error(path), { code: path === "/tmp/case" ? "EISDIR" : "ENOENT" });
 }
@@ -64,6 +72,14 @@ describe("readConfig", () => {
       for (const [file, text] of Object.entries(step.write ?? {})) files.set(`/tmp/case/${file}`, text);
       if (step.argv?.[0] !== "etcd" || isOtherProgram(step.argv[1])) continue;
       const title = titleOf(step);
+      const warnings = different[`${name} ${index}`];
+      if (warnings !== undefined) {
+        it(`starts unlike the recording: ${name} ${index} ${title}`, () => {
+          const result = run(step, files);
+          expect([result.kind, ...recordedForm(result.lines).map(({ msg }) => msg)]).toEqual(["run", ...warnings]);
+        });
+        continue;
+      }
       it(`answers as recorded: ${name} ${index} ${title}`, () => {
         const result = run(step, files);
         const expected = step.logs ?? [];

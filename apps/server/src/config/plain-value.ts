@@ -1,0 +1,25 @@
+import type { Parsed, Setting } from "./setting.js";
+
+/**
+ * Reads a value of a configuration file that does not have the type which etcd demands, but has one
+ * meaning only: it is read like the same text behind the setting's flag.
+ * @param written the value with each scalar as it is spelled in the file, so that `007`, `off` and
+ * `2031-03-09` are not changed by YAML's conversions.
+ * @returns undefined when the value has no such text.
+ */
+export function readPlainValue(setting: Setting<unknown>, written: unknown): Parsed<unknown> | undefined {
+  const text = textOf(setting, written);
+  if (text === undefined) return undefined;
+  // Quotes do not change the unit of a number, which is nanoseconds in a file.
+  const isNanoseconds = setting.file.type === "time.Duration" && /^-?\d+$/.test(text);
+  return setting.parse(isNanoseconds ? `${text}ns` : text);
+}
+
+function textOf({ file }: Setting<unknown>, written: unknown): string | undefined {
+  if (typeof written === "string") return written;
+  if (typeof written !== "object" || written === null) return undefined;
+  const parts = Object.entries(written);
+  if (!parts.every(([, part]) => typeof part === "string")) return undefined;
+  if (Array.isArray(written)) return file.parts !== undefined || written.length === 1 ? written.join(",") : undefined;
+  return file.parts === "pairs" ? parts.map(([key, part]) => `${key}=${part}`).join(",") : undefined;
+}

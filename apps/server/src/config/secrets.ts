@@ -1,0 +1,21 @@
+const hidden = "***";
+
+/**
+ * The value of a setting as logs and pages may show it. `--discovery-user` may be `user:password`,
+ * and so may the beginning of any URL.
+ */
+export function withoutSecret(name: string, value: string): string {
+  if (name.endsWith("password") && value !== "") return hidden;
+  if (name === "discovery-user") return value.replace(/:.+/s, `:${hidden}`);
+  return value.replaceAll(/(:\/\/[^/:@,]*):[^/,]*@/g, `$1:${hidden}@`);
+}
+
+/** A command line as logs and pages may show it. A value follows its flag after `=` or as the next word. */
+export function withoutSecrets(argv: readonly string[]): string[] {
+  return argv.map((word, index) => {
+    const [, before = ""] = /^--?([^=]+)$/.exec(argv[index - 1] ?? "") ?? [];
+    const shown = withoutSecret(before, word);
+    const [, flag, name = "", value = ""] = /^(--?([^=]+)=)(.*)$/s.exec(shown) ?? [];
+    return flag === undefined ? shown : flag + withoutSecret(name, value);
+  });
+}

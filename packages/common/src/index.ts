@@ -38,6 +38,16 @@ export {
   type SnapshotSink,
   type SnapshotSource,
 } from "./peer-network.js";
+export {
+  canonicalAddress,
+  type HostPort,
+  joinHostPort,
+  splitHostPort,
+  tcpKeepAliveMs,
+  unmappedAddress,
+  withoutZone,
+} from "./net/address.js";
+export { lookUpAddresses, lookUpNames } from "./net/name-lookup.js";
 export { RefusalLog } from "./refusal-log.js";
 export { readSavedText, type SavedText } from "./saved-text.js";
 export {

@@ -31,10 +31,10 @@ export type { BodyReader, HeaderPairs, HttpCall, HttpCallHandler, HttpCalls } fr
 export type { HttpHandler, HttpInfo } from "./http/http-handler.js";
 export type { PeerInfo } from "./http2/engine.js";
 export { defaultLimits, type Limits } from "./limits.js";
+export { bindHost, type ListenAddress, listenOn } from "./listener/bind.js";
 export { ConnectionRoom, type RoomSize } from "./listener/connection-room.js";
 export {
   createListener,
-  type ListenAddress,
   type Listener,
   type ListenerOptions,
   type ListenerPorts,

@@ -31,7 +31,7 @@ export function clientOf({ metadata, peer }: CallInfo): string {
   let client = clients.get(peer);
   if (client === undefined) {
     const program = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
-    client = clientText(peer.remoteAddress.replace(/^::ffff:/, ""), program);
+    client = clientText(peer.remoteAddress, program);
     clients.set(peer, client);
   }
   return client;

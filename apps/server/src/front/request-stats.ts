@@ -1,4 +1,4 @@
-import { formatGoDuration, type Logger, quoteGoBytes } from "@quorate/common";
+import { formatGoDuration, joinHostPort, type Logger, quoteGoBytes } from "@quorate/common";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -54,7 +54,7 @@ export function logRequestStats(
   logger[level]("request stats", {
     "start time": logTime(endedWallMs - tookMs),
     "time spent": formatGoDuration(tookMs),
-    remote: `${call.peer.remoteAddress}:${call.peer.remotePort}`,
+    remote: joinHostPort(call.peer.remoteAddress, call.peer.remotePort),
     "response type": call.path,
     "request count": stats.requests,
     "request size": stats.requestBytes,

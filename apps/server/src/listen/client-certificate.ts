@@ -1,23 +1,26 @@
 import type { X509Certificate } from "node:crypto";
-import { lookup as lookUpHost, reverse } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
-import type { Logger } from "@quorate/common";
+import {
+  canonicalAddress,
+  type Logger,
+  lookUpAddresses,
+  lookUpNames,
+  unmappedAddress,
+  withoutZone,
+} from "@quorate/common";
 import type { TlsSettings } from "../config/config.js";
 import { serialOf } from "./certificates/revocation-list.js";
 import { revocationReader } from "./revocations.js";
 
 /** How names and addresses are looked up. */
 export interface NameService {
-  /** Names of an address. Rejects when there is none. */
+  /** Names of an address. Empty, or a rejection, when there is none. */
   namesOf(address: string): Promise<readonly string[]>;
   addressesOf(name: string): Promise<readonly string[]>;
 }
 
-const systemNames: NameService = {
-  namesOf: (address) => reverse(address),
-  addressesOf: async (name) => (await lookUpHost(name, { all: true })).map(({ address }) => address),
-};
+const systemNames: NameService = { namesOf: lookUpNames, addressesOf: lookUpAddresses };
 
 /** Looks at a certificate whose chain is verified. @returns why it is refused, in etcd's words, or undefined. */
 export type CertificateCheck = (socket: TLSSocket) => string | undefined | Promise<string | undefined>;
@@ -39,7 +42,7 @@ export function clientCertificateCheck(
     const serial = revoked === undefined ? undefined : revokedSerial(certificate, revoked());
     if (serial !== undefined) return `transport: certificate serial ${serial} revoked`;
     if (!checksClientAddress || socket.remoteAddress === undefined) return undefined;
-    return whyElsewhere(certificate, socket.remoteAddress.replace(/^::ffff:/, ""), names);
+    return whyElsewhere(certificate, withoutZone(unmappedAddress(socket.remoteAddress)), names);
   };
 }
 
@@ -87,10 +90,22 @@ export async function whyElsewhere(
   return `tls: "${address}" does not match any of DNSNames [${hosts.map((host) => JSON.stringify(host)).join(" ")}]`;
 }
 
+/** Both directions are asked at once: a name server that does not respond must not delay what the hosts file knows. */
 async function isHostOf(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
-  const none = (): readonly string[] => []; // what cannot be looked up has no name, or is nobody's
-  const own = await names.namesOf(address).catch(none);
-  if (own.some((name) => hosts.some((host) => matches(host, name)))) return true;
+  const reverse = hasName(address, hosts, names);
+  const forward = hasAddress(hosts, address, names);
+  return (await Promise.race([reverse, forward])) || (await reverse) || forward;
+}
+
+/** As in etcd, a wildcard covers any depth here: `*.etcd.svc` admits `pod.peers.etcd.svc`. */
+async function hasName(address: string, hosts: readonly string[], names: NameService): Promise<boolean> {
+  const own = (await names.namesOf(address).catch(none)).map((name) => name.toLowerCase().replace(/\.$/, ""));
+  return hosts
+    .map((host) => host.toLowerCase())
+    .some((host) => own.some((name) => (host.startsWith("*.") ? name.endsWith(host.slice(1)) : name === host)));
+}
+
+async function hasAddress(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
   for (const host of hosts) {
     if (host.startsWith("*.")) continue;
     const found = await names.addressesOf(host).catch(none);
@@ -99,7 +114,10 @@ async function isHostOf(hosts: readonly string[], address: string, names: NameSe
   return false;
 }
 
-/** A name of a certificate, `*.example.com` included, and one that was looked up, which may end in a dot. */
+/** The result of a lookup that failed. */
+const none = (): readonly string[] => [];
+
+/** A name of a certificate, `*.example.com` included, and a host name, which may end in a dot. */
 function matches(host: string, name: string): boolean {
   const [pattern, wanted] = [host.toLowerCase(), name.toLowerCase().replace(/\.$/, "")];
   return pattern.startsWith("*.") ? wanted.slice(wanted.indexOf(".")) === pattern.slice(1) : wanted === pattern;
@@ -113,7 +131,7 @@ function isFor(certificate: X509Certificate, name: string): boolean {
 /** Whether a certificate in the older form of Node is for this host or address. */
 export function isNamed(certificate: PeerCertificate, name: string): boolean {
   const { hosts, addresses } = split(certificate.subjectaltname);
-  return addresses.includes(name) || hosts.some((host) => matches(host, name));
+  return addresses.includes(canonicalAddress(name) ?? name) || hosts.some((host) => matches(host, name));
 }
 
 /** The common name of a certificate in the older form of Node. */
@@ -127,5 +145,5 @@ function split(text: string | undefined): { hosts: readonly string[]; addresses:
   const all = (text ?? "").split(", ");
   const of = (kind: string): readonly string[] =>
     all.filter((name) => name.startsWith(kind)).map((name) => name.slice(kind.length));
-  return { hosts: of("DNS:"), addresses: of("IP Address:") };
+  return { hosts: of("DNS:"), addresses: of("IP Address:").map((one) => canonicalAddress(one) ?? one) };
 }

@@ -1,5 +1,5 @@
-import { lookup } from "node:dns/promises";
 import { connect, createServer } from "node:net";
+import { bindHost, listenOn } from "@quorate/transport";
 import type { ListenerPlan } from "../config/config.js";
 import { codeOf } from "../failure/system-error.js";
 
@@ -25,7 +25,7 @@ export async function canSharePorts(): Promise<boolean> {
  */
 export async function claimPort(address: Port): Promise<Port> {
   if (address.port === 0) return { ...address, port: await listenOnce(address), sharesPort: true };
-  if (address.sharesPort !== true) await bindUnseen(address);
+  if (address.sharesPort !== true) await bindHost(address.host, (host) => bindUnseen(host, address.port));
   return { ...address, sharesPort: true };
 }
 
@@ -33,9 +33,9 @@ export async function claimPort(address: Port): Promise<Port> {
  * Binds without listening: whoever waits for the port would find it open, and then be refused until
  * the threads have started. Node does that only for a socket that connects, here to where nobody can be.
  */
-async function bindUnseen({ host, port }: Port): Promise<void> {
-  const { address, family } = await lookup(host);
-  const socket = connect({ localAddress: address, localPort: port, host: family === 6 ? "::1" : "127.0.0.1", port: 0 });
+async function bindUnseen(address: string, port: number): Promise<void> {
+  const loopback = address.includes(":") ? "::1" : "127.0.0.1";
+  const socket = connect({ localAddress: address, localPort: port, host: loopback, port: 0 });
   await new Promise((resolve, reject) => {
     socket.once("connectionAttempt", () => queueMicrotask(() => socket.destroy()));
     socket.once("error", (error: NodeJS.ErrnoException) => {
@@ -45,13 +45,9 @@ async function bindUnseen({ host, port }: Port): Promise<void> {
   });
 }
 
-function listenOnce({ host, port, sharesPort = false }: Port): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once("error", reject);
-    server.listen({ host, port, reusePort: sharesPort }, () => {
-      const bound = server.address();
-      server.close(() => resolve(typeof bound === "object" && bound !== null ? bound.port : port));
-    });
-  });
+async function listenOnce(address: Port): Promise<number> {
+  const server = createServer((socket) => socket.destroy());
+  const port = await listenOn(server, address);
+  await new Promise((resolve) => server.close(resolve));
+  return port;
 }

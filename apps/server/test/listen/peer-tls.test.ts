@@ -226,6 +226,7 @@ describe("whyElsewhere", () => {
     ["its address", ["10.0.0.9", "x.y"], "10.0.0.9", undefined],
     ["the name of its address", ["one.example.com"], "10.0.0.1", undefined],
     ["a pattern for the name of its address", ["*.example.com"], "10.0.0.1", undefined],
+    ["a pattern for a domain further up", ["*.com"], "10.0.0.1", undefined],
     ["a name that has its address", ["two.example.org"], "10.0.0.2", undefined],
     [
       "only another's name",
@@ -245,4 +246,11 @@ describe("whyElsewhere", () => {
       expect(await whyElsewhere(new X509Certificate((await issue("m", hosts)).cert), address, names)).toBe(why);
     });
   }
+
+  it("does not wait for a lookup in one direction when the other has found the address", async () => {
+    const certificate = new X509Certificate((await issue("m", ["*.example.com", "two.example.org"])).cert);
+    const never = () => new Promise<string[]>(() => {});
+    expect(await whyElsewhere(certificate, "10.0.0.2", { ...names, namesOf: never })).toBeUndefined();
+    expect(await whyElsewhere(certificate, "10.0.0.1", { ...names, addressesOf: never })).toBeUndefined();
+  });
 });

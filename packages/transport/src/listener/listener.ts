@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { Clock, Logger, Meter, Random, Tracer } from "@quorate/common";
+import { type Clock, type Logger, type Meter, type Random, type Tracer, tcpKeepAliveMs } from "@quorate/common";
 import { readBare } from "../bare-socket.js";
 import type { HandledListener } from "../grpc/call.js";
 import { GrpcApplication } from "../grpc/grpc-application.js";
@@ -16,6 +16,7 @@ import { FrameReader } from "../http2/frame-reader.js";
 import { BufferPool } from "../http2/output.js";
 import { defaultLimits, type Limits } from "../limits.js";
 import { Wheel } from "../wheel.js";
+import { type ListenAddress, listenOn } from "./bind.js";
 import { ConnectionRoom } from "./connection-room.js";
 import { MetricReport } from "./metric-report.js";
 import { Refusals } from "./refusals.js";
@@ -56,11 +57,6 @@ export interface ListenerPorts {
   readonly meter: Meter;
   readonly tracer?: Tracer;
 }
-
-/** Where to listen. `port` 0 lets the system choose. With `sharesPort` other processes that ask for the same may listen there, too, where the system can do that. */
-export type ListenAddress =
-  | { readonly host: string; readonly port: number; readonly sharesPort?: boolean }
-  | { readonly path: string };
 
 /** Running counts of a listener, all its connections together. */
 export type ListenerStats = Readonly<Counts> & { readonly inputBytes: number };
@@ -155,22 +151,12 @@ class PortListener implements Listener {
   }
 
   async listen(address: ListenAddress): Promise<{ port: number }> {
-    const server = createServer({ noDelay: true, allowHalfOpen: false }, (socket) => this.take(socket));
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      const options =
-        "path" in address
-          ? { path: address.path }
-          : { host: address.host, port: address.port, reusePort: address.sharesPort === true };
-      server.listen(options, () => {
-        server.off("error", reject);
-        resolve();
-      });
-    });
+    const options = { noDelay: true, allowHalfOpen: false, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
+    const server = createServer(options, (socket) => this.take(socket));
+    const port = await listenOn(server, address);
     server.on("error", (error) => this.ports.logger.warn("listener failed", { error: error.message }));
     this.servers.push(server);
-    const bound = server.address();
-    return { port: typeof bound === "object" && bound !== null ? bound.port : 0 };
+    return { port };
   }
 
   open(): void {

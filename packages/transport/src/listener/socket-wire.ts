@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { unmappedAddress } from "@quorate/common";
 import { BareWriter } from "../bare-socket.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
@@ -45,7 +46,7 @@ export class SocketWire implements Wire {
 /** Who is at the other end of a socket. Read once: a socket forgets it when it closes. */
 export function peerOf(socket: Socket, tls: { readonly commonName: string | undefined } | undefined): PeerInfo {
   return {
-    remoteAddress: socket.remoteAddress ?? "",
+    remoteAddress: unmappedAddress(socket.remoteAddress ?? ""),
     remotePort: socket.remotePort ?? 0,
     isTls: tls !== undefined,
     commonName: tls?.commonName,

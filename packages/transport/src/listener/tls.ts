@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { createSecureContext, createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
+import { joinHostPort, unmappedAddress } from "@quorate/common";
 
 /** TLS of a listener. */
 export interface TlsOptions {
@@ -91,7 +92,7 @@ export class TlsAcceptor {
 }
 
 export function addressOf(socket: Socket): string {
-  return `${socket.remoteAddress}:${socket.remotePort}`;
+  return joinHostPort(unmappedAddress(socket.remoteAddress ?? ""), socket.remotePort ?? 0);
 }
 
 /** The connection below TLS. Node has no documented name for it; a test of a handshake that is given up notices if it ever gets another. */

@@ -1,4 +1,4 @@
-import type { ClusterId, LogFields, MemberId } from "@quorate/common";
+import { type ClusterId, joinHostPort, type LogFields, type MemberId } from "@quorate/common";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 
@@ -88,7 +88,7 @@ export function admit(call: CallInfo, identity: PeerIdentity, isRemoved: (member
       "remote-peer-server-minimum-cluster-version": given.minCluster.slice(0, 64),
       "remote-peer-cluster-id": given.cluster.slice(0, 64),
       "remote-peer-id-stream-handler": given.to.slice(0, 64),
-      "remote-addr": `${call.peer.remoteAddress}:${call.peer.remotePort}`,
+      "remote-addr": joinHostPort(call.peer.remoteAddress, call.peer.remotePort),
     },
   };
 }

@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { Clock, Logger, Random, Timer } from "@quorate/common";
+import { type Clock, joinHostPort, type Logger, type Random, type Timer, tcpKeepAliveMs } from "@quorate/common";
+import { listenOn } from "@quorate/transport";
 import { reasonOf } from "../../failure/system-error.js";
 import { type Route, Routes } from "./routes.js";
 
@@ -33,16 +34,14 @@ export class TcpGateway {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#routes = new Routes(options.routes, ports);
-    this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => void this.#carry(socket));
+    const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
+    this.#server = createServer(settings, (socket) => void this.#carry(socket));
     this.#server.maxConnections = connectionsMax;
   }
 
   /** @throws the system's error when the address cannot be listened on. */
   async start(): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen(this.#options.listen, resolve);
-    });
+    await listenOn(this.#server, this.#options.listen);
     const endpoints = this.#options.routes.map(addressOf);
     this.#logger.info("ready to proxy client requests", { endpoints });
   }
@@ -120,5 +119,5 @@ function join(one: Socket, other: Socket): void {
 
 /** As people write it. */
 export function addressOf({ host, port }: { host: string; port: number }): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+  return joinHostPort(host, port);
 }

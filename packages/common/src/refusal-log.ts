@@ -1,5 +1,5 @@
 import type { Clock } from "./clock.js";
-import type { Logger } from "./logger.js";
+import type { LogFields, Logger } from "./logger.js";
 
 const pauseMs = 10_000;
 
@@ -17,13 +17,13 @@ export class RefusalLog {
     this.#ports = ports;
   }
 
-  /** Something was refused. */
-  add(reason: string): void {
+  /** Something was refused. @param fields describe this refusal, if it is the one that is logged. */
+  add(reason: string, fields: LogFields = {}): void {
     const { clock, logger } = this.#ports;
     const nowMs = clock.monotonicMs();
     this.#count++;
     if (nowMs < this.#quietUntilMs) return;
-    logger.warn(this.#message, { error: reason, refused: this.#count });
+    logger.warn(this.#message, { ...fields, error: reason, refused: this.#count });
     this.#count = 0;
     this.#quietUntilMs = nowMs + pauseMs;
   }

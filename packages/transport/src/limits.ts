@@ -12,26 +12,32 @@ export interface Limits {
   readonly maxContinuations: number;
   /** What our SETTINGS_HEADER_TABLE_SIZE says. */
   readonly headerTableBytes: number;
-  /** Receive window of a stream; also the request bytes a handler that does not read makes us hold. */
+  /** Receive window of a new stream. A gRPC message that does not fit into its stream's window waits for admission. */
+  readonly initialWindowBytes: number;
+  /** Receive window of a stream that has used half of its initial one; also the request bytes a handler that does not read makes us hold. */
   readonly streamWindowBytes: number;
+  /** Large requests that may be arriving or being handled at once. Beyond: the next ones get no window, and new streams a smaller one. */
+  readonly admittedBytes: number;
+  /** How long a client may send nothing of an admitted message while others wait for memory. Beyond: RESOURCE_EXHAUSTED. */
+  readonly stalledRequestMs: number;
   /** Receive window of a connection. */
   readonly connectionWindowBytes: number;
-  /** Request bytes held for unfinished or unread messages, per connection and in all. Beyond: RESOURCE_EXHAUSTED for the stream. */
+  /** Request bytes held for unfinished or unread messages, per connection and in all. Flow control keeps clients below them. Beyond: RESOURCE_EXHAUSTED for the stream. */
   readonly heldBytesPerConnection: number;
   readonly heldBytesTotal: number;
   /** `send` says "full" above this many unsent bytes of a stream. */
   readonly streamHighWaterBytes: number;
-  /** Unsent reply bytes, per connection (beyond: the stream is reset) and in all (beyond: the longest stalled connection is dropped). */
+  /** Unsent reply bytes, per connection (beyond: the stream is reset) and in all (beyond: the longest stalled connection is dropped). Memory that streams share counts once. */
   readonly queuedBytesPerConnection: number;
   readonly queuedBytesTotal: number;
   /** Bytes handed to the socket and not yet taken by the system, above which no more DATA is framed. */
   readonly socketHighWaterBytes: number;
   /** The same, control replies included, above which nothing more is read from the peer. */
   readonly socketStopReadingBytes: number;
-  /** Resets (by either side) that may come at once, and how many are forgiven a second. A call that ends well forgives one. */
+  /** Resets (by either side) that may come at once, and how many are forgiven a second. A call that ends well forgives one. Cancelling an established call does not count. */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
-  /** PING, SETTINGS, PRIORITY, empty DATA, unknown frames: how many may come at once, and are forgiven a second. DATA with content forgives one. */
+  /** PING, SETTINGS, PRIORITY, empty DATA, unknown frames: how many may come at once, and are forgiven a second. DATA with content forgives one. Reactions to our output do not count. */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
   /** How long the work of a cancelled call counts as open when its handler never ends it. */
@@ -54,7 +60,7 @@ export interface Limits {
   readonly maxConnections: number;
 }
 
-/** What a listener uses where nothing else is said. The keep-alive values are etcd's. */
+/** What a listener uses where nothing else is said. The keep-alive values are etcd's, the handshake time is grpc-go's. */
 export const defaultLimits: Limits = {
   maxConcurrentStreams: 100_000,
   maxReceiveBytes: 4 * 1024 * 1024,
@@ -62,22 +68,25 @@ export const defaultLimits: Limits = {
   maxHeaderBlockBytes: 1024 * 1024,
   maxContinuations: 128,
   headerTableBytes: 4096,
+  initialWindowBytes: 64 * 1024,
   streamWindowBytes: 1024 * 1024,
-  connectionWindowBytes: 16 * 1024 * 1024,
-  heldBytesPerConnection: 64 * 1024 * 1024,
+  admittedBytes: 16 * 1024 * 1024,
+  stalledRequestMs: 5000,
+  connectionWindowBytes: 4 * 1024 * 1024,
+  heldBytesPerConnection: 128 * 1024 * 1024,
   heldBytesTotal: 512 * 1024 * 1024,
   streamHighWaterBytes: 64 * 1024,
   queuedBytesPerConnection: 64 * 1024 * 1024,
   queuedBytesTotal: 512 * 1024 * 1024,
   socketHighWaterBytes: 256 * 1024,
   socketStopReadingBytes: 1024 * 1024,
-  resetBurst: 2000,
-  resetsPerSecond: 200,
+  resetBurst: 20_000,
+  resetsPerSecond: 2000,
   idleFrameBurst: 10_000,
   idleFramesPerSecond: 1000,
   cancelledWorkMs: 30_000,
-  handshakeMs: 10_000,
-  headersMs: 10_000,
+  handshakeMs: 120_000,
+  headersMs: 60_000,
   idleMs: 120_000,
   keepAliveIntervalMs: 2 * 60 * 60 * 1000,
   keepAliveTimeoutMs: 20_000,
@@ -85,3 +94,15 @@ export const defaultLimits: Limits = {
   keepAliveWithoutStreams: false,
   maxConnections: 100_000,
 };
+
+/** Fills in the defaults. Those for held bytes grow with `maxReceiveBytes`, so that a message of that size is never refused for memory. */
+export function resolveLimits(given: Partial<Limits> = {}): Limits {
+  const { maxReceiveBytes, streamWindowBytes, initialWindowBytes } = { ...defaultLimits, ...given };
+  return {
+    ...defaultLimits,
+    heldBytesPerConnection: Math.max(defaultLimits.heldBytesPerConnection, 2 * maxReceiveBytes),
+    heldBytesTotal: Math.max(defaultLimits.heldBytesTotal, 2 * maxReceiveBytes),
+    ...given,
+    initialWindowBytes: Math.min(initialWindowBytes, streamWindowBytes),
+  };
+}

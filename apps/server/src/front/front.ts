@@ -1,7 +1,7 @@
 import { type Clock, type Logger, RefusalLog, type Timer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { ProtoError } from "@quorate/proto";
-import type { UnaryCall } from "@quorate/transport";
+import { Code, type UnaryCall } from "@quorate/transport";
 import {
   type Caller,
   type CoreLink,
@@ -266,7 +266,7 @@ export class Front {
     const call = this.#calls.get(serial);
     if (call === undefined) return; // timed out, or proposed in an earlier life of this member
     this.#calls.delete(serial);
-    if (call.isOver) return;
+    if (call.isOver) return endCancelled(call);
     if (this.recorder.isAsked(call)) {
       this.recorder.findTrailers(call, "", (trailers) => {
         if (!call.isOver) call.replyParts(parts, trailers);
@@ -285,8 +285,7 @@ export class Front {
     const call = this.#calls.get(serial);
     if (call !== undefined) {
       this.#calls.delete(serial);
-      if (!call.isOver) this.fail(call, fault);
-      return;
+      return call.isOver ? endCancelled(call) : this.fail(call, fault);
     }
     const reader = this.#chunkReaders.get(serial);
     this.#chunkReaders.delete(serial);
@@ -314,11 +313,19 @@ export class Front {
   #expire(serial: number, waitedMs: number): void {
     const call = this.#calls.get(serial);
     if (call === undefined) return;
-    if (call.isOver) return this.forget(serial);
+    if (call.isOver) {
+      endCancelled(call);
+      return this.forget(serial);
+    }
     // What gets on, such as a large range, is not given up. Its caller is looked after again.
     this.#newest().serials.push(serial);
     this.link.send({ kind: "give-up", serial, waitedMs });
   }
+}
+
+/** Tells the transport that the work of a cancelled call is over: until then it counts against the stream limit. */
+function endCancelled(call: Asker): void {
+  call.fail({ code: Code.Canceled, message: "context canceled" });
 }
 
 /**

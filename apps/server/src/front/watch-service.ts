@@ -5,10 +5,10 @@ import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
 
 /**
- * Bytes that must have left before the core is told. Far below the core's bound, so that it never
+ * Bytes that must have left before the core is told. Below the core's lowest bound, so that it never
  * waits for news it will not get.
  */
-const reportBytes = 262_144;
+const reportBytes = 32_768;
 
 /** The watch service: carries requests to the core and answers back, in order. */
 export function registerWatch(services: GrpcServices, front: Front): void {

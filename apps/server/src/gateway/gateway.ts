@@ -113,7 +113,7 @@ export class Gateway implements HttpCalls {
       local.request(message);
       local.halfClose();
     };
-    http.readBody(new WholeBody(this.#budget, call, (status) => refuse(http, refusalOf(status), common)));
+    http.readBody(new WholeBody(http, this.#budget, call, (status) => refuse(http, refusalOf(status), common)));
   }
 
   #serveMany(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {

@@ -4,11 +4,19 @@ import { type BodyReader, Code, type HttpCall, type LocalCall, type Status } fro
 import { JsonMessages } from "./json-messages.js";
 import type { Route } from "./routes.js";
 
+type Resumable = Pick<HttpCall, "resumeBody">;
+
+/** Bodies up to this size are never paused. */
+const smallBodyBytes = 16_384;
+
 /** Bodies that are being read, all together. What is sent here is held until it is whole. */
 export class BodyBudget {
   readonly bytesMax: number;
   readonly totalMax: number;
   #held = 0;
+  /** Bodies that are read on while memory is scarce, and those that wait for their turn. */
+  readonly #running = new Set<Resumable>();
+  readonly #waiting = new Set<Resumable>();
 
   /** @param limits.bytesMax of one body. @param limits.totalMax of all at once. */
   constructor(limits: { bytesMax: number; totalMax: number }) {
@@ -27,6 +35,29 @@ export class BodyBudget {
   hold(bytes: number): boolean {
     this.#held += bytes;
     return this.#held <= this.totalMax;
+  }
+
+  /**
+   * Whether more of an unfinished body may be read now. Above a quarter of the total only as many
+   * bodies go on as another quarter can hold at their largest.
+   * @returns false when it has to wait for `resumeBody`.
+   */
+  mayContinue(body: Resumable): boolean {
+    if (this.#held <= this.totalMax / 4 || this.#running.has(body)) return true;
+    const isFree = this.#running.size === 0 || (this.#running.size + 1) * this.bytesMax <= this.totalMax / 4;
+    (isFree ? this.#running : this.#waiting).add(body);
+    return isFree;
+  }
+
+  /** A body is complete or has failed, and passes on its turn. */
+  leave(body: Resumable): void {
+    this.#waiting.delete(body);
+    if (!this.#running.delete(body) && this.#held > this.totalMax / 4) return;
+    for (const next of this.#waiting) {
+      if (!this.mayContinue(next)) return;
+      this.#waiting.delete(next);
+      next.resumeBody();
+    }
   }
 }
 
@@ -56,6 +87,7 @@ function invalid(message: string): Status {
  */
 export class WholeBody implements BodyReader {
   readonly #budget: BodyBudget;
+  readonly #http: HttpCall;
   readonly #done: (body: Uint8Array) => void;
   readonly #failed: (status: Status) => void;
   #parts: Uint8Array[] = [];
@@ -63,7 +95,8 @@ export class WholeBody implements BodyReader {
   #isOver = false;
 
   /** Exactly one of the two is called, once. */
-  constructor(budget: BodyBudget, done: (body: Uint8Array) => void, failed: (status: Status) => void) {
+  constructor(http: HttpCall, budget: BodyBudget, done: (body: Uint8Array) => void, failed: (status: Status) => void) {
+    this.#http = http;
     this.#budget = budget;
     this.#done = done;
     this.#failed = failed;
@@ -76,7 +109,9 @@ export class WholeBody implements BodyReader {
     if (this.#length > this.#budget.bytesMax) this.#refuse(`the body is larger than ${this.#budget.bytesMax} bytes`);
     else if (!fits) this.#refuse("too many bytes of unfinished requests");
     else this.#parts.push(Uint8Array.prototype.slice.call(bytes));
-    return true;
+    // HTTP/2 admits large bodies by itself, before they are sent.
+    if (this.#isOver || this.#length <= smallBodyBytes || this.#http.info.protocol === "HTTP/2") return true;
+    return this.#budget.mayContinue(this.#http);
   }
 
   #refuse(message: string): void {
@@ -101,6 +136,7 @@ export class WholeBody implements BodyReader {
     this.#isOver = true;
     this.#budget.hold(-this.#length);
     this.#parts = [];
+    this.#budget.leave(this.#http);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Span } from "@opentelemetry/api";
 import type { PeerInfo } from "../http2/engine.js";
 import type { RequestHead } from "../http2/request-head.js";
-import type { Stream, StreamConsumer } from "../http2/stream.js";
+import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
 import type { WheelEntry } from "../wheel.js";
 import type { CallKind, ServerStreamHandler, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from "./call.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
@@ -15,6 +15,7 @@ import {
   deadlineExceeded,
   noRequest,
   severalRequests,
+  stalledRequest,
   tooMuchUnfinished,
   tooMuchUnread,
 } from "./violations.js";
@@ -29,6 +30,12 @@ export interface ExchangeHost {
 }
 
 const nothing = Buffer.alloc(0);
+const handled = { isHandled: true };
+const notHandled = { isHandled: false };
+/** A call that has been open for this long is established: cancelling it is no rapid reset. */
+const establishedMs = 100;
+/** Nor is cancelling a call with a timeout up to this: a busy server reads its request and its reset together. */
+const shortTimeoutMs = 1000;
 
 /**
  * One gRPC call on one stream, of any kind: what handlers see as `UnaryCall` or `StreamCall`. A
@@ -60,6 +67,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
    */
   private message: Uint8Array | undefined = undefined;
   private isDispatched = false;
+  /** Its share of `Counts.handledBytes`. */
+  private handledBytes = 0;
   private reader: MessageReader | undefined = undefined;
   private headMetadata: Metadata | undefined = undefined;
   private cancelRun: (() => void) | undefined = undefined;
@@ -143,18 +152,26 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   /** @returns the offset of the first byte that nobody wants yet. */
   private feed(bytes: Buffer, start: number, end: number): number {
-    this.reader ??= new MessageReader(this.stream.connection, this.head.encoding);
+    const { stream } = this;
+    this.reader ??= new MessageReader(stream.connection, this.head.encoding);
+    const { reader } = this;
+    const { partialBytes } = reader;
+    reader.growsSlowly = stream.connection.isThrottled && stream.admission !== "admitted";
     this.isFeeding = true;
-    const at = this.reader.read(bytes, start, end, this);
+    const at = reader.read(bytes, start, end, this);
     this.isFeeding = false;
-    const { failure } = this.reader;
-    this.stream.consumed(at - start);
+    const { failure } = reader;
+    if (failure === undefined && !this.isOver) {
+      stream.expectMessage(reader.expectedBytes);
+      stream.consumed(partialBytes + at - start - reader.partialBytes);
+    }
     if (failure !== undefined) this.fail(failure);
     return at;
   }
 
   takeMessage(message: Uint8Array, isOwn: boolean): boolean {
     this.countReceived(message);
+    this.stream.endMessage(this.messageRun === undefined ? handled : notHandled);
     if (this.messageRun !== undefined) {
       this.guarded(this.messageRun, message);
       return this.isReading && !this.isOver;
@@ -219,6 +236,12 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.isDispatched = true;
     if (this.reader === undefined) this.countReceived(message);
     this.dropMessage();
+    if (message.length > throttledWindowBytes) {
+      const { connection } = this.stream;
+      this.handledBytes = message.length;
+      connection.engine.counts.handledBytes += message.length;
+      connection.throttleIfBusy();
+    }
     this.run(message);
   }
 
@@ -348,6 +371,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.reader?.close();
     this.unread?.drop();
     this.dropMessage();
+    this.stream.connection.engine.counts.handledBytes -= this.handledBytes;
+    this.stream.leaveAdmission();
     const counts = this.route.handled;
     const slot = code < counts.length ? code : Code.Unknown;
     counts[slot] = (counts[slot] as number) + 1;
@@ -402,6 +427,17 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   onAbort(): void {
     this.cancel(Code.Canceled);
+  }
+
+  onEvict(): void {
+    const { engine, peer } = this.stream.connection;
+    engine.limitLog.streamClosed("stalledRequestMs", peer, stalledRequest.message);
+    this.fail(stalledRequest);
+  }
+
+  isCancelOrdinary(nowMs: number): boolean {
+    const { timeoutMs } = this.head;
+    return nowMs - this.startedMs >= establishedMs || (timeoutMs !== undefined && timeoutMs <= shortTimeoutMs);
   }
 
   onRoom(): void {

@@ -33,6 +33,8 @@ export class MessageReader {
   failure: Status | undefined;
   /** Bytes on either side of the message handed over last that belong to it. */
   roomAround = 0;
+  /** Memory is scarce and the rest of the message may not come soon: the buffer only doubles. */
+  growsSlowly = false;
   private readonly host: StreamHost;
   private readonly encoding: string;
   private readonly prefix = Buffer.alloc(prefixBytes);
@@ -49,6 +51,16 @@ export class MessageReader {
   /** Bytes of an unfinished message have come. */
   get isInsideMessage(): boolean {
     return this.prefixFilled > 0;
+  }
+
+  /** Bytes of the unfinished message that have come, its prefix included. */
+  get partialBytes(): number {
+    return this.prefixFilled < prefixBytes ? this.prefixFilled : prefixBytes + this.bodyFilled;
+  }
+
+  /** Size of the unfinished message with its prefix; 0 while that is not known. */
+  get expectedBytes(): number {
+    return this.prefixFilled < prefixBytes ? 0 : prefixBytes + this.bodyLength;
   }
 
   /**
@@ -103,7 +115,8 @@ export class MessageReader {
     const length = this.bodyFilled + end - start;
     const room = this.body?.length ?? 0;
     if (length > room) {
-      const grown = allocateWithRoom(Math.min(this.bodyLength, Math.max(growthMax * room, length, firstChunkBytes)));
+      const wanted = this.growsSlowly ? 2 * room : Math.max(growthMax * room, firstChunkBytes);
+      const grown = allocateWithRoom(Math.min(this.bodyLength, Math.max(wanted, length)));
       if (!this.host.hold(grown.length - room)) {
         this.host.hold(room - grown.length);
         this.failure = tooMuchUnfinished;

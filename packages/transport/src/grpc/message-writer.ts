@@ -41,6 +41,7 @@ function writeFrame(stream: Stream, start: number, length: number, parts: readon
   }
   stream.sendWindow -= length + prefixBytes;
   stream.connection.sendWindow -= length + prefixBytes;
+  stream.connection.guard.expectFollowUp();
   return at;
 }
 

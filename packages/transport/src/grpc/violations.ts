@@ -18,6 +18,10 @@ export const tooMuchUnread: Status = {
   code: Code.ResourceExhausted,
   message: "grpc: too many bytes of unread messages",
 };
+export const stalledRequest: Status = {
+  code: Code.ResourceExhausted,
+  message: "grpc: the client stopped sending a message while others waited for memory",
+};
 export const deadlineExceeded: Status = { code: Code.DeadlineExceeded, message: "context deadline exceeded" };
 
 /** A request message above the limit. */

@@ -2,6 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, Logger } from "@quorate/common";
 import type { PeerInfo } from "../http2/engine.js";
+import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
 import { answerTo, badRequest, unknownCoding } from "./http1-errors.js";
 import { Http1Exchange } from "./http1-exchange.js";
@@ -16,6 +17,14 @@ import { PlainConnection } from "./plain-connection.js";
  * connection.
  */
 const substituteMethod = "SOURCE";
+
+type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog }>;
+
+/** The errors of Node's server that stand for one of our limits. */
+const limitOfError: Readonly<Record<string, keyof Limits>> = {
+  HPE_HEADER_OVERFLOW: "maxHeaderListBytes",
+  ERR_HTTP_REQUEST_TIMEOUT: "headersMs",
+};
 
 /** A request that is being answered. */
 type Running = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
@@ -34,10 +43,10 @@ export class Http1Server {
   private readonly methods = new WeakMap<Socket, string>();
   private readonly running = new Map<Socket, Running>();
   private readonly plain = new Set<PlainConnection>();
-  private readonly ports: { logger: Logger; clock: Clock };
+  private readonly ports: Http1Ports;
   private isStopping = false;
 
-  constructor(handler: HttpHandler, limits: Limits, ports: { logger: Logger; clock: Clock }, calls?: HttpCalls) {
+  constructor(handler: HttpHandler, limits: Limits, ports: Http1Ports, calls?: HttpCalls) {
     this.handler = handler;
     this.calls = calls;
     this.limits = limits;
@@ -170,11 +179,16 @@ export class Http1Server {
     const info = infoOf(request, this.peers.get(socket) as PeerInfo, "GET");
     socket.on("error", () => {}); // "close" follows
     void import("./web-socket-call.js").then(({ openWebSocket }) =>
-      openWebSocket({ request, socket, head, info }, calls.handle, { messageBytesMax: calls.webSocketBytesMax }),
+      openWebSocket({ request, socket, head, info }, calls.handle, {
+        messageBytesMax: calls.webSocketBytesMax,
+        log: this.ports.limitLog,
+      }),
     );
   }
 
-  private onClientError(error: Error, socket: Socket): void {
+  private onClientError(error: Error & { code?: string }, socket: Socket): void {
+    const limit = limitOfError[error.code ?? ""];
+    if (limit !== undefined && socket.writable) this.ports.limitLog.connectionClosed(limit, socket, error.message);
     const exchange = this.running.get(socket);
     if (exchange?.isReadingBody) return exchange.bodyFailed(error);
     if (exchange !== undefined || !socket.writable) {

@@ -12,6 +12,9 @@ const continueBlock = encodeHeaders([[":status", "100"]]);
  */
 export const chunkOverhead = 256;
 
+/** A body may be this much larger than the gRPC message that it encodes. */
+const jsonPerMessage = 2;
+
 /** One request of an HTTP/2 connection for a handler that does without Fetch. */
 export class Http2Call implements HttpCall, StreamConsumer {
   readonly info: HttpInfo;
@@ -23,6 +26,8 @@ export class Http2Call implements HttpCall, StreamConsumer {
   #waiting: Uint8Array[] = [];
   #isPaused = true;
   #isEnded: boolean;
+  /** The body has a declared length and is admitted as one message. Others get window as they are read. */
+  #isMessage = false;
   #onDrain: (() => void) | undefined;
   #onGone: (() => void) | undefined;
 
@@ -39,7 +44,17 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.#reader = reader;
     if (this.#awaitsContinue && !this.#stream.isHeadSent) this.#stream.sendInterim(continueBlock);
     this.#awaitsContinue = false;
+    this.#expectBody();
     this.resumeBody();
+  }
+
+  #expectBody(): void {
+    const stream = this.#stream;
+    const bytesMax = jsonPerMessage * stream.connection.engine.limits.maxReceiveBytes;
+    this.#isMessage = !this.#isEnded && stream.contentLength > 0 && stream.contentLength <= bytesMax;
+    if (!this.#isMessage) return;
+    stream.expectMessage(stream.contentLength);
+    stream.reviewWindow();
   }
 
   resumeBody(): void {
@@ -53,7 +68,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   #hand(chunk: Uint8Array): void {
-    this.#stream.consumed(chunk.length);
+    if (!this.#isMessage) this.#stream.consumed(chunk.length);
     if (this.#reader?.chunk(chunk) === false) this.#isPaused = true;
   }
 
@@ -76,10 +91,18 @@ export class Http2Call implements HttpCall, StreamConsumer {
 
   onEnd(): void {
     this.#isEnded = true;
+    this.#stream.endMessage({ isHandled: true });
     if (!this.#isPaused) this.#endBody();
   }
 
+  onEvict(): void {
+    const { engine, peer } = this.#stream.connection;
+    engine.limitLog.streamClosed("stalledRequestMs", peer, "the client stopped sending a request body");
+    this.#stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
+  }
+
   onAbort(): void {
+    this.#stream.leaveAdmission();
     this.#dropWaiting();
     const reader = this.#reader;
     this.#reader = undefined;
@@ -114,6 +137,8 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   end(): void {
+    this.#stream.leaveAdmission();
+    this.#isMessage = false;
     this.#stream.end(undefined);
     // What still comes of the body is taken and dropped.
     this.#dropWaiting();

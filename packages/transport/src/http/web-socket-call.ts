@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { type RawData, type WebSocket, WebSocketServer } from "ws";
+import type { LimitLog } from "../limit-log.js";
 import type { BodyReader, HeaderPairs, HttpCall, HttpCallHandler } from "./http-call.js";
 import type { HttpInfo } from "./http-handler.js";
 
@@ -16,10 +17,18 @@ const closeTimeoutMs = 1000;
  * Upgrades a connection and serves it as one request. What is no WebSocket handshake is answered
  * with 400.
  */
-export function openWebSocket(upgrade: Upgrade, calls: HttpCallHandler, limits: { messageBytesMax: number }): void {
+export function openWebSocket(
+  upgrade: Upgrade,
+  calls: HttpCallHandler,
+  limits: { messageBytesMax: number; log: LimitLog },
+): void {
   const options = { noServer: true, maxPayload: limits.messageBytesMax, closeTimeout: closeTimeoutMs };
   const server = new WebSocketServer(options);
   server.handleUpgrade(upgrade.request, upgrade.socket, upgrade.head, (socket) => {
+    socket.on("error", ({ code, message }: NodeJS.ErrnoException) => {
+      if (code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH")
+        limits.log.connectionClosed("webSocketBytesMax", upgrade.info, message);
+    });
     const call = new WebSocketCall(socket, upgrade);
     if (!calls(call)) call.end();
   });

@@ -1,29 +1,48 @@
 import type { Limits } from "../limits.js";
 import { Bucket } from "./bucket.js";
-import { ConnectionError, ErrorCode } from "./protocol.js";
+import { LimitError } from "./protocol.js";
 
 const rememberedResets = 256;
+/** A client may follow each of our DATA frames, and each end of a stream, with this many frames. */
+const followUpsPerEvent = 2;
 
-/** Counts what is legal one by one and an attack in thousands (`reference`: CVE-2023-44487, CVE-2025-8671, CVE-2019-9511 to 9518). */
+/**
+ * Counts what is legal one by one and an attack in thousands (CVE-2023-44487, CVE-2025-8671,
+ * CVE-2019-9511 to 9518). Frames that react to our own output are not counted, at any rate.
+ */
 export class AbuseGuard {
   private readonly resets: Bucket;
   private readonly idleFrames: Bucket;
   private readonly recent: Set<number> = new Set();
+  /** The highest id that has left `recent`. */
+  private forgottenId = 0;
+  /** Follow-up frames that the peer may still send. A slow reader sends them much later, all at once. */
+  private followUps = 0;
 
   constructor(limits: Limits) {
     this.resets = new Bucket({ burst: limits.resetBurst, perSecond: limits.resetsPerSecond });
     this.idleFrames = new Bucket({ burst: limits.idleFrameBurst, perSecond: limits.idleFramesPerSecond });
   }
 
-  /** A stream was reset by the peer, or by us for something that the peer did. @throws ConnectionError when that is one too many. */
+  /** A stream was reset by the peer, or by us for something that the peer did. @throws LimitError when that is one too many. */
   countReset(nowMs: number): void {
-    if (this.resets.isOverflowing(nowMs)) throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, "too many resets");
+    if (this.resets.isOverflowing(nowMs)) throw new LimitError("resetBurst", "too many resets");
   }
 
-  /** A frame that carries nothing; `weight` says how many of them it is worth. @throws ConnectionError when that is one too many. */
+  /** A frame that carries nothing; `weight` says how many of them it is worth. @throws LimitError when that is one too many. */
   countIdleFrame(nowMs: number, weight = 1): void {
-    if (this.idleFrames.isOverflowing(nowMs, weight))
-      throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, "too many idle frames");
+    if (this.idleFrames.isOverflowing(nowMs, weight)) throw new LimitError("idleFrameBurst", "too many idle frames");
+  }
+
+  /** The same for a frame that our output can explain, such as a small window update or a reset that crossed our response. */
+  countFollowUp(nowMs: number, weight = 1): void {
+    if (this.followUps >= weight) this.followUps -= weight;
+    else this.countIdleFrame(nowMs, weight);
+  }
+
+  /** We have sent something to which the peer may react. */
+  expectFollowUp(): void {
+    this.followUps += followUpsPerEvent;
   }
 
   /** A call was answered: legal clients do that far more often than they reset. */
@@ -36,13 +55,17 @@ export class AbuseGuard {
     this.idleFrames.forgive();
   }
 
-  /** We have reset a stream: frames that were on their way are ignored. The oldest are forgotten. */
+  /** We have reset a stream: frames that were on their way are ignored. */
   resetByUs(id: number): void {
     this.recent.add(id);
-    if (this.recent.size > rememberedResets) this.recent.delete(this.recent.values().next().value as number);
+    if (this.recent.size <= rememberedResets) return;
+    const oldest = this.recent.values().next().value as number;
+    this.recent.delete(oldest);
+    this.forgottenId = Math.max(this.forgottenId, oldest);
   }
 
+  /** Errs towards true for old streams: thousands may be reset while their frames are in flight. */
   wasResetByUs(id: number): boolean {
-    return this.recent.has(id);
+    return id <= this.forgottenId || this.recent.has(id);
   }
 }

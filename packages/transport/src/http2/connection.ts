@@ -1,5 +1,6 @@
 import type { WheelEntry } from "../wheel.js";
 import { HpackDecoder } from "../hpack/hpack-decoder.js";
+import type { Limits } from "../limits.js";
 import { AbuseGuard } from "./abuse-guard.js";
 import type { Application } from "./application.js";
 import { BlockCache } from "./block-cache.js";
@@ -16,11 +17,17 @@ import {
   frameHeaderBytes,
   streamIdMax,
 } from "./protocol.js";
-import { settingsPayload } from "./own-settings.js";
-import type { Stream, StreamHost } from "./stream.js";
+import { settingsPayload, windowSettingPayload } from "./own-settings.js";
+import { type Stream, type StreamHost, throttledWindowBytes } from "./stream.js";
 
 /** How long a connection that has ended waits for the peer to take the last bytes. */
 const lingerMs = 5000;
+/** A throttled connection is looked at again after this long: each change touches all its streams. */
+const throttleMs = 1000;
+/** A slow upload gets a window update this often, so that its client does not take the silence for a dead server. */
+const acknowledgeMs = 1000;
+/** DATA frames below this size come from windows that are opened by the byte. */
+const sliverBytes = 16;
 
 /** How far a connection has come towards its end. */
 export type ConnectionPhase = "open" | "draining" | "closing" | "closed";
@@ -51,6 +58,11 @@ export class Connection implements WheelEntry, StreamHost {
   sendWindow: number = defaultWindow;
   receiveWindow: number = defaultWindow;
   private unacknowledged = 0;
+  private acknowledgedMs: number;
+  dataBytes = 0;
+  /** The receive window of a new stream, as our last SETTINGS have announced it. */
+  initialWindow: number;
+  private throttledUntilMs: number | undefined;
   peerInitialWindow: number = defaultWindow;
   peerFrameBytes: number = defaultFrameBytes;
   /** Unsent body bytes of all streams. */
@@ -89,6 +101,8 @@ export class Connection implements WheelEntry, StreamHost {
     this.guard = new AbuseGuard(limits);
     this.nowMs = engine.clock.monotonicMs();
     this.openedMs = this.nowMs;
+    this.acknowledgedMs = this.nowMs;
+    this.initialWindow = limits.initialWindowBytes;
     this.keepAlive = new KeepAlive(limits, this.nowMs);
     this.output.frame(FrameType.SETTINGS, 0, 0, settingsPayload(limits));
     this.writeWindowUpdate(0, limits.connectionWindowBytes - defaultWindow);
@@ -172,12 +186,13 @@ export class Connection implements WheelEntry, StreamHost {
   writeReset(id: number, code: number): void {
     this.output.numberFrame(FrameType.RST_STREAM, id, code);
     this.guard.resetByUs(id);
+    this.guard.expectFollowUp();
     this.engine.counts.resetsByUs++;
     this.touch();
   }
 
   writeWindowUpdate(id: number, increment: number): void {
-    if (increment <= 0) return;
+    if (increment <= 0 || this.isEnding) return;
     this.output.numberFrame(FrameType.WINDOW_UPDATE, id, increment);
     this.touch();
   }
@@ -206,7 +221,8 @@ export class Connection implements WheelEntry, StreamHost {
     stream.takeQueued(this.output.buffer, at + frameHeaderBytes, length);
     stream.sendWindow -= length;
     this.sendWindow -= length;
-    this.stalledSinceMs = this.nowMs;
+    this.stalledSinceMs = this.engine.clock.monotonicMs();
+    if (length >= sliverBytes) this.guard.expectFollowUp();
     this.spoke();
     if (isLast) stream.closeLocal();
     else if (stream.queuedBytes === 0) stream.drained();
@@ -236,30 +252,38 @@ export class Connection implements WheelEntry, StreamHost {
 
   /** Counts body bytes that begin or cease to wait. */
   addQueued(bytes: number): void {
-    if (this.queuedBytes === 0) this.stalledSinceMs = this.nowMs;
+    if (this.queuedBytes === 0) this.stalledSinceMs = this.engine.clock.monotonicMs();
     this.queuedBytes += bytes;
     this.engine.counts.queuedBytes += bytes;
   }
 
   get isOverQueueBound(): boolean {
-    const { limits, counts } = this.engine;
-    return this.queuedBytes > limits.queuedBytesPerConnection || counts.queuedBytes > limits.queuedBytesTotal;
+    return this.isOverOwnQueueBound || this.engine.queued.bytes > this.engine.limits.queuedBytesTotal;
+  }
+
+  /** Its streams cannot occupy more memory than those of all connections do. */
+  private get isOverOwnQueueBound(): boolean {
+    return Math.min(this.queuedBytes, this.engine.queued.bytes) > this.engine.limits.queuedBytesPerConnection;
   }
 
   /** Too much waits to be sent: this stream goes, or the connection that has stalled longest. */
   shed(stream: Stream): void {
-    if (this.queuedBytes > this.engine.limits.queuedBytesPerConnection) stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
-    else this.engine.relieve();
+    if (!this.isOverOwnQueueBound) return this.engine.relieve();
+    this.engine.limitLog.streamClosed("queuedBytesPerConnection", this.peer, "too many bytes of unsent responses");
+    stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
   }
 
   // --- Receiving -----------------------------------------------------------------------------------------------------------
 
-  /** Counts received DATA and gives window back when half of it is used. */
+  /** Counts received DATA and gives window back when half of it is used. Backpressure is up to the windows of streams: a closed connection window would stop admitted messages too. */
   countReceived(bytes: number): void {
     this.receiveWindow -= bytes;
     if (this.receiveWindow < 0) throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeded");
     this.unacknowledged += bytes;
-    if (this.unacknowledged * 2 < this.engine.limits.connectionWindowBytes) return;
+    this.dataBytes += bytes;
+    const isSlow = this.unacknowledged >= defaultFrameBytes && this.nowMs - this.acknowledgedMs >= acknowledgeMs;
+    if (!isSlow && this.unacknowledged * 2 < this.engine.limits.connectionWindowBytes) return;
+    this.acknowledgedMs = this.nowMs;
     this.receiveWindow += this.unacknowledged;
     this.writeWindowUpdate(0, this.unacknowledged);
     this.unacknowledged = 0;
@@ -270,7 +294,43 @@ export class Connection implements WheelEntry, StreamHost {
     const { counts, limits } = this.engine;
     this.heldBytes += bytes;
     counts.heldBytes += bytes;
-    return this.heldBytes <= limits.heldBytesPerConnection && counts.heldBytes <= limits.heldBytesTotal;
+    if (bytes <= 0) return true;
+    if (bytes > throttledWindowBytes) this.throttleIfBusy();
+    if (this.heldBytes <= limits.heldBytesPerConnection && counts.heldBytes <= limits.heldBytesTotal) return true;
+    const limit = counts.heldBytes > limits.heldBytesTotal ? "heldBytesTotal" : "heldBytesPerConnection";
+    this.engine.limitLog.streamClosed(limit, this.peer, "too many bytes of unfinished or unread requests");
+    return false;
+  }
+
+  get isThrottled(): boolean {
+    return this.throttledUntilMs !== undefined;
+  }
+
+  /**
+   * Initial windows are granted without admission, to any number of streams. While the listener
+   * is busy they shrink, so that all but small requests wait for admission.
+   */
+  throttleIfBusy(): void {
+    const { counts, limits } = this.engine;
+    if (this.isThrottled || counts.heldBytes + counts.handledBytes <= limits.admittedBytes) return;
+    this.throttledUntilMs = this.engine.clock.monotonicMs() + throttleMs;
+    this.announceWindow(Math.min(throttledWindowBytes, limits.initialWindowBytes));
+    this.plan();
+  }
+
+  private reviewThrottle(): void {
+    const { counts, limits } = this.engine;
+    const isBusy = (counts.heldBytes + counts.handledBytes) * 2 > limits.admittedBytes;
+    this.throttledUntilMs = isBusy ? this.nowMs + throttleMs : undefined;
+    if (!isBusy) this.announceWindow(limits.initialWindowBytes);
+  }
+
+  private announceWindow(bytes: number): void {
+    this.initialWindow = bytes;
+    this.output.frame(FrameType.SETTINGS, 0, 0, windowSettingPayload(bytes));
+    this.guard.expectFollowUp();
+    this.touch();
+    for (const stream of this.streams.values()) stream.reviewWindow();
   }
 
   // --- The end -------------------------------------------------------------------------------------------------------------
@@ -279,6 +339,7 @@ export class Connection implements WheelEntry, StreamHost {
   forget(stream: Stream): void {
     if (this.streams.delete(stream.id)) {
       this.engine.counts.streams--;
+      this.guard.expectFollowUp();
       if (this.streams.size === 0) {
         this.keepAlive.isIdle = true;
         if (this.phase === "draining") this.finishDraining();
@@ -289,6 +350,13 @@ export class Connection implements WheelEntry, StreamHost {
   /** An answer was complete: forgives a reset. */
   completed(): void {
     this.guard.completed();
+  }
+
+  /** Ends the connection because of a limit. */
+  exceeded(limit: keyof Limits, code: number, reason: string): void {
+    if (this.isEnding) return;
+    this.engine.limitLog.connectionClosed(limit, this.peer, reason);
+    this.fail(code, reason);
   }
 
   /** An error of the peer that ends the connection: GOAWAY, then close. */
@@ -367,14 +435,15 @@ export class Connection implements WheelEntry, StreamHost {
     }
     const { limits } = this.engine;
     if (!this.hasSettings && this.nowMs - this.openedMs >= limits.handshakeMs)
-      return this.fail(ErrorCode.SETTINGS_TIMEOUT, "no settings");
+      return this.exceeded("handshakeMs", ErrorCode.SETTINGS_TIMEOUT, "no settings");
     if (this.block !== undefined && this.nowMs - this.block.sinceMs >= limits.headersMs) {
-      return this.fail(ErrorCode.ENHANCE_YOUR_CALM, "slow header block");
+      return this.exceeded("headersMs", ErrorCode.ENHANCE_YOUR_CALM, "slow header block");
     }
+    if (this.throttledUntilMs !== undefined && this.nowMs >= this.throttledUntilMs) this.reviewThrottle();
     const action = this.keepAlive.check(this.nowMs);
     if (action === "drained") this.confirmDrain();
     if (action === "dead") {
-      this.engine.logger.debug("http/2 connection is silent", {});
+      this.engine.limitLog.connectionClosed("keepAliveTimeoutMs", this.peer, "no response to a keep-alive ping");
       this.wire.destroy();
       return;
     }
@@ -387,7 +456,7 @@ export class Connection implements WheelEntry, StreamHost {
   plan(): void {
     const { limits, timers } = this.engine;
     if (this.phase !== "closing") {
-      let at = this.keepAlive.nextCheckMs();
+      let at = Math.min(this.keepAlive.nextCheckMs(), this.throttledUntilMs ?? Number.POSITIVE_INFINITY);
       if (!this.hasSettings) at = Math.min(at, this.openedMs + limits.handshakeMs);
       if (this.block !== undefined) at = Math.min(at, this.block.sinceMs + limits.headersMs);
       if (at === Number.POSITIVE_INFINITY) return timers.remove(this);

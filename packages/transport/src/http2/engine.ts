@@ -1,7 +1,10 @@
 import type { Clock, Logger, Random } from "@quorate/common";
+import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
 import type { Wheel } from "../wheel.js";
+import type { Admission } from "./admission.js";
 import type { BufferPool } from "./output.js";
+import type { QueuedMemory } from "./queued-memory.js";
 
 /** Who is at the other end of a connection. */
 export interface PeerInfo {
@@ -23,6 +26,8 @@ export class Counts {
   bytesOut = 0;
   /** Request bytes held for unfinished or unread messages. */
   heldBytes = 0;
+  /** Bytes of requests that handlers are working on, small ones excepted. */
+  handledBytes = 0;
   /** Reply bytes that wait for the peer's window or for the socket. */
   queuedBytes = 0;
   cancelledWork = 0;
@@ -40,6 +45,9 @@ export interface Engine {
   readonly logger: Logger;
   readonly pool: BufferPool;
   readonly counts: Counts;
+  readonly admission: Admission;
+  readonly queued: QueuedMemory;
+  readonly limitLog: LimitLog;
   /** Deadlines of calls. */
   readonly deadlines: Wheel;
   /** Housekeeping of connections: coarse. */

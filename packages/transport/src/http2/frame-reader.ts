@@ -1,7 +1,14 @@
 import { HpackError } from "../hpack/hpack-decoder.js";
 import type { Connection } from "./connection.js";
 import { onFrame } from "./frames.js";
-import { ConnectionError, clientPreface, defaultFrameBytes, ErrorCode, frameHeaderBytes } from "./protocol.js";
+import {
+  ConnectionError,
+  clientPreface,
+  defaultFrameBytes,
+  ErrorCode,
+  frameHeaderBytes,
+  LimitError,
+} from "./protocol.js";
 
 const nothing = Buffer.alloc(0);
 
@@ -28,7 +35,8 @@ export class FrameReader {
     try {
       this.parse(chunk);
     } catch (error) {
-      if (error instanceof ConnectionError) connection.fail(error.code, error.message);
+      if (error instanceof LimitError) connection.exceeded(error.limit, error.code, error.message);
+      else if (error instanceof ConnectionError) connection.fail(error.code, error.message);
       else if (error instanceof HpackError) connection.fail(ErrorCode.COMPRESSION_ERROR, error.message);
       else throw error;
     } finally {

@@ -1,6 +1,6 @@
 import type { Connection } from "./connection.js";
 import { onContinuation, onHeaders } from "./header-frames.js";
-import { ConnectionError, ErrorCode, Flag, FrameType, windowMax } from "./protocol.js";
+import { ConnectionError, ErrorCode, Flag, FrameType, LimitError, windowMax } from "./protocol.js";
 import { onSettings } from "./settings.js";
 import { endOfBody, resetFor, type Stream } from "./stream.js";
 
@@ -49,7 +49,7 @@ function onOtherFrame(
     case FrameType.PRIORITY:
       if (id === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "priority of stream 0");
       if (length !== 5) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "priority of a wrong size");
-      return connection.guard.countIdleFrame(connection.nowMs);
+      return connection.guard.countFollowUp(connection.nowMs);
     case FrameType.GOAWAY:
       if (id !== 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "goaway of a stream");
       if (length < 8) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "goaway of a wrong size");
@@ -96,7 +96,7 @@ function isLengthWrong(stream: Stream, isLast: boolean): boolean {
 /** DATA of a stream that is not open for it. What was on its way when we ended the stream is dropped; it has been counted. */
 function onStrayData(connection: Connection, stream: Stream | undefined, id: number, length: number): void {
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "data of an idle stream");
-  if (length === 0) connection.guard.countIdleFrame(connection.nowMs);
+  if (length === 0) connection.guard.countFollowUp(connection.nowMs);
   if (connection.guard.wasResetByUs(id) || id > connection.goawayId) return;
   connection.guard.countReset(connection.nowMs);
   if (stream !== undefined) stream.reset(ErrorCode.STREAM_CLOSED);
@@ -115,35 +115,37 @@ function onReset(connection: Connection, length: number, id: number): void {
   connection.engine.counts.resetsByPeer++;
   const stream = connection.streams.get(id);
   if (stream === undefined) {
-    connection.guard.countIdleFrame(connection.nowMs); // crossed our answer: not held against the client as a reset
+    connection.guard.countFollowUp(connection.nowMs); // crossed our answer: not held against the client as a reset
     return;
   }
-  connection.guard.countReset(connection.nowMs);
+  const isOrdinary = stream.isHeadSent || stream.consumer?.isCancelOrdinary?.(connection.nowMs) === true;
+  if (!isOrdinary) connection.guard.countReset(connection.nowMs);
   stream.drop();
 }
 
 function onPing(connection: Connection, bytes: Buffer, start: number, length: number, flags: number, id: number): void {
   if (id !== 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "ping of a stream");
   if (length !== 8) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "ping of a wrong size");
-  connection.guard.countIdleFrame(connection.nowMs);
-  if ((flags & Flag.ACK) !== 0) {
+  const isAck = (flags & Flag.ACK) !== 0;
+  if (isAck || !connection.keepAlive.hasSpoken) connection.guard.countIdleFrame(connection.nowMs);
+  if (isAck) {
     if (connection.keepAlive.answered(bytes[start] as number)) connection.confirmDrain();
     return;
   }
   connection.output.frame(FrameType.PING, Flag.ACK, 0, bytes.subarray(start, start + 8));
   connection.touch();
   if (connection.keepAlive.isPingTooMany(connection.nowMs)) {
-    throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_pings");
+    throw new LimitError("keepAliveMinPingMs", "too_many_pings");
   }
 }
 
-/** Increments below this are counted: an honest peer does not open its window by the byte. */
+/** Increments below this are counted, unless they return what a small message has used. */
 const smallIncrement = 64;
 
 function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, length: number, id: number): void {
   if (length !== 4) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "window update of a wrong size");
   const increment = bytes.readUInt32BE(start) & 0x7fffffff;
-  if (increment < smallIncrement) connection.guard.countIdleFrame(connection.nowMs);
+  if (increment < smallIncrement) connection.guard.countFollowUp(connection.nowMs);
   if (id === 0) {
     if (increment === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "window update of zero");
     connection.sendWindow += increment;

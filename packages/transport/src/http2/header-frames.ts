@@ -1,5 +1,5 @@
 import type { Connection } from "./connection.js";
-import { ConnectionError, ErrorCode, Flag } from "./protocol.js";
+import { ConnectionError, ErrorCode, Flag, LimitError } from "./protocol.js";
 import { areTrailersValid, type RequestHead, readRequestHead } from "./request-head.js";
 import { endOfBody, resetFor, Stream } from "./stream.js";
 
@@ -45,7 +45,8 @@ export function onContinuation(
   const total = block.length + length;
   if (block.frames > engine.limits.maxContinuations || total > engine.limits.maxHeaderBlockBytes) {
     connection.block = undefined;
-    throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, "header block too large");
+    const limit = total > engine.limits.maxHeaderBlockBytes ? "maxHeaderBlockBytes" : "maxContinuations";
+    throw new LimitError(limit, "header block too large");
   }
   if (total > block.bytes.length) {
     const grown = Buffer.allocUnsafe(2 * total);
@@ -68,7 +69,10 @@ function onBlock(connection: Connection, bytes: Buffer, start: number, end: numb
   if (head === undefined) {
     const { fields, isTooLarge } = decoder.decode(bytes, start, end);
     if (id > connection.goawayId) return;
-    if (isTooLarge) return refuse(connection, id, ErrorCode.FRAME_SIZE_ERROR);
+    if (isTooLarge) {
+      connection.engine.limitLog.streamClosed("maxHeaderListBytes", connection.peer, "header list too large");
+      return refuse(connection, id, ErrorCode.FRAME_SIZE_ERROR);
+    }
     head = readRequestHead(fields);
     if (head === undefined) return refuse(connection, id, ErrorCode.PROTOCOL_ERROR);
     if (decoder.version === version) cache.keep(bytes, start, end, version, head);
@@ -86,6 +90,10 @@ function openStream(connection: Connection, head: RequestHead, id: number, isEnd
   const { engine } = connection;
   const { counts, limits } = engine;
   if (connection.streams.size + connection.cancelledWork >= limits.maxConcurrentStreams) {
+    engine.limitLog.streamClosed("maxConcurrentStreams", connection.peer, "too many concurrent streams");
+    // The client cannot know how much cancelled work is still running, so that is not held against it.
+    if (connection.streams.size < limits.maxConcurrentStreams)
+      return connection.writeReset(id, ErrorCode.REFUSED_STREAM);
     return refuse(connection, id, ErrorCode.REFUSED_STREAM);
   }
   const stream = new Stream(id, connection, connection.peerInitialWindow, limits.streamWindowBytes);

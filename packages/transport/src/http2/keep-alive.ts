@@ -41,6 +41,11 @@ export class KeepAlive {
     this.lastPingMs = Number.NEGATIVE_INFINITY;
   }
 
+  /** Whether we have sent HEADERS or DATA since the client's last ping. gRPC clients ping then, to measure the bandwidth. */
+  get hasSpoken(): boolean {
+    return this.lastPingMs === Number.NEGATIVE_INFINITY;
+  }
+
   /** The client has pinged. @returns true when that was too often. */
   isPingTooMany(nowMs: number): boolean {
     const isUnwanted = this.isIdle && !this.limits.keepAliveWithoutStreams;

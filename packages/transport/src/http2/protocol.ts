@@ -1,3 +1,5 @@
+import type { Limits } from "../limits.js";
+
 /** Numbers of RFC 9113. */
 export const FrameType = {
   DATA: 0,
@@ -59,5 +61,15 @@ export class ConnectionError extends Error {
   constructor(code: number, reason: string) {
     super(reason);
     this.code = code;
+  }
+}
+
+/** Ends the connection with ENHANCE_YOUR_CALM because it has exceeded a limit. */
+export class LimitError extends ConnectionError {
+  readonly limit: keyof Limits;
+
+  constructor(limit: keyof Limits, reason: string) {
+    super(ErrorCode.ENHANCE_YOUR_CALM, reason);
+    this.limit = limit;
   }
 }

@@ -5,7 +5,7 @@ import { ConnectionError, ErrorCode, Flag, FrameType, Setting, windowMax } from 
 export function onSettings(connection: Connection, bytes: Buffer, start: number, length: number, flags: number): void {
   if ((flags & Flag.ACK) !== 0) {
     if (length !== 0) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "settings acknowledgement with content");
-    connection.guard.countIdleFrame(connection.nowMs);
+    connection.guard.countFollowUp(connection.nowMs);
     return;
   }
   if (length % 6 !== 0) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "settings of a wrong size");
@@ -52,7 +52,7 @@ function checkedWindow(value: number): number {
  * says it, and counted by the streams it touches: nothing else makes so little input cost so much work.
  */
 function setInitialWindow(connection: Connection, value: number): void {
-  connection.guard.countIdleFrame(connection.nowMs, connection.streams.size / streamsPerIdleFrame);
+  connection.guard.countFollowUp(connection.nowMs, connection.streams.size / streamsPerIdleFrame);
   const change = value - connection.peerInitialWindow;
   connection.peerInitialWindow = value;
   for (const stream of connection.streams.values()) {

@@ -1,8 +1,12 @@
 import { free } from "@quorate/common";
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
+import type { Applicant, Sender } from "./admission.js";
 import type { Engine, PeerInfo } from "./engine.js";
 import type { Output, ReplyBlocks } from "./output.js";
 import { ErrorCode, Flag, FrameType } from "./protocol.js";
+
+/** The initial window on a throttled connection. Requests that fit are never delayed. */
+export const throttledWindowBytes = 1024;
 
 /** Who gets what a client sends on one stream. Called while the read is parsed; must not throw. */
 export interface StreamConsumer {
@@ -14,10 +18,14 @@ export interface StreamConsumer {
   onAbort(): void;
   /** Unsent bytes are below half the high-water mark again, after `push` had said false. */
   onRoom(): void;
+  /** The client has stalled in an admitted message, whose memory others need. */
+  onEvict?(): void;
+  /** Whether a reset at this moment is what ordinary clients do, although nothing has been sent yet. */
+  isCancelOrdinary?(nowMs: number): boolean;
 }
 
 /** What a stream needs of its connection. */
-export interface StreamHost {
+export interface StreamHost extends Sender {
   readonly engine: Engine;
   readonly peer: PeerInfo;
   readonly output: Output;
@@ -27,6 +35,8 @@ export interface StreamHost {
   sendWindow: number;
   readonly peerFrameBytes: number;
   cancelledWork: number;
+  readonly initialWindow: number;
+  readonly isThrottled: boolean;
   readonly isOverQueueBound: boolean;
   writeHeaders(id: number, block: Uint8Array, isLast: boolean): void;
   writeReset(id: number, code: number): void;
@@ -36,12 +46,13 @@ export interface StreamHost {
   addQueued(bytes: number): void;
   shed(stream: Stream): void;
   hold(bytes: number): boolean;
+  throttleIfBusy(): void;
   touch(): void;
   forget(stream: Stream): void;
   completed(): void;
   /** HEADERS or DATA have been written into the output. */
   spoke(): void;
-  readonly guard: { countReset(nowMs: number): void };
+  readonly guard: { countReset(nowMs: number): void; expectFollowUp(): void };
 }
 
 /** Fields to send in a trailer block, or undefined for none: the last DATA frame then ends the stream. */
@@ -50,12 +61,18 @@ export type TrailerFields = readonly (readonly [string, string])[];
 const okTrailers: TrailerFields = [["grpc-status", "0"]];
 
 /** One HTTP/2 stream: windows, what waits to be sent, and its end on either side. */
-export class Stream {
+export class Stream implements Applicant {
   readonly id: number;
   readonly connection: StreamHost;
   consumer: StreamConsumer | undefined = undefined;
   sendWindow: number;
+  /** What is enforced. It is more than the peer was told, because a smaller window takes effect only when the peer has seen it. */
   receiveWindow: number;
+  /** Window that was granted in addition to the connection's initial one. */
+  private extraWindow = 0;
+  /** Size of the message that is arriving, 0 between messages. Its bytes count as consumed when it is complete. */
+  private messageBytes = 0;
+  admission: "none" | "waiting" | "admitted" | "received" = "none";
   /** Received and consumed, not yet given back to the peer. */
   private unacknowledged = 0;
   isRemoteClosed = false;
@@ -117,6 +134,7 @@ export class Stream {
     this.queue.push(bytes);
     this.queuedBytes += bytes.length;
     this.connection.addQueued(bytes.length);
+    this.connection.engine.queued.add(bytes);
   }
 
   /** Sends what `write` has queued, as far as it goes now. @returns false when more than the high-water mark still waits. */
@@ -152,11 +170,62 @@ export class Stream {
   /** Lets the peer send `bytes` more. */
   consumed(bytes: number): void {
     this.unacknowledged += bytes;
-    const { limits } = this.connection.engine;
-    if (this.isRemoteClosed || this.isLocalClosed || this.unacknowledged * 2 < limits.streamWindowBytes) return;
-    this.receiveWindow += this.unacknowledged;
-    this.connection.writeWindowUpdate(this.id, this.unacknowledged);
+    this.reviewWindow();
+  }
+
+  /** A message of `bytes`, prefix included, has begun and is not complete. */
+  expectMessage(bytes: number): void {
+    this.messageBytes = bytes;
+  }
+
+  /** The message is complete. `isHandled`: it occupies memory until `leaveAdmission`. */
+  endMessage({ isHandled }: { isHandled: boolean }): void {
+    if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // returned in advance
+    this.messageBytes = 0;
+    if (this.admission === "none") return;
+    if (!isHandled) return this.leaveAdmission();
+    this.admission = "received";
+    this.connection.engine.admission.received(this);
+  }
+
+  leaveAdmission(): void {
+    this.messageBytes = 0;
+    if (this.admission === "none") return;
+    this.admission = "none";
+    this.connection.engine.admission.release(this);
+  }
+
+  /** Returns consumed bytes when that is worthwhile or needed, and asks for admission of a message that does not fit. */
+  reviewWindow(): void {
+    if (this.isRemoteClosed || this.isLocalClosed) return;
+    const { engine, initialWindow } = this.connection;
+    const window = initialWindow + this.extraWindow;
+    if (this.unacknowledged * 2 >= window) {
+      // The stream is being read and its client keeps sending: a small window would only slow it down.
+      const extra = Math.max(0, engine.limits.streamWindowBytes - window);
+      this.extraWindow += extra;
+      this.openWindow(extra);
+    } else if (this.unacknowledged > 0 && this.unacknowledged + this.messageBytes > window) this.openWindow(0);
+    if (this.admission !== "none" || this.messageBytes <= initialWindow + this.extraWindow) return;
+    this.admission = "waiting";
+    engine.admission.request(this, this.messageBytes);
+  }
+
+  admit(): void {
+    this.admission = "admitted";
+    this.openWindow(this.messageBytes);
+  }
+
+  evict(): void {
+    this.consumer?.onEvict?.();
+  }
+
+  /** Returns all consumed bytes to the peer, and `more`. */
+  private openWindow(more: number): void {
+    const increment = this.unacknowledged + more;
     this.unacknowledged = 0;
+    this.receiveWindow += increment;
+    this.connection.writeWindowUpdate(this.id, increment);
   }
 
   /** Moves `length` of the queued bytes into `target`, and frees what was given away. Only the connection's pump calls it. */
@@ -172,6 +241,7 @@ export class Stream {
       if (this.offset < first.length) break;
       this.offset = 0;
       queue[this.queueHead++] = undefined;
+      this.connection.engine.queued.remove(first);
       free(first);
     }
     this.trimQueue(queue);
@@ -238,6 +308,7 @@ export class Stream {
     this.isLocalClosed = true;
     this.isRemoteClosed = true;
     if (this.queuedBytes > 0) this.connection.addQueued(-this.queuedBytes);
+    for (const piece of this.queue ?? []) if (piece !== undefined) this.connection.engine.queued.remove(piece);
     this.queue = undefined;
     this.queuedBytes = 0;
     this.connection.forget(this);

@@ -10,11 +10,14 @@ import { HttpApplication } from "../http/http2-exchange.js";
 import type { HttpCalls } from "../http/http-call.js";
 import type { HttpHandler } from "../http/http-handler.js";
 import { Http1Server } from "../http/http1-server.js";
+import { Admission } from "../http2/admission.js";
 import { Connection } from "../http2/connection.js";
 import { Counts, type Engine } from "../http2/engine.js";
 import { FrameReader } from "../http2/frame-reader.js";
 import { BufferPool } from "../http2/output.js";
-import { defaultLimits, type Limits } from "../limits.js";
+import { QueuedMemory } from "../http2/queued-memory.js";
+import { LimitLog } from "../limit-log.js";
+import { type Limits, resolveLimits } from "../limits.js";
 import { Wheel } from "../wheel.js";
 import { type ListenAddress, listenOn } from "./bind.js";
 import { ConnectionRoom } from "./connection-room.js";
@@ -110,9 +113,10 @@ class PortListener implements Listener {
   constructor(options: ListenerOptions, ports: ListenerPorts) {
     this.options = options;
     this.ports = ports;
-    this.limits = { ...defaultLimits, ...options.limits };
+    this.limits = resolveLimits(options.limits);
     this.room = options.room ?? new ConnectionRoom({ max: this.limits.maxConnections });
-    this.refusals = new Refusals(this.room, ports);
+    const limitLog = new LimitLog(ports);
+    this.refusals = new Refusals(this.room, { clock: ports.clock, limitLog });
     this.metrics = new MetricReport(options.services, ports);
     this.isOpen = options.startsPaused !== true;
     this.tls =
@@ -122,11 +126,14 @@ class PortListener implements Listener {
             handshakeMs: this.limits.handshakeMs,
             secured: (socket) => this.serveSecured(socket),
             failed: (socket, failure) => this.rejected(socket, failure),
+            timedOut: (socket) => limitLog.connectionClosed("handshakeMs", socket, "TLS handshake timeout"),
           });
     const { clock, logger, random, tracer } = ports;
     const http = options.accepts === "grpcOnly" ? undefined : options.http;
     const { httpCalls } = options;
-    this.http1 = http === undefined ? undefined : new Http1Server(http, this.limits, ports, httpCalls);
+    this.http1 =
+      http === undefined ? undefined : new Http1Server(http, this.limits, { clock, logger, limitLog }, httpCalls);
+    const deadlines = new Wheel({ tickMs: 10, slots: 1024 }, ports);
     this.engine = {
       limits: this.limits,
       clock,
@@ -134,7 +141,10 @@ class PortListener implements Listener {
       random,
       pool: new BufferPool(),
       counts: this.counts,
-      deadlines: new Wheel({ tickMs: 10, slots: 1024 }, ports),
+      admission: new Admission(this.limits, { clock, wheel: deadlines }),
+      queued: new QueuedMemory(),
+      limitLog,
+      deadlines,
       timers: new Wheel({ tickMs: 250, slots: 256 }, ports),
       flushLater: (connection) => this.turnEnd.add(connection),
       relieve: () => this.relieve(),
@@ -188,7 +198,7 @@ class PortListener implements Listener {
 
   private serve(socket: Socket): void {
     const { tls } = this;
-    sniff(socket, this.afterHandshake, (protocol, bytes) => {
+    sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
       this.beginners.delete(socket);
       if (protocol === "tls" && tls !== undefined) {
         socket.unshift(bytes);
@@ -198,8 +208,13 @@ class PortListener implements Listener {
     });
   }
 
-  private readonly afterHandshake = (run: () => void): ReturnType<Clock["after"]> =>
-    this.ports.clock.after(this.limits.handshakeMs, run);
+  private handshakeTimer(socket: Socket): (run: () => void) => ReturnType<Clock["after"]> {
+    return (run) =>
+      this.ports.clock.after(this.limits.handshakeMs, () => {
+        this.engine.limitLog.connectionClosed("handshakeMs", socket, "no request or handshake");
+        run();
+      });
+  }
 
   private serveTls(acceptor: TlsAcceptor, socket: Socket): void {
     try {
@@ -214,7 +229,10 @@ class PortListener implements Listener {
     const identity = { commonName: isVerified ? commonNameOf(socket) : undefined };
     socket.on("error", () => {}); // "close" follows
     if (socket.alpnProtocol === "h2") this.serveHttp2(socket, nothing, identity);
-    else sniff(socket, this.afterHandshake, (protocol, bytes) => this.serveProtocol(socket, protocol, bytes, identity));
+    else
+      sniff(socket, this.handshakeTimer(socket), (protocol, bytes) =>
+        this.serveProtocol(socket, protocol, bytes, identity),
+      );
   }
 
   private rejected(socket: Socket, { address, reason }: { address: string; reason: string }): void {
@@ -266,7 +284,8 @@ class PortListener implements Listener {
     }
     if (worst === undefined) return;
     this.counts.droppedForMemory++;
-    this.ports.logger.warn("dropped a connection that does not read", { "queued-bytes": worst.queuedBytes });
+    const reason = `the client does not read, and ${worst.queuedBytes} bytes wait for it`;
+    this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.peer, reason);
     worst.wire.destroy();
     worst.closed();
   }

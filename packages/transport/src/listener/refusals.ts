@@ -1,10 +1,11 @@
 import type { Socket } from "node:net";
-import { type Clock, type Logger, RefusalLog } from "@quorate/common";
+import type { Clock } from "@quorate/common";
 import { FrameCutter } from "../calls/frame-cutter.js";
 import { Code } from "../grpc/status.js";
 import { trailersOnlyBlock } from "../grpc/trailers.js";
 import { tooManyConnections } from "../http/http1-errors.js";
 import { clientPreface, ErrorCode, Flag, FrameType, frameHeaderBytes } from "../http2/protocol.js";
+import type { LimitLog } from "../limit-log.js";
 import type { ConnectionRoom } from "./connection-room.js";
 import { type Protocol, sniff } from "./sniff.js";
 
@@ -22,17 +23,17 @@ const tellMs = 2 * patienceMs;
 export class Refusals {
   readonly #room: ConnectionRoom;
   readonly #clock: Clock;
-  readonly #log: RefusalLog;
+  readonly #log: LimitLog;
   #told = 0;
 
-  constructor(room: ConnectionRoom, ports: { clock: Clock; logger: Logger }) {
+  constructor(room: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {
     this.#room = room;
     this.#clock = ports.clock;
-    this.#log = new RefusalLog("refused connections", ports);
+    this.#log = ports.limitLog;
   }
 
   refuse(socket: Socket): void {
-    this.#log.add(this.#room.refusal);
+    this.#log.connectionRefused(socket, this.#room.refusal);
     if (this.#told === toldMax) {
       socket.destroy();
       return;

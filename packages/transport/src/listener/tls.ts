@@ -32,6 +32,8 @@ export class TlsAcceptor {
       handshakeMs: number;
       secured: (socket: TLSSocket) => void;
       failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
+      /** Runs before `failed` when the handshake has taken too long. */
+      timedOut: (socket: Socket) => void;
     },
   ) {
     this.options = options;
@@ -56,7 +58,10 @@ export class TlsAcceptor {
         (error: Error) => decide(socket, error.message),
       );
     });
-    this.server.on("tlsClientError", (error, socket) => fail(socket, reasonOf(error)));
+    this.server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
+      if (error.code === "ERR_TLS_HANDSHAKE_TIMEOUT") settings.timedOut(socket);
+      fail(socket, reasonOf(error));
+    });
   }
 
   /** Begins the handshake on a socket whose first bytes are still to be read. @throws what `context` throws, or OpenSSL's error for bad certificates. */

@@ -67,7 +67,10 @@ export const defaultPeerLimits: PeerLimits = {
 export const peerListenerLimits: Partial<Limits> = {
   maxReceiveBytes: defaultPeerLimits.messageBytesMax + defaultPeerLimits.batchBytesMax,
   heldBytesPerConnection: 2 * defaultPeerLimits.messageBytesMax,
+  initialWindowBytes: 4 * 1024 * 1024,
   streamWindowBytes: 4 * 1024 * 1024,
+  connectionWindowBytes: 16 * 1024 * 1024,
+  admittedBytes: Number.POSITIVE_INFINITY, // Raft has its own flow control
   keepAliveIntervalMs: 5000,
   keepAliveTimeoutMs: 5000,
   keepAliveMinPingMs: 500,

@@ -129,7 +129,8 @@ describe("stream errors", () => {
     peer.send(frame(DATA, 0, 1, Buffer.alloc(1000)), frame(DATA, 1, 1, Buffer.alloc(1000)));
     expect(peer.lines()).toEqual([]);
     expect(before - peer.connection.receiveWindow).toBe(2000);
-    peer.send(...Array.from({ length: 600 }, () => frame(DATA, 0, 1, Buffer.alloc(16_000))));
+    const overHalf = Math.ceil((0.6 * peer.engine.limits.connectionWindowBytes) / 16_000);
+    peer.send(...Array.from({ length: overHalf }, () => frame(DATA, 0, 1, Buffer.alloc(16_000))));
     expect(peer.lines()).toEqual([expect.stringMatching(/^WINDOW_UPDATE 0 \d+$/)]);
   });
 });

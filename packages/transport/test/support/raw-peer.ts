@@ -1,15 +1,18 @@
-import { silentLogger } from "@quorate/common";
+import { type LogFields, silentLogger, silentMeter } from "@quorate/common";
 import { GrpcApplication } from "../../src/grpc/grpc-application.js";
 import type { GrpcServices } from "../../src/grpc/registry.js";
 import { HpackDecoder } from "../../src/hpack/hpack-decoder.js";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
+import { Admission } from "../../src/http2/admission.js";
 import type { Application } from "../../src/http2/application.js";
 import { Connection } from "../../src/http2/connection.js";
 import { Counts, type Engine } from "../../src/http2/engine.js";
 import { FrameReader } from "../../src/http2/frame-reader.js";
 import { BufferPool, type Wire } from "../../src/http2/output.js";
 import { clientPreface, FrameType } from "../../src/http2/protocol.js";
-import { defaultLimits, type Limits } from "../../src/limits.js";
+import { QueuedMemory } from "../../src/http2/queued-memory.js";
+import { LimitLog } from "../../src/limit-log.js";
+import { type Limits, resolveLimits } from "../../src/limits.js";
 import { Wheel } from "../../src/wheel.js";
 import { ManualClock } from "./manual-clock.js";
 
@@ -128,18 +131,26 @@ const pool = new BufferPool();
 
 /** An engine without sockets: what connections of one listener share. */
 export function buildEngine(
-  limits: Partial<Limits> = {},
-): Engine & { clock: ManualClock; dirty: { flush(): void }[]; relieved: number } {
+  given: Partial<Limits> = {},
+): Engine & { warnings: LogFields[]; clock: ManualClock; dirty: { flush(): void }[]; relieved: number } {
   const clock = new ManualClock();
   const dirty: { flush(): void }[] = [];
+  const limits = resolveLimits(given);
+  const deadlines = new Wheel({ tickMs: 10, slots: 64 }, { clock });
+  const warnings: LogFields[] = [];
+  const logger = { ...silentLogger, warn: (msg: string, fields?: LogFields) => void warnings.push({ msg, ...fields }) };
   const engine = {
-    limits: { ...defaultLimits, ...limits },
+    limits,
+    warnings,
+    admission: new Admission(limits, { clock, wheel: deadlines }),
+    queued: new QueuedMemory(),
+    limitLog: new LimitLog({ clock, logger, meter: silentMeter }),
     clock,
     random: { integer: (min: number) => min, bytes: (length: number) => new Uint8Array(length) },
     logger: silentLogger,
     pool,
     counts: new Counts(),
-    deadlines: new Wheel({ tickMs: 10, slots: 64 }, { clock }),
+    deadlines,
     timers: new Wheel({ tickMs: 100, slots: 64 }, { clock }),
     dirty,
     relieved: 0,

@@ -21,6 +21,13 @@ import { planWatch } from "./watch-request.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
+/**
+ * While all streams together have more than `inFlightTotalMax` on the way, each gets only
+ * `inFlightBytesMin`. Else a few hundred slow readers would exceed what a listener may queue, and be
+ * disconnected.
+ */
+const inFlightTotalMax = 134_217_728;
+const inFlightBytesMin = 65_536;
 /** Delay before a stream that was full is tried again, in milliseconds. */
 const retryMs = 10;
 /** Upper bound of the bytes that a message has besides its events. */
@@ -71,6 +78,7 @@ export class WatchStreams {
   readonly #watchersMax: number;
   readonly #refusals: RefusalLog;
   readonly #streams = new Map<number, Stream>();
+  #inFlightTotal = 0;
   #delivered: Delivered | undefined;
   #catchUp: Timer | undefined;
   #progress: Timer | undefined;
@@ -119,13 +127,14 @@ export class WatchStreams {
   }
 
   #open(id: number, caller: Caller): void {
+    const isFull = (): boolean => this.#isFull(stream);
     const stream: Stream = {
       id,
       caller,
       watches: new Map(),
       sink: {
         get isFull() {
-          return stream.inFlightBytes >= inFlightBytesMax;
+          return isFull();
         },
         deliver: (watcher, batch) => this.#deliver(watcher.handle, batch),
         compacted: (watcher, revision) => this.#compacted(watcher.handle, revision),
@@ -143,6 +152,7 @@ export class WatchStreams {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     this.#streams.delete(id);
+    this.#inFlightTotal -= stream.inFlightBytes;
     for (const watch of stream.watches.values()) if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
   }
 
@@ -168,9 +178,15 @@ export class WatchStreams {
   #drained(id: number, bytes: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
-    const wasFull = stream.inFlightBytes >= inFlightBytesMax;
-    stream.inFlightBytes = Math.max(0, stream.inFlightBytes - bytes);
-    if (wasFull && stream.inFlightBytes < inFlightBytesMax) this.#moveOn(0);
+    const wasFull = this.#isFull(stream);
+    const drained = Math.min(bytes, stream.inFlightBytes);
+    stream.inFlightBytes -= drained;
+    this.#inFlightTotal -= drained;
+    if (wasFull && !this.#isFull(stream)) this.#moveOn(0);
+  }
+
+  #isFull({ inFlightBytes }: Stream): boolean {
+    return inFlightBytes >= (this.#inFlightTotal > inFlightTotalMax ? inFlightBytesMin : inFlightBytesMax);
   }
 
   /** Has the hub move on watchers that are behind, or that begin in the past. */
@@ -289,7 +305,7 @@ export class WatchStreams {
   /** @returns false when the stream has no room: the hub offers the same events again later. */
   #deliver(watch: Watch, batch: WatchBatch): boolean {
     const { stream } = watch;
-    if (stream.inFlightBytes >= inFlightBytesMax) return false;
+    if (this.#isFull(stream)) return false;
     watch.isFresh = true;
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
@@ -366,7 +382,10 @@ export class WatchStreams {
   }
 
   #sendAll(stream: Stream, parts: readonly Uint8Array[]): void {
-    for (const part of parts) stream.inFlightBytes += part.length;
+    let bytes = 0;
+    for (const part of parts) bytes += part.length;
+    stream.inFlightBytes += bytes;
+    if (this.#streams.has(stream.id)) this.#inFlightTotal += bytes;
     this.#emit({ kind: "watch", stream: stream.id, parts });
   }
 }

@@ -1,0 +1,33 @@
+/** Smaller pieces count each time they are queued: a queue entry costs about as much as they do. */
+const sharedBytesMin = 1024;
+
+/**
+ * The memory that unsent responses occupy. A piece that many streams have queued, such as a large
+ * event with thousands of watchers, counts once.
+ */
+export class QueuedMemory {
+  bytes = 0;
+  readonly #references = new Map<Uint8Array, number>();
+
+  add(piece: Uint8Array): void {
+    if (piece.length >= sharedBytesMin) {
+      const references = this.#references.get(piece) ?? 0;
+      this.#references.set(piece, references + 1);
+      if (references > 0) return;
+    }
+    this.bytes += piece.length;
+  }
+
+  /** The piece must still have the length with which it was added. */
+  remove(piece: Uint8Array): void {
+    if (piece.length >= sharedBytesMin) {
+      const references = this.#references.get(piece) ?? 1;
+      if (references > 1) {
+        this.#references.set(piece, references - 1);
+        return;
+      }
+      this.#references.delete(piece);
+    }
+    this.bytes -= piece.length;
+  }
+}

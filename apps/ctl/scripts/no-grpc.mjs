@@ -11,3 +11,5 @@ export class Client {
   }
 }
 export class Metadata {}
+export class ChannelCredentials {}
+export const experimental = {};

@@ -253,7 +253,7 @@ export class Client implements AsyncDisposable {
     return urls.map((url) => {
       const endpoint = parseEndpoint(url, this.#tls !== undefined);
       if (endpoint.isTls || this.#tls === undefined) return endpoint;
-      const message = `"${url}" is not encrypted, but TLS settings are given: use https, or leave them out`;
+      const message = `"${endpoint.url}" is not encrypted, but TLS settings are given: use https, or leave them out`;
       throw new ClientError({ code: "client/bad-option", message });
     });
   }

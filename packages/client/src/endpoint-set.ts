@@ -1,6 +1,6 @@
 import { ClientError } from "./client-error.js";
 import type { Clock } from "./clock.js";
-import type { Endpoint } from "./endpoint.js";
+import { type Endpoint, withoutLogin } from "./endpoint.js";
 import type { Transport } from "./transport.js";
 
 /** How an endpoint has done lately. */
@@ -60,9 +60,10 @@ export class EndpointSet {
    */
   pick(url?: string, not?: Connection): Connection {
     if (url !== undefined) {
-      const slot = this.#slots.find((one) => one.connection.endpoint.url === url);
+      const shown = withoutLogin(url);
+      const slot = this.#slots.find((one) => one.connection.endpoint.url === shown);
       if (slot !== undefined) return slot.connection;
-      const message = `"${url}" is not among the client's endpoints`;
+      const message = `"${shown}" is not among the client's endpoints`;
       throw new ClientError({ code: "client/bad-endpoint", message });
     }
     const nowMs = this.#clock.nowMs();

@@ -1,8 +1,9 @@
+import { joinHostPort, parseServerAddress, type SocketPlace } from "@quorate/common";
 import { ClientError } from "./client-error.js";
 
 /** Where a member listens for clients. */
 export type Endpoint = {
-  /** As it was given, and as errors name it. */
+  /** As it was given, apart from a login, and as errors name it. */
   readonly url: string;
   readonly isTls: boolean;
   /** Form of gRPC's name syntax: "dns:host:port", "unix:path". */
@@ -33,8 +34,9 @@ function strayCharacter(url: string): string | undefined {
 }
 
 /**
- * Reads "http://host:2379", "https://host:2379", "unix:///path", "unixs:///path" or "host:2379".
- * @param isTlsDefault what an address without a scheme means.
+ * Reads an endpoint in any form that etcd's Go client takes: "http://host:2379", "https://host:2379", "host:2379", ":2379",
+ * "unix:///path", "unixs:path", ...
+ * @param isTlsDefault what an address means whose scheme is none of http, https and unixs.
  * @throws ClientError "client/bad-endpoint"
  */
 export function parseEndpoint(url: string, isTlsDefault: boolean): Endpoint {
@@ -43,38 +45,25 @@ export function parseEndpoint(url: string, isTlsDefault: boolean): Endpoint {
     const code = stray.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0");
     throw badEndpoint(url, `the character ${JSON.stringify(stray)} (U+${code}) cannot be part of it`);
   }
-  const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase();
-  if (scheme === "unix" || scheme === "unixs") {
-    const path = url.slice(scheme.length + 3);
-    if (path === "") throw badEndpoint(url, "the path of the socket is missing");
-    return { url, isTls: scheme === "unixs", target: `unix:${path}`, host: path, port: undefined };
-  }
-  if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
-    throw badEndpoint(url, `the scheme "${scheme}" is not one of http, https, unix, unixs`);
-  }
-  let parsed: URL;
-  try {
-    // http's own port 80 would vanish from a URL, so the port is read from the text.
-    parsed = new URL(scheme === undefined ? `http://${url}` : url);
-  } catch (error) {
-    throw badEndpoint(url, "it is no address", error);
-  }
-  if (parsed.hostname === "") throw badEndpoint(url, "the host is missing");
-  if (parsed.pathname !== "/" && parsed.pathname !== "") throw badEndpoint(url, "it has a path");
-  if (parsed.search !== "" || parsed.username !== "") throw badEndpoint(url, "it has more than a host and a port");
-  const written = /:(\d+)\/?$/.exec(url)?.[1];
-  const port = written === undefined ? defaultPort : Number(written);
-  const isTls = scheme === undefined ? isTlsDefault : scheme === "https";
-  return { url, isTls, target: `dns:${parsed.hostname}:${port}`, host: parsed.hostname.replace(/^\[|\]$/g, ""), port };
+  const address = parseServerAddress(url, defaultPort);
+  if (typeof address === "string") throw badEndpoint(url, address);
+  const { place, isTls = isTlsDefault } = address;
+  if ("path" in place) return { url, isTls, target: `unix:${place.path}`, host: place.path, port: undefined };
+  return { url: withoutLogin(url), isTls, target: `dns:${joinHostPort(place.host, place.port)}`, ...place };
 }
 
-/** An address as it may be shown: people write logins into it, which is refused, and messages end in logs. */
+/** The TCP address of an endpoint, or the path of its socket. */
+export function placeOf({ host, port }: Endpoint): SocketPlace {
+  return port === undefined ? { path: host } : { host, port };
+}
+
+/** An address as it may be shown: people write logins into it, which are ignored, and messages end in logs. */
 export function withoutLogin(url: string): string {
-  return url.replace(/(^|\/\/)[^/]*@/, "$1***@");
+  return /^unix(?:s|-abstract)?:/i.test(url) ? url : url.replace(/(^|\/\/)[^/]*@/, "$1***@");
 }
 
-function badEndpoint(url: string, why: string, cause?: unknown): ClientError {
+function badEndpoint(url: string, why: string): ClientError {
   const endpoint = withoutLogin(url);
   const message = `cannot use the endpoint "${endpoint}": ${why}`;
-  return new ClientError({ code: "client/bad-endpoint", message, endpoint, cause });
+  return new ClientError({ code: "client/bad-endpoint", message, endpoint });
 }

@@ -18,7 +18,7 @@ export { type Bytes, bytes, type Codec, json, prefixed, text } from "./codec.js"
 export { Election, type Leadership } from "./concurrency/election.js";
 export { Lock, type LockOptions } from "./concurrency/lock.js";
 export type { StmOptions, StmView } from "./concurrency/stm.js";
-export { type Endpoint, parseEndpoint, splitEndpoints, withoutLogin } from "./endpoint.js";
+export { type Endpoint, parseEndpoint, placeOf, splitEndpoints, withoutLogin } from "./endpoint.js";
 export type { EndpointState } from "./endpoint-set.js";
 export type { KeepAlivePings, Pem, TlsOptions } from "./grpc/channel-options.js";
 export { createGrpcTransport } from "./grpc/grpc-transport.js";

@@ -14,19 +14,49 @@ describe("parseEndpoint", () => {
     ["https://[::1]:2379", true, "dns:[::1]:2379"],
     ["unix:///run/q.sock", false, "unix:/run/q.sock"],
     ["unixs://q.sock", true, "unix:q.sock"],
+    [":2379", false, "dns:localhost:2379"],
+    ["http://:2379", false, "dns:localhost:2379"],
+    ["[127.0.0.1]:1", false, "dns:127.0.0.1:1"],
+    ["https://[127.0.0.1]:1", true, "dns:127.0.0.1:1"],
+    ["[h]:1", false, "dns:h:1"],
+    ["[::ffff:127.0.0.1]:1", false, "dns:127.0.0.1:1"],
+    ["[fe80::1%eth0]:1", false, "dns:[fe80::1%eth0]:1"],
+    ["http://[fe80::1%25eth0]:1", false, "dns:[fe80::1%eth0]:1"],
+    ["HTTPS://Db_1.Test.:01", true, "dns:db_1.test.:1"],
+    ["http://b\u00fccher.test:1", false, "dns:xn--bcher-kva.test:1"],
+    ["h:1/", false, "dns:h:1"],
+    ["http://h:1/v3/", false, "dns:h:1"],
+    ["http://h:1?a=b#c", false, "dns:h:1"],
+    ["dns:///h:1", false, "dns:h:1"],
+    ["passthrough:///h:1", false, "dns:h:1"],
+    ["unix:q.sock", false, "unix:q.sock"],
+    ["unix:/run/q.sock", false, "unix:/run/q.sock"],
+    ["unixs:/run/q.sock", true, "unix:/run/q.sock"],
+    ["unix://localhost:2379012", false, "unix:localhost:2379012"],
+    ["unix:///run/my%20q.sock", false, "unix:/run/my q.sock"],
+    ["unix://@q", false, "unix:@q"],
+    ["unix-abstract:q", false, "unix:@q"],
   ] as const) {
     it(`reads ${url}`, () => {
       expect(parseEndpoint(url, false)).toMatchObject({ url, isTls, target });
     });
   }
 
+  it("leaves TLS to the client's settings unless the scheme is http, https or unixs", () => {
+    const urls = ["h:1", "unix:q", "dns:///h:1", "http://h:1"];
+    expect(urls.map((url) => parseEndpoint(url, true).isTls)).toEqual([true, true, true, false]);
+  });
+
   for (const url of [
     "",
     "ftp://h:1",
     "http://",
-    "http://h:1/path",
-    "http://u@h:1",
-    "http://h:1?a=b",
+    "h:1/path",
+    "u@h:1",
+    "h:65536",
+    "::1:2379",
+    "[::g]:1",
+    "dns://resolver/h:1",
     "h:x",
     "unix://",
   ]) {

@@ -47,7 +47,20 @@ export {
   unmappedAddress,
   withoutZone,
 } from "./net/address.js";
+export { dial, type DialOptions, type DialRoute } from "./net/dial.js";
 export { lookUpAddresses, lookUpNames } from "./net/name-lookup.js";
+export { type HttpProxy, proxyFor } from "./net/proxy-rules.js";
+export { openTunnel } from "./net/proxy-tunnel.js";
+export {
+  announcedName,
+  authorityOf,
+  checkServerName,
+  parseServerAddress,
+  type ServerAddress,
+  serverNameOf,
+  type SocketPlace,
+} from "./net/server-address.js";
+export { lookUpService } from "./net/service-lookup.js";
 export { RefusalLog } from "./refusal-log.js";
 export { readSavedText, type SavedText } from "./saved-text.js";
 export {

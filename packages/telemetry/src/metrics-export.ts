@@ -1,3 +1,4 @@
+import process from "node:process";
 import type { Attributes, HrTime } from "@opentelemetry/api";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-grpc";
 import { resourceFromAttributes } from "@opentelemetry/resources";
@@ -11,6 +12,7 @@ import {
   PeriodicExportingMetricReader,
 } from "@opentelemetry/sdk-metrics";
 import type { MetricObjectWithValues, MetricValue } from "prom-client";
+import { prepareCollectorUrl } from "./collector-url.js";
 import type { MetricsExport, MetricsExportOptions } from "./metrics-export-types.js";
 
 const exportTimeoutMs = 5000;
@@ -33,7 +35,10 @@ export function exportMetrics(options: MetricsExportOptions): MetricsExport {
     };
   };
   const reader = new PeriodicExportingMetricReader({
-    exporter: new OTLPMetricExporter({ url: `http://${address}`, timeoutMillis: exportTimeoutMs }),
+    exporter: new OTLPMetricExporter({
+      url: prepareCollectorUrl(address, process.env),
+      timeoutMillis: exportTimeoutMs,
+    }),
     exportIntervalMillis: intervalMs,
     exportTimeoutMillis: Math.min(exportTimeoutMs, intervalMs),
     metricProducers: [{ collect }],

@@ -1,3 +1,4 @@
+import process from "node:process";
 import { ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-grpc";
@@ -10,6 +11,7 @@ import {
   TraceIdRatioBasedSampler,
   TracerProvider,
 } from "@opentelemetry/sdk-trace";
+import { prepareCollectorUrl } from "./collector-url.js";
 import type { Tracing, TracingOptions } from "./tracing.js";
 
 const million = 1_000_000;
@@ -25,7 +27,8 @@ const headers: TextMapGetter<HeaderSource> = { get: (source, name) => source(nam
 
 /** The part of tracing that needs the exporter; `startTracing` loads it. */
 export function startExport(options: TracingOptions): Tracing {
-  const exporter = new OTLPTraceExporter({ url: `http://${options.address}`, timeoutMillis: exportTimeoutMs });
+  const url = prepareCollectorUrl(options.address, process.env);
+  const exporter = new OTLPTraceExporter({ url, timeoutMillis: exportTimeoutMs });
   const provider = new TracerProvider({
     sampler: new ParentBasedSampler({ root: rootSampler(options.samplingPerMillion) }),
     resource: resourceFromAttributes({

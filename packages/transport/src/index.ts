@@ -1,6 +1,7 @@
 export { type CallChannel, type CallChannelOptions, createCallChannel } from "./calls/call-channel.js";
 export type { CallPings } from "./calls/call-connection.js";
 export type { CallFailure, CallOutcome, CallRequest, StreamRequest } from "./calls/call-outcome.js";
+export { type DialTarget, httpGet } from "./calls/http-get.js";
 export type { LostConnection } from "./calls/lost-connection.js";
 export { type ClientTls, openSocket, type SocketPlace } from "./calls/open-socket.js";
 export type { CallStream, CallStreamEvents } from "./calls/running-stream.js";
@@ -31,7 +32,7 @@ export type { BodyReader, HeaderPairs, HttpCall, HttpCallHandler, HttpCalls } fr
 export type { HttpHandler, HttpInfo } from "./http/http-handler.js";
 export type { PeerInfo } from "./http2/engine.js";
 export { defaultLimits, type Limits } from "./limits.js";
-export { bindHost, type ListenAddress, listenOn } from "./listener/bind.js";
+export { bindHost, boundAddress, type ListenAddress, listenOn } from "./listener/bind.js";
 export { ConnectionRoom, type RoomSize } from "./listener/connection-room.js";
 export {
   createListener,
@@ -42,7 +43,7 @@ export {
 } from "./listener/listener.js";
 export { systemPorts } from "./listener/system-ports.js";
 export type { TlsOptions } from "./listener/tls.js";
-export type { PeerTls } from "./peers/peer-client.js";
+export { type PeerTls, peerTarget } from "./peers/peer-client.js";
 export { defaultPeerLimits, type PeerLimits, peerListenerLimits } from "./peers/peer-limits.js";
 export {
   createPeerNetwork,

@@ -1,8 +1,14 @@
 import type { Duplex } from "node:stream";
-import type { SocketPlace } from "@quorate/transport";
+import { type SocketPlace, tcpKeepAliveMs } from "@quorate/common";
 
 /** Bun's own socket. `write` says how much the system has taken. */
-type Native = { write(bytes: Uint8Array): number; setNoDelay(isOn: boolean): void; end(): void; close(): void };
+type Native = {
+  write(bytes: Uint8Array): number;
+  setNoDelay(isOn: boolean): void;
+  setKeepAlive(isOn: boolean, idleMs: number): void;
+  end(): void;
+  close(): void;
+};
 type Handlers = Readonly<{
   data(socket: Native, chunk: Buffer): void;
   drain(): void;
@@ -53,6 +59,7 @@ class BunSocket {
   open(native: Native): void {
     this.#native = native;
     native.setNoDelay(true);
+    native.setKeepAlive(true, tcpKeepAliveMs);
   }
 
   on(event: Event, listener: (value: unknown) => void): void {

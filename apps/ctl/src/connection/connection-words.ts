@@ -18,7 +18,11 @@ export function explainFailure(error: Error, options: SocketOptions): string {
   const code = "code" in error ? String(error.code) : "";
   if (code === "ECONNREFUSED") return `${error.message}: nobody listens there`;
   if (code === "ENOTFOUND") return `${error.message}: the name is not known`;
-  if (code === "EINVAL") return "connect: the path of the socket is too long";
+  const { syscall, port } = error as { syscall?: string; port?: number };
+  if (code === "EINVAL" && port === undefined) return "connect: the path of the socket is too long";
+  // Nothing has reached the member, so TLS cannot be the cause.
+  if (code === "EPROXY" || syscall === "getaddrinfo" || (syscall === "connect" && code !== "ECONNRESET"))
+    return error.message;
   if (!options.isTls) return code === "ENOENT" ? error.message : `${error.message}: ${wantsTls}`;
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER" || code.includes("PACKET_LENGTH_TOO_LONG")) {
     return "the member does not speak TLS there: use http://";

@@ -1,4 +1,4 @@
-import { ClientError, parseEndpoint } from "@quorate/client";
+import { ClientError, parseEndpoint, withoutLogin } from "@quorate/client";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";
@@ -18,7 +18,7 @@ export async function findEndpoints(globals: GlobalValues, world: World): Promis
   if (urls.length === 0) throw new CommandFailure(ExitCode.BadConnection, "etcdclient: no available endpoints");
   const good = urls.filter((url) => isUsable(url, world));
   if (good.length === 0) throw new CommandFailure(ExitCode.Error, deadlineText);
-  return good;
+  return good.map(withoutLogin);
 }
 
 function isUsable(url: string, world: World): boolean {

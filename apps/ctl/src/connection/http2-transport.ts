@@ -1,22 +1,23 @@
-import process from "node:process";
 import {
   type CallSettings,
   type DuplexStream,
   type Endpoint,
+  parseEndpoint,
+  placeOf,
   type ReadStream,
   StatusCode,
   type StreamHandlers,
   type Transport,
   type UnaryOutcome,
 } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
-import { type CallChannel, type ClientTls, createCallChannel, openSocket } from "@quorate/transport";
+import { authorityOf, formatGoDuration } from "@quorate/common";
+import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
 import { openBunSocket } from "./bun-socket.js";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";
 import { MemberCall } from "./member-call.js";
+import { memberTarget } from "./member-target.js";
 import type { TransportOptions } from "./transport-options.js";
-import { tlsOptions } from "./trust.js";
 
 /** A member may send this much of an answer before a command that does not keep up holds it up. */
 const answerWindow = 4 * 1024 * 1024;
@@ -80,23 +81,22 @@ class Http2Transport implements Transport {
   }
 }
 
-function openChannel(endpoint: Endpoint, options: TransportOptions): CallChannel {
-  const { host, port } = endpoint;
-  const isTls = endpoint.isTls || (!endpoint.url.includes("://") && options.tls !== undefined);
+function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel {
+  // The client has read the endpoint without knowing of the TLS flags.
+  const endpoint = parseEndpoint(url, options.tls !== undefined);
+  const { isTls } = endpoint;
   const how: SocketOptions = { isTls, tls: options.tls };
-  const place = port === undefined ? { path: host } : { host, port };
-  const bracketed = host.includes(":") ? `[${host}]` : host;
   return createCallChannel(
     {
       scheme: isTls ? "https" : "http",
-      authority: port === undefined ? "localhost" : `${bracketed}:${port}`,
+      authority: authorityOf(placeOf(endpoint)),
       userAgent: "quoratectl/0.1.0",
       connect: async (signal) => {
-        const tls = isTls ? clientTls(port === undefined ? "localhost" : host, options) : undefined;
-        const quick = isTls ? undefined : await openBunSocket(place);
+        const { place, tls, route } = memberTarget(endpoint, options.tls);
+        const quick = isTls || route.proxy !== undefined ? undefined : await openBunSocket(place);
         if (quick !== undefined) return quick;
         signal.throwIfAborted();
-        return openSocket(place, tls, signal);
+        return openSocket(place, tls, signal, route);
       },
       connectTimeoutMs: options.connectTimeoutMs,
       answerBytesMax: options.answerBytesMax,
@@ -117,10 +117,4 @@ function openChannel(endpoint: Endpoint, options: TransportOptions): CallChannel
     },
     { clock: connectionClock },
   );
-}
-
-function clientTls(serverName: string, options: TransportOptions): ClientTls {
-  const { rejectUnauthorized, ...material } = tlsOptions(options.tls);
-  const context = process.getBuiltinModule("node:tls").createSecureContext(material);
-  return { context, serverName, verifiesServer: rejectUnauthorized };
 }

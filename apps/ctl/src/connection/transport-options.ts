@@ -10,7 +10,7 @@ export type TlsSettings = {
 
 /** Settings of a connection. */
 export type TransportOptions = {
-  /** Used for endpoints with https, and for those without a scheme. */
+  /** Used for endpoints with https, and for those without a scheme or with `unix`. */
   readonly tls: TlsSettings | undefined;
   readonly connectTimeoutMs: number;
   readonly pings: KeepAlivePings;

@@ -1,5 +1,6 @@
 import { readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import type { Endpoint, Transport } from "@quorate/client";
+import { lookUpService } from "@quorate/common";
 import { openHttp2Transport } from "../connection/http2-transport.js";
 import { machineClock } from "../connection/machine-clock.js";
 import type { TransportOptions } from "../connection/transport-options.js";
@@ -46,8 +47,7 @@ export function realWorld(programName: string): World {
     mayReplace: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? true,
     removeFile: (path) => rmSync(path, { force: true }),
     async resolveService(name) {
-      const { resolveSrv } = await import("node:dns/promises");
-      const records = await resolveSrv(name);
+      const records = await lookUpService(name);
       records.sort((a, b) => a.priority - b.priority || b.weight - a.weight);
       return records.map((record) => ({ host: record.name, port: record.port }));
     },

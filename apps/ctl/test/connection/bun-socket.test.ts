@@ -9,6 +9,7 @@ describe("the socket of the single file", () => {
     let drain = () => {};
     const native = {
       setNoDelay: () => {},
+      setKeepAlive: () => {},
       end: () => taken.push("end"),
       write(bytes: Buffer) {
         taken.push(bytes.toString("latin1", 0, 2));

@@ -130,10 +130,10 @@ describe("limits", () => {
 
 describe("endpoints", () => {
   it("that are none are mentioned, and the others asked", async () => {
-    const run = await get("--endpoints=ftp://a:1,http://b:2/path,c:3");
+    const run = await get("--endpoints=ftp://a:1,http://b:x,c:3");
     expect(run).toMatchObject({ exitCode: 0, stderr: "" });
     expect(run.connections.map(({ endpoint }) => endpoint.url)).toEqual(["c:3"]);
-    expect(run.log.map((line) => line.target)).toEqual(["ftp://a:1", "http://b:2/path"]);
+    expect(run.log.map((line) => line.target)).toEqual(["ftp://a:1", "http://b:x"]);
     expect(run.log[0]?.error).toContain('the scheme "ftp" is not one of http, https, unix, unixs');
   });
 

@@ -33,7 +33,9 @@ export async function discoverByService(
   const members: string[] = [];
   const problems: string[] = [];
   const own = new Map<string, MemberUrl>();
-  for (const url of self.advertised) own.set(await addressOf(url.host, Number(url.port), ports.resolve), url);
+  for (const url of self.advertised) {
+    for (const address of await addressesOf(url.host, Number(url.port), ports.resolve)) own.set(address, url);
+  }
   for (const scheme of ["https", "http"] as const) {
     const service = `etcd-server${scheme === "https" ? "-ssl" : ""}${suffix === "" ? "" : `-${suffix}`}`;
     try {
@@ -41,7 +43,8 @@ export async function discoverByService(
       let number = 0;
       for (const record of [...records].sort(byPriority)) {
         const host = record.name.replace(/\.$/, "");
-        const found = own.get(await addressOf(host, record.port, ports.resolve));
+        const addresses = await addressesOf(host, record.port, ports.resolve);
+        const found = addresses.map((address) => own.get(address)).find((url) => url !== undefined);
         if (found !== undefined && found.scheme !== scheme) {
           problems.push(`${scheme}://${host}:${record.port} is ${found.text} here, which has another scheme`);
           continue;
@@ -67,9 +70,8 @@ export async function discoverByService(
 }
 
 /** A host that has no address is compared by its name. */
-async function addressOf(host: string, port: number, resolve: Resolve): Promise<string> {
-  const address = await resolve(host).catch(() => host);
-  return `${address} ${port}`;
+async function addressesOf(host: string, port: number, resolve: Resolve): Promise<readonly string[]> {
+  return [await resolve(host).catch(() => host)].flat().map((address) => `${address} ${port}`);
 }
 
 function byPriority(a: ServiceRecord, b: ServiceRecord): number {

@@ -1,5 +1,6 @@
-import { connect } from "node:tls";
+import { createSecureContext } from "node:tls";
 import { type TlsMaterial, trustedBySystem } from "@quorate/common";
+import { openSocket } from "@quorate/transport";
 import type { ResolveService, ServiceRecord } from "../process/srv-discovery.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 import { CannotStart } from "./cannot-start.js";
@@ -65,20 +66,18 @@ export async function provenMembers(
  */
 async function whyUnproven({ host, port }: FoundMember, domain: string, tls: TlsMaterial): Promise<string | undefined> {
   const { ca = trustedBySystem() } = tls;
+  const context = createSecureContext({ ca, allowPartialTrustChain: true });
   let problem: string | undefined;
-  for (const servername of tls.ca === undefined ? [domain] : [host, domain]) {
-    problem = await new Promise<string | undefined>((resolve) => {
-      const socket = connect({ host, port, servername, ca, allowPartialTrustChain: true });
-      socket.setTimeout(handshakeMs, () => socket.destroy(new Error("the handshake takes too long")));
-      socket.once("secureConnect", () => {
-        socket.destroy();
-        resolve(undefined);
-      });
+  for (const serverName of tls.ca === undefined ? [domain] : [host, domain]) {
+    const late = AbortSignal.timeout(handshakeMs);
+    try {
+      (await openSocket({ host, port }, { context, verifiesServer: true, serverName }, late)).destroy();
+      return undefined;
+    } catch (error) {
       // What is wrong with a certificate stands in the message; the code is for programs.
-      const isOfSystem = (error: Error): boolean => /^E[A-Z]+$/.test(codeOf(error) ?? "");
-      socket.once("error", (error) => resolve(isOfSystem(error) ? reasonOf(error) : error.message));
-    });
-    if (problem === undefined) return undefined;
+      const reason = /^E[A-Z]+$/.test(codeOf(error) ?? "") ? reasonOf(error) : (error as Error).message;
+      problem = late.aborted ? "the handshake takes too long" : reason;
+    }
   }
   return problem;
 }

@@ -4,7 +4,7 @@ import { CannotStart } from "./cannot-start.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
 import { startGateway } from "./start-gateway.js";
 import { startGrpcProxy } from "./start-grpc-proxy.js";
-import { flagLines, type FlagTable, type FlagValues, readFlags } from "./words/flag-table.js";
+import { commandIndex, flagLines, type FlagTable, type FlagValues, readFlags } from "./words/flag-table.js";
 import { gatewayFlags, grpcProxyFlags } from "./words/flags.js";
 
 /** The programs that stand in front of members, by the first word of the command line. */
@@ -19,21 +19,21 @@ const deadlineMs = 5_000;
 
 /** Runs one of the programs. Returns when it serves, or has said why it does not. */
 export async function runProgram(name: ProgramName, ports: ProgramPorts): Promise<void> {
-  const [, command, ...words] = ports.world.argv;
-  if (command !== "start") return ports.world.writeOut(helpOf(name));
-  if (name === "gateway") return run(name, { words, table: gatewayFlags, start: startGateway }, ports);
-  return run(name, { words, table: grpcProxyFlags, start: startGrpcProxy }, ports);
+  if (name === "gateway") return run(name, { table: gatewayFlags, start: startGateway }, ports);
+  return run(name, { table: grpcProxyFlags, start: startGrpcProxy }, ports);
 }
 
 type Plan<Table extends FlagTable> = Readonly<{
-  words: readonly string[];
   table: Table;
   start: (flags: FlagValues<Table>, ports: ProgramPorts) => Promise<RunningProgram>;
 }>;
 
 async function run<Table extends FlagTable>(name: ProgramName, plan: Plan<Table>, ports: ProgramPorts): Promise<void> {
   const { world } = ports;
-  const flags = readFlags(plan.words, plan.table);
+  const words = world.argv.slice(1);
+  const at = commandIndex(words, plan.table);
+  if (words[at] !== "start") return world.writeOut(helpOf(name));
+  const flags = readFlags(words.toSpliced(at, 1), plan.table);
   if (flags.kind === "help") return world.writeOut(flagsHelpOf(name, plan.table));
   if (flags.kind === "wrong") return refuse(`${flags.message}; "etcd ${name} start --help" lists the flags`, ports);
   try {

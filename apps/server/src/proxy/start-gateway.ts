@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { parseEndpoint } from "@quorate/client";
 import { readTlsFiles } from "@quorate/common";
 import { createLogger } from "@quorate/telemetry";
+import { boundAddress } from "@quorate/transport";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { loadTlsFiles } from "../config/tls-paths.js";
 import { reasonOf } from "../failure/system-error.js";
@@ -39,12 +40,13 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
 
 /** A gateway that is its own member would connect to itself without end. @throws CannotStart */
 async function refuseRing(routes: readonly Route[], listen: Address, { world }: ProgramPorts): Promise<void> {
-  const resolve = (host: string): Promise<string> => world.resolve(host).catch(() => host);
-  const own = await resolve(listen.host);
-  const isEverywhere = own === "::" || own === "0.0.0.0";
+  const resolve = async (host: string): Promise<string[]> => [await world.resolve(host).catch(() => host)].flat();
+  const own = boundAddress(await resolve(listen.host));
+  const isOwn = (address: string): boolean =>
+    address === own || (own === "::" && /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address));
   for (const route of routes.filter(({ port }) => port === listen.port)) {
-    const address = await resolve(route.host);
-    if (address !== own && !(isEverywhere && /^(?:127\.|::1$)/.test(address))) continue;
+    const address = (await resolve(route.host)).find(isOwn);
+    if (address === undefined) continue;
     const member = `${addressOf(route)}->${addressOf({ host: address, port: route.port })}`;
     throw new CannotStart(
       `SRV or endpoint (${member}) should not resolve to the gateway listen addr (${addressOf(listen)})`,

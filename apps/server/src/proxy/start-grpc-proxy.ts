@@ -72,6 +72,8 @@ class GrpcProxy implements RunningProgram {
   readonly #services = new GrpcServices();
   readonly #roster: Roster;
   readonly #listeners: Listener[] = [];
+  #synced = "";
+  #isStopped = false;
   #syncTimer: { cancel(): void } | undefined;
 
   constructor(flags: Flags, members: Members, tls: MemberTls | undefined, ports: ProgramPorts) {
@@ -119,6 +121,7 @@ class GrpcProxy implements RunningProgram {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     this.#syncTimer?.cancel();
     await this.#roster.close();
     // Streams of watchers end only when they are cut: their clients connect elsewhere then.
@@ -207,15 +210,24 @@ class GrpcProxy implements RunningProgram {
 
   #syncLater(): void {
     const intervalMs = this.#flags["endpoints-auto-sync-interval"];
-    if (intervalMs <= 0) return;
+    if (intervalMs <= 0 || this.#isStopped) return;
     this.#syncTimer = this.#ports.clock.after(Math.max(syncMsMin, intervalMs), () => {
-      const failed = (error: unknown): void =>
-        this.logger.warn("cannot ask the members for their addresses", { error: String(error) });
-      this.#members.client
-        .syncEndpoints()
-        .catch(failed)
-        .finally(() => this.#syncLater());
+      void this.#sync().finally(() => this.#syncLater());
     });
+  }
+
+  /** The messages are those of etcd's proxy, which tools wait for. */
+  async #sync(): Promise<void> {
+    const { client } = this.#members;
+    try {
+      await client.syncEndpoints({ timeoutMs: syncTimeoutMs });
+    } catch (error) {
+      return this.logger.warn("Auto sync endpoints failed.", { error: String(error) });
+    }
+    const endpoints = client.endpoints().map(({ url }) => url);
+    this.logger.debug("set etcd endpoints by autoSync", { endpoints });
+    if (endpoints.join() !== this.#synced) this.logger.info("Resolver state updated", { endpoints });
+    this.#synced = endpoints.join();
   }
 }
 
@@ -223,6 +235,7 @@ class GrpcProxy implements RunningProgram {
 const pingMsDefault = 10_000;
 /** Members are not asked for their addresses more often, whatever is wanted. */
 const syncMsMin = 1_000;
+const syncTimeoutMs = 5_000;
 
 function refuseUnusable(flags: Flags): void {
   const { "resolver-prefix": prefix, "resolver-ttl": ttl } = flags;
@@ -241,11 +254,11 @@ function refuseUnusable(flags: Flags): void {
 
 /** Reads where the further listener for pages is. @throws CannotStart */
 function readPagesUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
-  const [, scheme, rest = ""] = /^(https?):\/\/([^/]+)\/?$/.exec(url) ?? [];
+  const [, scheme, rest = ""] = /^(https?):\/\/([^/?#]+)/i.exec(url) ?? [];
   if (scheme === undefined) {
     throw new CannotStart(`cannot parse "${url}": a URL is wanted, as in http://127.0.0.1:23791`);
   }
-  return { address: readAddress(rest), isSecure: scheme === "https" };
+  return { address: readAddress(rest.replace("%25", "%")), isSecure: scheme.toLowerCase() === "https" };
 }
 
 /** Where the members are, and how they are connected to there. */

@@ -2,6 +2,8 @@ import { readFileSync } from "node:fs";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { askPeer } from "../../src/process/ask-peer.js";
 
@@ -49,6 +51,14 @@ describe("askPeer", () => {
     expect((await askPeer(url, { ...patient, tls })).body).toBe("[]");
     const named = askPeer(url, { ...patient, tls: { ...tls, serverName: "example.test" } });
     await expect(named).rejects.toThrow("example.test");
+  });
+
+  it("asks a peer on a Unix socket", async () => {
+    const path = join(tmpdir(), `ask-peer-${process.pid}:2380`);
+    const server = createServer((request, response) => response.end(request.url));
+    servers.push(server);
+    await new Promise<void>((resolve) => server.listen(path, resolve));
+    expect((await askPeer(`unix://${path}/members`, patient)).body).toBe("/members");
   });
 
   it("fails when nobody is there", async () => {

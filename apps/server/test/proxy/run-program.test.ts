@@ -79,6 +79,21 @@ describe("runProgram", () => {
   });
 
   for (const name of otherPrograms) {
+    it.each([
+      [["--listen-addr=1", "start"]],
+      [["--listen-addr", "1", "--insecure-discovery", "start", "--endpoints=a:1"]],
+      [["--discovery-srv-name", "start", "start", "--listen-addr=1"]],
+    ])(`takes flags of ${name} before the subcommand: %j`, async (words) => {
+      expect(await run(name, ...words)).toEqual({ exit: 1, stdout: "", stderr: `Error: ${address}\n` });
+    });
+
+    it(`names an unknown flag of ${name} before the subcommand`, async () => {
+      expect(await run(name, "--wrong", "start")).toMatchObject({
+        exit: 1,
+        stderr: expect.stringContaining("unknown flag: --wrong"),
+      });
+    });
+
     it(`lists the flags of ${name}`, async () => {
       const { stdout, exit } = await run(name, "start", "--help");
       expect(exit).toBe(0);

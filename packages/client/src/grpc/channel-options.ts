@@ -1,10 +1,17 @@
 import { readFileSync } from "node:fs";
-import { isIP } from "node:net";
-import { checkServerIdentity, createSecureContext } from "node:tls";
+import { createSecureContext } from "node:tls";
 import { type ChannelCredentials, credentials, type ChannelOptions } from "@grpc/grpc-js";
-import { readTlsFiles, type TlsFile, trustedBySystem } from "@quorate/common";
+import {
+  announcedName,
+  authorityOf,
+  checkServerName,
+  readTlsFiles,
+  serverNameOf,
+  type TlsFile,
+  trustedBySystem,
+} from "@quorate/common";
 import { ClientError } from "../client-error.js";
-import type { Endpoint } from "../endpoint.js";
+import { type Endpoint, placeOf } from "../endpoint.js";
 
 /** Certificates in PEM form: the text itself, its bytes, or a file to read it from. */
 export type Pem = string | Uint8Array | { readonly file: string };
@@ -54,10 +61,9 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsOptions | undefin
     const context = createSecureContext({ ...material, ...(ca === undefined ? {} : { ca }) });
     return credentials.createFromSecureContext(context, {
       ...(isVerified ? {} : { rejectUnauthorized: false }),
-      // The certificate is for the address, whatever the handshake was told that the member is called.
-      ...(isUnnamed(endpoint, tls)
-        ? { checkServerIdentity: (_, certificate) => checkServerIdentity(endpoint.host, certificate) }
-        : {}),
+      // Not the name that the handshake announced, which may be a placeholder.
+      checkServerIdentity: (_, certificate) =>
+        checkServerName(placeOf(endpoint), serverName(endpoint, tls), certificate),
     });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
@@ -93,7 +99,11 @@ export function channelOptions(
     "grpc.max_receive_message_length": -1,
     "grpc.initial_reconnect_backoff_ms": 50,
     "grpc.max_reconnect_backoff_ms": 2_000,
+    // A member that has moved is found as soon as its name leads there; the default waits for 30 s.
+    "grpc.dns_min_time_between_resolutions_ms": 1_000,
+    // Proxies are chosen by Go's rules, not by those of grpc-js.
     "grpc.enable_http_proxy": 0,
+    "grpc.default_authority": (endpoint.isTls ? tls?.serverName : undefined) ?? authorityOf(placeOf(endpoint)),
     ...(pings === undefined
       ? {}
       : {
@@ -101,14 +111,13 @@ export function channelOptions(
           "grpc.keepalive_timeout_ms": Math.min(pings.timeoutMs, pingMsMax),
           "grpc.keepalive_permit_without_calls": pings.withoutCalls === true ? 1 : 0,
         }),
-    ...(tls?.serverName === undefined || !endpoint.isTls
-      ? {}
-      : { "grpc.ssl_target_name_override": tls.serverName, "grpc.default_authority": tls.serverName }),
-    ...(endpoint.isTls && isUnnamed(endpoint, tls) ? { "grpc.ssl_target_name_override": "address.invalid" } : {}),
+    // A TLS handshake may not name an IP address (RFC 6066 section 3), and grpc-js would do it.
+    ...(endpoint.isTls
+      ? { "grpc.ssl_target_name_override": announcedName(serverName(endpoint, tls)) ?? "address.invalid" }
+      : {}),
   };
 }
 
-/** Whether only an address is known. A TLS handshake may not name one (RFC 6066 section 3), and grpc-js would do it. */
-function isUnnamed({ host }: Endpoint, tls: TlsOptions | undefined): boolean {
-  return tls?.serverName === undefined && isIP(host) !== 0;
+function serverName(endpoint: Endpoint, tls: TlsOptions | undefined): string {
+  return tls?.serverName ?? serverNameOf(placeOf(endpoint));
 }

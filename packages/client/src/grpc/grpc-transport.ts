@@ -1,3 +1,4 @@
+import process from "node:process";
 import {
   Client,
   type ClientDuplexStream,
@@ -7,8 +8,9 @@ import {
   type ServiceError,
   status as grpcStatus,
 } from "@grpc/grpc-js";
+import { proxyFor } from "@quorate/common";
 import { systemClock } from "../clock.js";
-import type { Endpoint } from "../endpoint.js";
+import { type Endpoint, placeOf } from "../endpoint.js";
 import type {
   CallFailure,
   CallSettings,
@@ -19,6 +21,7 @@ import type {
   UnaryOutcome,
 } from "../transport.js";
 import { channelCredentials, channelOptions, type KeepAlivePings, type TlsOptions } from "./channel-options.js";
+import { DialingCredentials, dialTarget } from "./dialing.js";
 
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const closedFailure: CallFailure = {
@@ -38,9 +41,12 @@ export function createGrpcTransport(
     readonly connectTimeoutMs: number;
   },
 ): Transport {
+  const place = placeOf(endpoint);
+  const proxy = proxyFor(place, "https", process.env);
+  const tunnel = proxy === undefined || "path" in place ? undefined : { proxy, server: place };
   const client = new Client(
-    endpoint.target,
-    channelCredentials(endpoint, options.tls),
+    dialTarget(proxy ?? place),
+    new DialingCredentials(channelCredentials(endpoint, options.tls), tunnel),
     channelOptions(endpoint, options.tls, options.pings),
   );
   return new GrpcTransport(client, options.connectTimeoutMs);

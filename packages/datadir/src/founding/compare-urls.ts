@@ -1,20 +1,25 @@
+import { joinHostPort } from "@quorate/common";
 import { parseUrls } from "./member-url.js";
 
-/** Finds the address of a host. @throws the resolver's error. */
-export type Resolve = (host: string) => Promise<string>;
+/** Finds the address of a host, or all of them. @throws the resolver's error. */
+export type Resolve = (host: string) => Promise<string | readonly string[]>;
 
-/** Says why two lists of URLs do not mean the same addresses. @returns undefined when they do. */
+/**
+ * Says why two lists of URLs do not mean the same addresses. Two hosts are the same when they have an address in common, whichever
+ * the resolver lists first. A URL that is in both lists is not resolved.
+ * @returns undefined when they do.
+ */
 export async function whyDifferent(
   ours: readonly string[],
   theirs: readonly string[],
   resolve: Resolve,
 ): Promise<string | undefined> {
   if (ours.length !== theirs.length) return `len(${quoted(ours)}) != len(${quoted(theirs)})`;
-  if (ours.every((url, index) => url === theirs[index])) return undefined;
   try {
-    const resolved = [await resolveAll(ours, resolve), await resolveAll(theirs, resolve)] as const;
-    const index = resolved[0].findIndex((text, i) => text !== resolved[1][i]);
-    return index < 0 ? undefined : `resolved urls: "${resolved[0][index]}" != "${resolved[1][index]}"`;
+    const [onlyOurs, onlyTheirs] = unpaired(ours, theirs, (a, b) => a === b);
+    const resolved = [await resolveAll(onlyOurs, resolve), await resolveAll(onlyTheirs, resolve)] as const;
+    const [[one], [other]] = unpaired(...resolved, (a, b) => a.some((url) => b.includes(url)));
+    return one === undefined ? undefined : `resolved urls: "${one[0]}" != "${other?.[0]}"`;
   } catch (error) {
     return `failed to resolve host: ${error instanceof Error ? error.message : String(error)}`;
   }
@@ -24,12 +29,28 @@ function quoted(texts: readonly string[]): string {
   return `[${texts.map((one) => JSON.stringify(one)).join(" ")}]`;
 }
 
-async function resolveAll(urls: readonly string[], resolve: Resolve): Promise<readonly string[]> {
-  const resolved = urls.map(async (url) => {
+/** What is left of two lists when each item has been paired with at most one of the other list. */
+function unpaired<Item>(
+  left: readonly Item[],
+  right: readonly Item[],
+  isPair: (a: Item, b: Item) => boolean,
+): [Item[], Item[]] {
+  const rest = [...right];
+  const single = left.filter((item) => {
+    const at = rest.findIndex((other) => isPair(item, other));
+    if (at >= 0) rest.splice(at, 1);
+    return at < 0;
+  });
+  return [single, rest];
+}
+
+/** Each URL with each address of its host. Those with the fewest come first, so that a name does not take an address's only partner. */
+async function resolveAll(urls: readonly string[], resolve: Resolve): Promise<readonly (readonly string[])[]> {
+  const resolved = urls.toSorted().map(async (url) => {
     const parsed = parseUrls([url]);
     const only = parsed.kind === "urls" ? parsed.urls[0] : undefined;
-    if (only === undefined || only.scheme.startsWith("unix")) return url;
-    return `${only.scheme}://${await resolve(only.host)}:${only.port}`;
+    if (only === undefined || only.scheme.startsWith("unix")) return [url];
+    return [await resolve(only.host)].flat().map((address) => `${only.scheme}://${joinHostPort(address, only.port)}`);
   });
-  return (await Promise.all(resolved)).sort();
+  return (await Promise.all(resolved)).sort((a, b) => a.length - b.length);
 }

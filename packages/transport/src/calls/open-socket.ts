@@ -1,9 +1,9 @@
-import { connect as connectPlain, isIP, type NetConnectOpts, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import process from "node:process";
-import type { ConnectionOptions, PeerCertificate, SecureContext } from "node:tls";
+import type { PeerCertificate, SecureContext } from "node:tls";
+import { announcedName, checkServerName, dial, type DialRoute, type SocketPlace } from "@quorate/common";
 
-/** Where a server listens: a path, or a host and its port. */
-export type SocketPlace = Readonly<{ path: string } | { host: string; port: number }>;
+export type { SocketPlace };
 
 /** How a server is spoken to over TLS. */
 export type ClientTls = Readonly<{
@@ -14,43 +14,57 @@ export type ClientTls = Readonly<{
   serverName: string;
   /** A last look at a certificate that is fine so far. */
   checkServer?: ((certificate: PeerCertificate) => Error | undefined) | undefined;
+  /** What the handshake offers; "h2" by default. */
+  protocol?: "h2" | "http/1.1";
 }>;
 
 /**
- * Opens a socket to a server that speaks HTTP/2.
+ * Opens a socket to a server, TLS included.
  * @param signal gives up an attempt that has not come to an end.
+ * @param route by default a direct connection.
  */
-export function openSocket(place: SocketPlace, tls: ClientTls | undefined, signal: AbortSignal): Promise<Socket> {
-  const target: NetConnectOpts = "path" in place ? { path: place.path } : { ...place, noDelay: true };
+export async function openSocket(
+  place: SocketPlace,
+  tls: ClientTls | undefined,
+  signal: AbortSignal,
+  route: DialRoute = {},
+): Promise<Socket> {
+  const socket = await dial(place, { ...route, signal });
+  if (tls === undefined) return socket;
+  try {
+    signal.throwIfAborted();
+    return await handshake(socket, { place, tls }, signal);
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+function handshake(
+  plain: Socket,
+  { place, tls }: { place: SocketPlace; tls: ClientTls },
+  signal: AbortSignal,
+): Promise<Socket> {
+  const { context, verifiesServer, serverName, checkServer, protocol = "h2" } = tls;
+  const servername = announcedName(serverName);
   return new Promise((resolve, reject) => {
-    const opened = (): void => {
-      signal.removeEventListener("abort", giveUp);
-      resolve(socket);
-    };
-    const socket = tls === undefined ? connectPlain(target, opened) : tlsModule().connect(secure(target, tls), opened);
+    // Asked for here, not imported: a command line that never speaks TLS would wait for it at each start.
+    const socket = process.getBuiltinModule("node:tls").connect({
+      socket: plain,
+      host: serverName,
+      ...(servername === undefined ? {} : { servername }),
+      secureContext: context,
+      ALPNProtocols: [protocol],
+      rejectUnauthorized: verifiesServer,
+      checkServerIdentity: (_, certificate) =>
+        checkServerName(place, serverName, certificate) ?? checkServer?.(certificate),
+    });
     const giveUp = (): void => void socket.destroy(new Error("given up"));
     signal.addEventListener("abort", giveUp, { once: true });
     socket.once("error", reject);
+    socket.once("secureConnect", () => {
+      signal.removeEventListener("abort", giveUp);
+      resolve(socket);
+    });
   });
-}
-
-/** Asked for here, not imported: a command line that never speaks TLS would wait for it at each start. */
-function tlsModule(): typeof import("node:tls") {
-  return process.getBuiltinModule("node:tls");
-}
-
-function secure(
-  target: NetConnectOpts,
-  { context, verifiesServer, serverName, checkServer }: ClientTls,
-): ConnectionOptions {
-  return {
-    ...target,
-    secureContext: context,
-    ALPNProtocols: ["h2"],
-    rejectUnauthorized: verifiesServer,
-    // A handshake may not name an address (RFC 6066 section 3).
-    ...("host" in target && isIP(serverName) === 0 ? { servername: serverName } : {}),
-    checkServerIdentity: (_: string, certificate: PeerCertificate) =>
-      tlsModule().checkServerIdentity(serverName, certificate) ?? checkServer?.(certificate),
-  };
 }

@@ -40,15 +40,20 @@ export async function bindHost(
   bind: (address: string) => Promise<void>,
   lookUp: (host: string) => Promise<readonly string[]> = lookUpAddresses,
 ): Promise<void> {
-  const addresses = host === "" ? [] : await lookUp(host);
-  const address = addresses.find((one) => !one.includes(":")) ?? addresses[0] ?? "::";
-  if (address !== "::" && address !== "0.0.0.0") return bind(address);
+  const address = boundAddress(host === "" ? [] : await lookUp(host));
+  if (address !== "::") return bind(address);
   try {
     await bind("::");
   } catch (error) {
     if (!noIpv6.has((error as NodeJS.ErrnoException).code)) throw error;
     await bind("0.0.0.0");
   }
+}
+
+/** Which of a host's addresses a listener binds; `::` for every address. */
+export function boundAddress(addresses: readonly string[]): string {
+  const address = addresses.find((one) => !one.includes(":")) ?? addresses[0] ?? "::";
+  return address === "0.0.0.0" ? "::" : address;
 }
 
 function listen(server: Server, options: ListenOptions): Promise<void> {

@@ -1,7 +1,9 @@
+import process from "node:process";
 import { createSecureContext, type PeerCertificate, type SecureContextOptions } from "node:tls";
-import type { Clock } from "@quorate/common";
+import { authorityOf, type Clock, parseServerAddress, proxyFor, serverNameOf, type SocketPlace } from "@quorate/common";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
-import { type ClientTls, openSocket, type SocketPlace } from "../calls/open-socket.js";
+import type { DialTarget } from "../calls/http-get.js";
+import { type ClientTls, openSocket } from "../calls/open-socket.js";
 import type { PeerLimits } from "./peer-limits.js";
 
 /** How connections to `https` peers are made. */
@@ -25,14 +27,12 @@ export function openPeerClient(
   { tls, limits }: { tls: PeerTls | undefined; limits: PeerLimits },
   ports: { clock: Clock },
 ): CallChannel {
-  const parsed = new URL(url);
-  const place = placeOf(parsed);
-  const secure = isSecure(parsed) ? clientTls(parsed, tls) : undefined;
+  const { place, tls: secure, route } = peerTarget(url, tls);
   return createCallChannel(
     {
       scheme: secure === undefined ? "http" : "https",
-      authority: "path" in place ? "localhost" : parsed.host,
-      connect: (signal) => openSocket(place, secure, signal),
+      authority: authorityOf(place),
+      connect: (signal) => openSocket(place, secure, signal, route),
       connectTimeoutMs: limits.connectMs,
       answerBytesMax: limits.messageBytesMax + limits.batchBytesMax,
       pings: { everyMs: limits.keepAliveIntervalMs, timeoutMs: limits.keepAliveTimeoutMs },
@@ -41,24 +41,22 @@ export function openPeerClient(
   );
 }
 
-function placeOf(url: URL): SocketPlace {
-  if (url.protocol === "unix:" || url.protocol === "unixs:") return { path: `${url.host}${url.pathname}` };
-  const port = url.port === "" ? (url.protocol === "https:" ? 443 : 80) : Number(url.port);
-  return { host: bareHost(url), port };
+/**
+ * How the peer at a URL is reached. As in etcd, `HTTP_PROXY` and `HTTPS_PROXY` apply to peers, but only when there is no direct
+ * connection: variables that were set for other traffic must not take a cluster down.
+ * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
+ */
+export function peerTarget(url: string, tls: PeerTls | undefined): DialTarget {
+  if (!/^(?:https?|unixs?):/i.test(url)) throw new TypeError(`not a peer URL: ${url}`);
+  const address = parseServerAddress(url, /^https:/i.test(url) ? 443 : 80);
+  if (typeof address === "string") throw new TypeError(`not a peer URL: ${url}: ${address}`);
+  const { place, isTls = false } = address;
+  const proxy = proxyFor(place, isTls ? "https" : "http", process.env);
+  return { place, tls: isTls ? clientTls(place, tls) : undefined, route: { proxy, isDirectFirst: true } };
 }
 
-function isSecure({ protocol }: URL): boolean {
-  if (protocol === "https:" || protocol === "unixs:") return true;
-  if (protocol === "http:" || protocol === "unix:") return false;
-  throw new TypeError(`not a peer URL: ${protocol}`);
-}
-
-function clientTls(url: URL, tls: PeerTls | undefined): ClientTls {
-  const { checkServer, verifiesServer, serverName = bareHost(url) } = tls ?? {};
+function clientTls(place: SocketPlace, tls: PeerTls | undefined): ClientTls {
+  const { checkServer, verifiesServer, serverName = serverNameOf(place) } = tls ?? {};
   const context = createSecureContext(tls?.context() ?? {});
   return { context, verifiesServer: verifiesServer !== false, serverName, checkServer };
-}
-
-function bareHost(url: URL): string {
-  return url.hostname.replace(/^\[(.*)\]$/, "$1");
 }

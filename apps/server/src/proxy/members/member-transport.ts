@@ -1,4 +1,4 @@
-import { isIP } from "node:net";
+import process from "node:process";
 import { createSecureContext } from "node:tls";
 import {
   type CallSettings,
@@ -6,19 +6,19 @@ import {
   type DuplexStream,
   type Endpoint,
   type KeepAlivePings,
+  placeOf,
   type ReadStream,
   type StreamHandlers,
   type Transport,
   type UnaryOutcome,
 } from "@quorate/client";
-import { type Clock, trustedBySystem } from "@quorate/common";
+import { authorityOf, type Clock, proxyFor, serverNameOf, trustedBySystem } from "@quorate/common";
 import {
   type CallChannel,
   type CallChannelOptions,
   type ClientTls,
   createCallChannel,
   openSocket,
-  type SocketPlace,
 } from "@quorate/transport";
 
 /** TLS towards the members, as PEM. */
@@ -50,11 +50,12 @@ export class MemberTransport implements Transport {
   constructor(endpoint: Endpoint, options: MemberTransportOptions, ports: { clock: Clock }) {
     const { pings, connectTimeoutMs, receiveBytesMax: answerBytesMax } = options;
     this.#streams = createGrpcTransport(endpoint, options);
-    const { host, port, isTls } = endpoint;
-    const authority = port === undefined ? "localhost" : `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
-    const place: SocketPlace = port === undefined ? { path: host } : { host, port };
-    const tls = isTls ? secure(host, options.tls) : undefined;
-    const connect: CallChannelOptions["connect"] = (signal) => openSocket(place, tls, signal);
+    const { isTls } = endpoint;
+    const place = placeOf(endpoint);
+    const authority = authorityOf(place);
+    const tls = isTls ? secure(serverNameOf(place), options.tls) : undefined;
+    const route = { proxy: proxyFor(place, "https", process.env) };
+    const connect: CallChannelOptions["connect"] = (signal) => openSocket(place, tls, signal, route);
     const scheme = isTls ? "https" : "http";
     this.#channel = createCallChannel({ scheme, authority, connect, connectTimeoutMs, answerBytesMax, pings }, ports);
   }

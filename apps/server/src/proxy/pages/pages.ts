@@ -1,4 +1,5 @@
-import type { Logger } from "@quorate/common";
+import { parseEndpoint } from "@quorate/client";
+import { joinHostPort, type Logger } from "@quorate/common";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
 import { errorText, methodNotAllowed, notFound, withoutBody } from "../../http/answers.js";
@@ -50,6 +51,13 @@ export function proxyPages(options: { hasProfiles: boolean }, ports: PagesPorts)
   };
 }
 
+/** An endpoint of any form as a URL that a path can follow. */
+function baseUrl(endpoint: string, usualScheme: "http" | "https"): string {
+  const { host, port, isTls } = parseEndpoint(endpoint, usualScheme === "https");
+  if (port === undefined) return `${isTls ? "unixs" : "unix"}:${host}`;
+  return `${isTls ? "https" : "http"}://${joinHostPort(host, port)}`;
+}
+
 /** The metrics of one of the members, the first that gives them. */
 async function memberMetrics(ports: PagesPorts): Promise<Response> {
   const { members, askMember, tls, usualScheme, metrics, logger } = ports;
@@ -57,8 +65,7 @@ async function memberMetrics(ports: PagesPorts): Promise<Response> {
   const urls = [...states].sort((a, b) => a.failures - b.failures).map(({ url }) => url);
   for (const url of urls) {
     try {
-      const base = /^https?:/.test(url) ? url : `${usualScheme}://${url}`;
-      const { body } = await askMember(new URL("/metrics", base).href, { timeoutMs: memberMs, tls });
+      const { body } = await askMember(`${baseUrl(url, usualScheme)}/metrics`, { timeoutMs: memberMs, tls });
       return new Response(body, { headers: { "content-type": metrics.contentType } });
     } catch (error) {
       logger.warn("a member does not show its metrics", { endpoint: url, error: String(error) });

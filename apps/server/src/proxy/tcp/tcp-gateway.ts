@@ -1,5 +1,5 @@
-import { connect, createServer, type Server, type Socket } from "node:net";
-import { type Clock, joinHostPort, type Logger, type Random, type Timer, tcpKeepAliveMs } from "@quorate/common";
+import { createServer, type Server, type Socket } from "node:net";
+import { type Clock, dial, joinHostPort, type Logger, type Random, type Timer, tcpKeepAliveMs } from "@quorate/common";
 import { listenOn } from "@quorate/transport";
 import { reasonOf } from "../../failure/system-error.js";
 import { type Route, Routes } from "./routes.js";
@@ -27,6 +27,8 @@ export class TcpGateway {
   readonly #routes: Routes;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  /** Connections to members that are being opened. */
+  readonly #dials = new Set<AbortController>();
   readonly #timers = new Map<Route, Timer>();
 
   constructor(options: GatewayOptions, ports: { clock: Clock; random: Random; logger: Logger }) {
@@ -49,6 +51,7 @@ export class TcpGateway {
   async stop(): Promise<void> {
     for (const timer of this.#timers.values()) timer.cancel();
     const closed = new Promise((resolve) => this.#server.close(resolve));
+    for (const attempt of this.#dials) attempt.abort();
     for (const socket of this.#sockets) socket.destroy();
     await closed;
   }
@@ -66,25 +69,23 @@ export class TcpGateway {
   }
 
   async #connect(route: Route): Promise<Socket | undefined> {
-    const socket = connect({ host: route.host, port: route.port, allowHalfOpen: true, noDelay: true });
-    this.#keep(socket);
-    const failure = await new Promise<string | undefined>((resolve) => {
-      const timer = this.#clock.after(connectMs, () => resolve(`no connection within ${connectMs} ms`));
-      const end = (problem: string | undefined): void => {
-        timer.cancel();
-        resolve(problem);
-      };
-      socket.once("connect", () => end(undefined));
-      socket.once("error", (error) => end(reasonOf(error)));
-      socket.once("close", () => end("closed"));
-    });
-    if (failure === undefined) {
+    if (!this.#server.listening) return undefined;
+    const attempt = new AbortController();
+    const timer = this.#clock.after(connectMs, () => attempt.abort());
+    this.#dials.add(attempt);
+    try {
+      const socket = await dial(route, { signal: attempt.signal, allowHalfOpen: true });
+      this.#keep(socket);
       if (this.#routes.works(route)) this.#logger.info("activated", { address: addressOf(route) });
       return socket;
+    } catch (error) {
+      const reason = attempt.signal.aborted ? `no connection within ${connectMs} ms` : reasonOf(error);
+      if (this.#server.listening) this.#failed(route, reason);
+      return undefined;
+    } finally {
+      timer.cancel();
+      this.#dials.delete(attempt);
     }
-    socket.destroy();
-    this.#failed(route, failure);
-    return undefined;
   }
 
   #failed(route: Route, error: string): void {
@@ -93,13 +94,11 @@ export class TcpGateway {
     if (this.#routes.failed(route)) this.#logger.warn("deactivated endpoint", fields);
     else this.#logger.warn("failed to activate endpoint (stay inactive for another interval)", fields);
     this.#timers.get(route)?.cancel();
-    if (this.#server.listening) {
-      const again = async (): Promise<void> => void (await this.#connect(route))?.destroy();
-      this.#timers.set(
-        route,
-        this.#clock.after(retryMs, () => void again()),
-      );
-    }
+    const again = async (): Promise<void> => void (await this.#connect(route))?.destroy();
+    this.#timers.set(
+      route,
+      this.#clock.after(retryMs, () => void again()),
+    );
   }
 
   #keep(socket: Socket): void {

@@ -74,6 +74,21 @@ export function readFlags<const Table extends FlagTable>(words: readonly string[
   return { kind: "values", values: Object.fromEntries(values) as FlagValues<Table> };
 }
 
+/** Where the subcommand stands: at the first word that is neither a flag nor a flag's value. -1 when there is none. */
+export function commandIndex(words: readonly string[], table: FlagTable): number {
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] ?? "";
+    if (!word.startsWith("-")) return at;
+    const name = word.slice(2);
+    // An unknown flag may have a value or not; `readFlags` reports it either way.
+    const hasValue = Object.hasOwn(table, name)
+      ? table[name]?.kind !== "bool"
+      : words[at + 1] !== "start" && !/=|^-h$|^--help$/.test(word);
+    if (hasValue) at++;
+  }
+  return -1;
+}
+
 function parse(flag: Flag, text: string, before: Value | undefined): GoParsed<Value> {
   switch (flag.kind) {
     case "bool":

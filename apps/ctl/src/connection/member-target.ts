@@ -1,0 +1,19 @@
+import process from "node:process";
+import { type Endpoint, placeOf } from "@quorate/client";
+import { proxyFor, serverNameOf } from "@quorate/common";
+import type { ClientTls, DialTarget } from "@quorate/transport";
+import type { TlsSettings } from "./transport-options.js";
+import { tlsOptions } from "./trust.js";
+
+/** How an endpoint is reached: its address, its TLS, and the proxy that `HTTPS_PROXY` names for it. */
+export function memberTarget(endpoint: Endpoint, settings: TlsSettings | undefined): DialTarget {
+  const place = placeOf(endpoint);
+  const tls = endpoint.isTls ? clientTls(serverNameOf(place), settings) : undefined;
+  return { place, tls, route: { proxy: proxyFor(place, "https", process.env) } };
+}
+
+function clientTls(serverName: string, settings: TlsSettings | undefined): ClientTls {
+  const { rejectUnauthorized, ...material } = tlsOptions(settings);
+  const context = process.getBuiltinModule("node:tls").createSecureContext(material);
+  return { context, serverName, verifiesServer: rejectUnauthorized };
+}

@@ -1,0 +1,110 @@
+import type { Socket } from "node:net";
+import { type CallCredentials, ChannelCredentials, type ChannelOptions, experimental } from "@grpc/grpc-js";
+import {
+  type HostPort,
+  type HttpProxy,
+  joinHostPort,
+  openTunnel,
+  type SocketPlace,
+  splitHostPort,
+  tcpKeepAliveMs,
+  withoutZone,
+} from "@quorate/common";
+
+// grpc-js opens its sockets itself. This file adds what Go's dialer has and that one lacks: TCP keepalives, Go's rules for
+// proxies, IPv6 zones and abstract sockets. It uses grpc-js's experimental interfaces, so the dependency's version is exact.
+
+/** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
+const tunnelMs = 20_000;
+const zonedScheme = "quorate-zoned";
+
+/** What grpc-js is to connect to for a place. */
+export function dialTarget(place: SocketPlace): string {
+  if ("path" in place) return `unix:${place.path.replace(/^@/, "\0")}`;
+  if (!place.host.includes("%")) return `dns:${joinHostPort(place.host, place.port)}`;
+  experimental.registerResolver(zonedScheme, ZonedAddress);
+  return `${zonedScheme}:${joinHostPort(place.host, place.port)}`;
+}
+
+/** Credentials that prepare each socket, and open a tunnel on it where it leads to a proxy, before their handshake. */
+export class DialingCredentials extends ChannelCredentials {
+  readonly #inner: ChannelCredentials;
+  readonly #tunnel: { proxy: HttpProxy; server: HostPort } | undefined;
+
+  constructor(inner: ChannelCredentials, tunnel: { proxy: HttpProxy; server: HostPort } | undefined) {
+    super();
+    this.#inner = inner;
+    this.#tunnel = tunnel;
+  }
+
+  override _isSecure(): boolean {
+    return this.#inner._isSecure();
+  }
+
+  override _equals(other: ChannelCredentials): boolean {
+    return other === this;
+  }
+
+  override _createSecureConnector(
+    target: experimental.GrpcUri,
+    options: ChannelOptions,
+    callCredentials?: CallCredentials,
+  ): experimental.SecureConnector {
+    const inner = this.#inner._createSecureConnector(target, options, callCredentials);
+    const closed = new AbortController();
+    return {
+      connect: async (socket) => inner.connect(await this.#prepare(socket, closed.signal)),
+      waitForReady: () => inner.waitForReady(),
+      getCallCredentials: () => inner.getCallCredentials(),
+      destroy() {
+        closed.abort();
+        inner.destroy();
+      },
+    };
+  }
+
+  async #prepare(socket: Socket, closed: AbortSignal): Promise<Socket> {
+    socket.setKeepAlive(true, tcpKeepAliveMs);
+    if (this.#tunnel === undefined) return socket;
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), tunnelMs);
+    try {
+      return await openTunnel(socket, this.#tunnel, AbortSignal.any([closed, late.signal]));
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+/** Resolves an address with a zone to itself. The resolvers of grpc-js put the zone into a URL, which cannot have one. */
+class ZonedAddress implements experimental.Resolver {
+  readonly #address: HostPort;
+  readonly #listener: experimental.ResolverListener;
+  #hasReported = false;
+
+  constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener) {
+    this.#address = addressOf(target);
+    this.#listener = listener;
+  }
+
+  static getDefaultAuthority(target: experimental.GrpcUri): string {
+    const { host, port } = addressOf(target);
+    return joinHostPort(withoutZone(host), port);
+  }
+
+  updateResolution(): void {
+    if (this.#hasReported) return;
+    this.#hasReported = true;
+    const endpoints = experimental.statusOrFromValue([{ addresses: [this.#address] }]);
+    queueMicrotask(() => this.#listener(endpoints, {}, null, ""));
+  }
+
+  destroy(): void {
+    this.#hasReported = false;
+  }
+}
+
+function addressOf({ path }: experimental.GrpcUri): HostPort {
+  const { host = "", port } = splitHostPort(path) ?? {};
+  return { host, port: Number(port) };
+}

@@ -1,0 +1,26 @@
+import { describe, expect, it } from "vitest";
+import { prepareCollectorUrl } from "../src/collector-url.js";
+
+describe("prepareCollectorUrl", () => {
+  it.each([
+    ["collector:1", "http://collector:1"],
+    [":4317", "http://localhost:4317"],
+    ["[10.0.0.1]:1", "http://10.0.0.1:1"],
+    ["[::1]:1", "http://[::1]:1"],
+    ["dns:///collector:1", "http://collector:1"],
+    ["http://collector", "http://collector:4317"],
+    ["unix:/run/otel.sock", "unix:///run/otel.sock"],
+  ])("turns %s into %s", (address, url) => {
+    expect(prepareCollectorUrl(address, {})).toBe(url);
+  });
+
+  it("exempts a collector that Go reaches directly, and hands over the proxy of another", () => {
+    const environment = { HTTPS_PROXY: "ann:p%40ss@proxy:3128" };
+    prepareCollectorUrl("localhost:4317", environment);
+    prepareCollectorUrl("collector.test:4317", environment);
+    expect(environment).toMatchObject({
+      grpc_proxy: "http://ann:p%40ss@proxy:3128",
+      no_grpc_proxy: ".invalid,localhost",
+    });
+  });
+});

@@ -1,0 +1,41 @@
+import type { IncomingHttpHeaders } from "node:http";
+import process from "node:process";
+import { authorityOf, type DialRoute, type SocketPlace } from "@quorate/common";
+import { type ClientTls, openSocket } from "./open-socket.js";
+
+/** A server, and how it is reached. */
+export type DialTarget = Readonly<{ place: SocketPlace; tls: ClientTls | undefined; route: DialRoute }>;
+
+/**
+ * Makes one HTTP/1.1 GET request, over a connection of its own.
+ * @throws unless a whole response with status 200 and at most `bodyBytesMax` bytes comes within `timeoutMs`.
+ */
+export async function httpGet(
+  { place, tls, route }: DialTarget,
+  { path, timeoutMs, bodyBytesMax }: { path: string; timeoutMs: number; bodyBytesMax: number },
+): Promise<{ body: string; headers: IncomingHttpHeaders }> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const socket = await openSocket(place, tls && { ...tls, protocol: "http/1.1" }, signal, route);
+  const options = { path, headers: { host: authorityOf(place) }, signal, createConnection: () => socket };
+  try {
+    return await new Promise((resolve, reject) => {
+      const request = process.getBuiltinModule("node:http").get(options, (response) => {
+        const chunks: Buffer[] = [];
+        let bytes = 0;
+        response.on("error", reject);
+        response.on("data", (chunk: Buffer) => {
+          bytes += chunk.length;
+          if (bytes > bodyBytesMax) response.destroy(new Error("the answer is too long"));
+          else chunks.push(chunk);
+        });
+        response.on("end", () => {
+          if (response.statusCode !== 200) return reject(new Error(`unexpected status ${response.statusCode}`));
+          resolve({ body: Buffer.concat(chunks).toString(), headers: response.headers });
+        });
+      });
+      request.on("error", reject);
+    });
+  } finally {
+    socket.destroy();
+  }
+}

@@ -11,6 +11,7 @@ import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
 import { PlainConnection } from "./plain-connection.js";
+import { requestsUpgradedIf } from "./upgrade-choice.js";
 
 /**
  * What stands in for a method that Node's parser does not know, in the first request of a
@@ -80,7 +81,7 @@ export class Http1Server {
       keepAliveTimeout: limits.idleMs,
       connectionsCheckingInterval: 1000,
       requireHostHeader: false, // looked at in `refusalOf`
-      shouldUpgradeCallback: (request) => this.mayUpgrade(request),
+      IncomingMessage: requestsUpgradedIf((request) => this.mayUpgrade(request)),
     });
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) =>
       this.serveUpgrade(request, socket, head),

@@ -22,7 +22,7 @@ async function serves(member: MemberProcess): Promise<boolean> {
   }
 }
 
-// Where an init system other than systemd runs there is no such program; the full check installs it.
+// It needs Linux, and Perl for the other end of the socket.
 describe.skipIf(!canNotify)("a member under an init system", () => {
   it("is ready when a client is served, and says that it stops", async () => {
     using socket = await NotifySocket.open();

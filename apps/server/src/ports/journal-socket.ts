@@ -1,11 +1,9 @@
 import { closeSync, writeSync } from "node:fs";
-import { endianness, platform } from "node:os";
 import type { JournalSocket } from "@quorate/telemetry";
 import { loadSystemCalls, type SystemCalls } from "./system-calls.js";
+import { hasUnixDatagrams, openDatagramSocket, sendFlags, unixAddressOf } from "./unix-datagram.js";
 
 // Linux, as its headers have them.
-const [unixFamily, datagram, closeOnExec] = [1, 2, 0o2000000];
-const [withoutWaiting, withoutSignal] = [0x40, 0x4000];
 const [memoryCloseOnExec, mayBeSealed] = [1, 2];
 const [addSeals, allSeals] = [1033, 15];
 const [socketLevel, passesDescriptors] = [1, 1];
@@ -17,10 +15,10 @@ const tooLarge: readonly unknown[] = ["EMSGSIZE", "ENOBUFS"];
  * @see systemd, Native Journal Protocol.
  */
 export function openJournalSocket(path = "/run/systemd/journal/socket"): JournalSocket {
-  if (platform() !== "linux" || endianness() !== "LE") throw new Error("there is no systemd journal on this system");
+  if (!hasUnixDatagrams()) throw new Error("there is no systemd journal on this system");
   const system = loadSystemCalls();
-  const address = addressOf(path);
-  const socket = system.call("int socket(int family, int type, int protocol)")(unixFamily, datagram | closeOnExec, 0);
+  const address = unixAddressOf(path);
+  const socket = openDatagramSocket(system);
   try {
     // Says whether somebody is there. Entries name the address all the same, since a journal that was started again has another socket.
     const probe = system.call("int connect(int socket, const void *address, uint32_t length)");
@@ -49,13 +47,6 @@ export function openJournalSocket(path = "/run/systemd/journal/socket"): Journal
   };
 }
 
-/** `struct sockaddr_un`. */
-function addressOf(path: string): Buffer {
-  const family = Buffer.alloc(2);
-  family.writeUInt16LE(unixFamily);
-  return Buffer.concat([family, Buffer.from(`${path}\0`)]);
-}
-
 /** Sends bytes, or a descriptor in their place. Does not wait: a journal that stands still must not stop a member. */
 function senderOf(
   system: SystemCalls,
@@ -75,7 +66,7 @@ function senderOf(
       0n,
     ]);
     try {
-      sendMessage(socket, message, withoutWaiting | withoutSignal);
+      sendMessage(socket, message, sendFlags);
       return true;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "EAGAIN") return false;

@@ -4,7 +4,10 @@ import type { Logger } from "@quorate/common";
 export type InitNotice = "READY=1" | "STOPPING=1";
 
 /** Tells the init system. Rejects, with what went wrong in words, when that cannot be done. */
-export type NotifyInit = (notice: InitNotice) => Promise<void>;
+export type NotifyInit = ((notice: InitNotice) => Promise<void>) & {
+  /** Why the init system may ignore a notice that was sent. */
+  readonly caveat?: string;
+};
 
 /**
  * Tells the init system that clients are served. A unit of type `notify` is started when it hears that; without it the init system gives up after its own
@@ -17,6 +20,8 @@ export async function noticeReady(
   life: { logger: Logger; isOver(): boolean },
 ): Promise<void> {
   life.logger.info("notifying init daemon");
+  if (notify?.caveat !== undefined)
+    life.logger.warn("systemd may ignore the readiness notice", { reason: notify.caveat });
   const error = await failureOf(notify?.("READY=1"));
   if (life.isOver()) return;
   if (error === undefined) life.logger.info("successfully notified init daemon");

@@ -1,27 +1,28 @@
-import { execFileSync, spawn } from "node:child_process";
-import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { systemdNotify } from "../../src/process/systemd-notify.js";
 import { scratchDirectory } from "./scratch.js";
 
-/** Prints each datagram that arrives, a line each, until it is killed. Node opens no such sockets. */
+/** Prints each datagram with the process that sent it, a line each, until it is killed. Node opens no such sockets. */
 const listener = `
-use Socket; $| = 1;
-socket(my $s, AF_UNIX, SOCK_DGRAM, 0) or die $!;
-bind($s, sockaddr_un($ARGV[0])) or die $!;
-print "bound\\n";
-for (;;) { recv($s, my $m, 4096, 0); print "$m\\n" if $m =~ /^(READY|STOPPING)=/; }
+import socket, struct, sys
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+s.bind(sys.argv[1].replace("@", chr(0)))
+print("bound", flush=True)
+while True:
+    text, extra, _, _ = s.recvmsg(4096, 256)
+    print(text.decode(), struct.unpack("3i", extra[0][2])[0], flush=True)
 `;
+const canListen = process.platform === "linux" && spawnSync("python3", ["--version"]).status === 0;
 
-function has(command: string): boolean {
-  try {
-    execFileSync("sh", ["-c", `command -v ${command}`], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
+function withoutKoffi(environment: NodeJS.ProcessEnv) {
+  return systemdNotify(environment, () => {
+    throw new Error("no koffi");
+  });
 }
 
 /** A program of that name which does what the shell script says, first on a path of its own. */
@@ -38,33 +39,44 @@ describe("systemdNotify", () => {
     expect(systemdNotify({ NOTIFY_SOCKET: "" })).toBeUndefined();
   });
 
-  it("hands the notice and the socket's name to systemd-notify", async () => {
+  it("uses systemd-notify without koffi, and says what the unit needs then", async () => {
     const world = standIn('echo "$NOTIFY_SOCKET $*" >"$(dirname "$0")/said"');
-    await systemdNotify(world)?.("READY=1");
+    expect(withoutKoffi(world)?.caveat).toContain("NotifyAccess=all");
+    await withoutKoffi(world)?.("READY=1");
     expect(readFileSync(join(world.directory, "said"), "utf8")).toBe("/run/nobody READY=1\n");
   });
 
   it("says why a notice did not arrive", async () => {
-    const refused = systemdNotify(standIn("echo 'Failed to notify init system: No such file' >&2; exit 1"));
+    const refused = withoutKoffi(standIn("echo 'Failed to notify init system: No such file' >&2; exit 1"));
     await expect(refused?.("READY=1")).rejects.toThrow("systemd-notify: Failed to notify init system: No such file");
-    await expect(systemdNotify(standIn("exit 3"))?.("READY=1")).rejects.toThrow("systemd-notify: ended with 3");
-    const missing = systemdNotify({ NOTIFY_SOCKET: "/run/nobody", PATH: scratchDirectory() });
+    await expect(withoutKoffi(standIn("exit 3"))?.("READY=1")).rejects.toThrow("systemd-notify: ended with 3");
+    const missing = withoutKoffi({ NOTIFY_SOCKET: "/run/nobody", PATH: scratchDirectory() });
     await expect(missing?.("READY=1")).rejects.toThrow("systemd-notify: no such file or directory");
   });
 
-  // Where an init system other than systemd runs there is no such program; the full check installs it.
-  it.skipIf(!has("systemd-notify") || !has("perl"))("reaches a real socket", async () => {
+  // Only Linux has systemd.
+  it.skipIf(process.platform !== "linux")("names a socket that is not there", async () => {
     const socket = join(scratchDirectory(), "notify");
-    const child = spawn("perl", ["-e", listener, socket], { stdio: ["ignore", "pipe", "inherit"] });
-    onTestFinished(() => void child.kill());
-    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-    const next = async (): Promise<unknown> => (await lines.next()).value;
-    expect(await next()).toBe("bound");
-    expect(existsSync(socket)).toBe(true);
-    const notify = systemdNotify({ PATH: process.env.PATH, NOTIFY_SOCKET: socket });
-    await notify?.("READY=1");
-    expect(await next()).toBe("READY=1");
-    await notify?.("STOPPING=1");
-    expect(await next()).toBe("STOPPING=1");
+    await expect(systemdNotify({ NOTIFY_SOCKET: socket })?.("READY=1")).rejects.toThrow(
+      `cannot send to NOTIFY_SOCKET ${socket}: no such file or directory`,
+    );
   });
+
+  for (const kind of ["a socket in the file system", "an abstract socket"]) {
+    // The full check installs Python.
+    it.skipIf(!canListen)(`sends to ${kind} from this process (needs python3)`, async () => {
+      const socket = `${kind.includes("abstract") ? "@" : ""}${join(scratchDirectory(), "notify")}`;
+      const child = spawn("python3", ["-c", listener, socket], { stdio: ["ignore", "pipe", "inherit"] });
+      onTestFinished(() => void child.kill());
+      const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+      const next = async (): Promise<unknown> => (await lines.next()).value;
+      expect(await next()).toBe("bound");
+      const notify = systemdNotify({ NOTIFY_SOCKET: socket });
+      expect(notify?.caveat).toBeUndefined();
+      await notify?.("READY=1");
+      expect(await next()).toBe(`READY=1 ${process.pid}`);
+      await notify?.("STOPPING=1");
+      expect(await next()).toBe(`STOPPING=1 ${process.pid}`);
+    });
+  }
 });

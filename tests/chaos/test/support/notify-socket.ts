@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,14 +14,7 @@ for (;;) { recv($s, my $m, 4096, 0); print "$1\\n" while $m =~ /^((?:READY|STOPP
 `;
 
 /** True where a member can notify, and this can listen. */
-export const canNotify = ["systemd-notify", "perl"].every((command) => {
-  try {
-    execFileSync("sh", ["-c", `command -v ${command}`], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
-});
+export const canNotify = process.platform === "linux" && spawnSync("perl", ["-v"]).status === 0;
 
 /** The socket of an init system, on which a member says how it is. */
 export class NotifySocket implements Disposable {

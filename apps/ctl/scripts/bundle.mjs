@@ -2,7 +2,6 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
-import { frequentNames } from "../dist/frequent-commands.js";
 import { requiredWhenUsed } from "./required-when-used.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -22,7 +21,7 @@ function checkTransport(modules) {
   if (strange.length > 0) throw new Error(`the bundle has a part of the server in it: ${strange.join(", ")}`);
 }
 
-const starter = await rolldown({ input: `${root}dist/process/kept-code.js`, platform: "node" });
+const starter = await rolldown({ input: `${root}dist/process/code-cache.js`, platform: "node" });
 const { output: loader } = await starter.generate({ format: "cjs", comments: false });
 await starter.close();
 
@@ -39,11 +38,6 @@ function isRare(id) {
   return !frequentCommands.test(id) && rareParts.some((part) => part.test(id));
 }
 
-/** What changes a text after its file has a name counts for the name, too: V8 tells compiled code of another text by nothing but the length. */
-const rewriting = ["bundle.mjs", "required-when-used.mjs"].map((name) =>
-  readFileSync(`${root}scripts/${name}`, "utf8"),
-);
-
 /**
  * Takes the global in place of the module `node:process`. A bundle that imports that looks at each of its properties first, and Bun, which the single
  * executable runs in, makes them when they are looked at: standard input and output among them.
@@ -57,7 +51,7 @@ const globalProcess = {
 /** The directories of what the programs have taken in from others. */
 const packages = new Set();
 
-async function bundleProgram(name, { input, start, groups, frequent }) {
+async function bundleProgram(name, { input, start, groups }) {
   const bundle = await rolldown({
     input: { [name]: `${root}dist/${input}` },
     platform: "node",
@@ -66,7 +60,7 @@ async function bundleProgram(name, { input, start, groups, frequent }) {
     // Compiled code stays where the package manager has put it.
     external: [/^better-sqlite3$/, /^@node-rs\//],
     preserveEntrySignatures: "allow-extension",
-    plugins: [globalProcess, { name: "rewriting", augmentChunkHash: () => rewriting.join("") }],
+    plugins: [globalProcess],
   });
   const names = `${name}-[hash].cjs`;
   const { output } = await bundle.generate({
@@ -93,8 +87,7 @@ async function bundleProgram(name, { input, start, groups, frequent }) {
   }
   const main = output.find((file) => file.isEntry);
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
-  const apart = frequent === undefined ? "" : `, ${JSON.stringify(frequent)}`;
-  const run = `runKept(require, "${main.fileName}", ${cache}${apart}).run();\n`;
+  const run = `useCodeCache(${cache});\nrequire("./${main.fileName}").run();\n`;
   writeFileSync(`${directory}/${start}`, `${inAscii(loader[0].code)}${run}`);
 }
 
@@ -110,7 +103,6 @@ function withHelpers(code, helpers) {
 await bundleProgram("quoratectl", {
   input: "main.js",
   start: "start.cjs",
-  frequent: frequentNames,
   groups: [
     { name: "rest", test: isRare, priority: 2 },
     { name: "quoratectl", priority: 1 },

@@ -9,7 +9,7 @@ import { helpFlag } from "./frame/help.js";
 const frequent: readonly Command[] = [get, put, del];
 
 /** Their names. */
-export const frequentNames: readonly string[] = frequent.map(({ name }) => name);
+const frequentNames: readonly string[] = frequent.map(({ name }) => name);
 
 /**
  * The program with the commands that scripts call all the time, if the arguments name one of them in full. The others, and what only they need, would take

@@ -1,0 +1,44 @@
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+
+const secret = "purple-walrus";
+
+/** A copy of the bundle, whose cache is empty. */
+function install() {
+  const root = mkdtempSync(join(tmpdir(), "quorate-ctl-"));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const bundle = join(root, "apps/ctl/dist/bundle");
+  cpSync(join(import.meta.dirname, "../../dist/bundle"), bundle, { recursive: true });
+  const cache = join(root, "node_modules/.cache/quorate");
+  return {
+    cache,
+    run: (words: readonly string[], env: NodeJS.ProcessEnv = {}) =>
+      spawnSync(process.execPath, [join(bundle, "start.cjs"), "ctl", ...words], { env }).status,
+    cachedFiles: () =>
+      readdirSync(cache, { recursive: true, withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map((entry) => join(entry.parentPath, entry.name)),
+  };
+}
+
+describe("the code cache of the command line", () => {
+  it("has no argument and no variable in it", () => {
+    const { run, cachedFiles } = install();
+    expect(run(["--password", secret, "--user", "root", "version"], { ETCDCTL_KEY: secret })).toBe(0);
+    expect(cachedFiles().length).toBeGreaterThan(0);
+    expect(cachedFiles().filter((path) => path.includes(secret) || readFileSync(path).includes(secret))).toEqual([]);
+  });
+
+  it("removes what earlier versions wrote, for any Node, and leaves the server's files", () => {
+    const { cache, run, cachedFiles } = install();
+    const former = join(cache, "v22.15.0-x64");
+    mkdirSync(former, { recursive: true });
+    const names = ["quoratectl-a.cjs.code", "quoratectl-a.cjs.frequent.code", "quorateutl-a.cjs.code.77"];
+    for (const name of [...names, "daemon-a.js.code"]) writeFileSync(join(former, name), "");
+    expect(run(["version"])).toBe(0);
+    expect(cachedFiles().filter((path) => path.startsWith(former))).toEqual([join(former, "daemon-a.js.code")]);
+  });
+});

@@ -1,7 +1,24 @@
+import { createRequire } from "node:module";
+import { explainAddonFailure } from "@quorate/common";
+import { ExitCode } from "./exit-codes.js";
 import { offlineProgram } from "./offline/program.js";
 import { runProcess } from "./process/run-process.js";
 
 /** Runs `quorateutl`. */
 export function run(): void {
-  runProcess(offlineProgram, "quorateutl");
+  const problem = findPlatformProblem();
+  if (problem === undefined) return runProcess(offlineProgram, "quorateutl");
+  process.stderr.write(`Error: ${problem}\n`);
+  process.exitCode = ExitCode.Error;
+}
+
+/** A command would blame the file that it opens for a library that does not load. */
+function findPlatformProblem(): string | undefined {
+  try {
+    const Database = createRequire(import.meta.url)("better-sqlite3") as new (path: string) => { close(): void };
+    new Database(":memory:").close();
+    return undefined;
+  } catch (error) {
+    return explainAddonFailure(error);
+  }
 }

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
+import { sqliteAddon } from "../dist/process/native-addons.js";
 import { loadWhenUsed } from "./load-when-used.mjs";
 import { licencesOf } from "./licences-of.mjs";
 import { placesOf } from "./places-of.mjs";
@@ -11,7 +12,6 @@ import { placesOf } from "./places-of.mjs";
 const beside = (name, file) => fileURLToPath(new URL(file, import.meta.resolve(name)));
 const root = fileURLToPath(new URL("..", import.meta.url));
 const directory = `${root}dist/bundle`;
-const first = "bundled";
 // A thread is found beside the file that starts it, so all of them lie in one directory under the names that their packages give them.
 const threads = {
   "front-thread": `${root}dist/threads/front-thread.js`,
@@ -31,10 +31,10 @@ const rare = new Set([
     "inspector/promises",
     "module",
     "stream/promises",
+    "timers/promises",
     "tls",
     "zlib",
   ].map((name) => `node:${name}`),
-  "@node-rs/bcrypt",
 ]);
 
 // What libraries bring and we do not use: a client for a gateway of metrics, which loads all of Node's HTTP, and the logger's own outputs.
@@ -43,8 +43,6 @@ const leftOut = 'module.exports = class { constructor() { throw new Error("left 
 
 const bundle = await rolldown({
   input: {
-    [first]: `${root}dist/process/bundled.js`,
-    program: `${root}dist/process/run-bundled.js`,
     daemon: `${root}dist/main.js`,
     ...threads,
   },
@@ -56,17 +54,25 @@ const bundle = await rolldown({
     },
     {
       name: "sqlite-addon",
-      // The library's fifteen small files are bundled. The one that finds its compiled code has to look where that is installed.
+      // The library's fifteen small files are bundled, but for the one that finds its compiled code.
+      load: (id) =>
+        id.endsWith("/better-sqlite3/lib/binding.js")
+          ? `exports.getBinding = () => require("${sqliteAddon}");`
+          : undefined,
+    },
+    {
+      name: "exporter-grpc",
+      // The exporters require gRPC at their first export, under a name that hides this from a bundler.
       transform(code, id) {
-        if (!id.endsWith("/better-sqlite3/lib/binding.js")) return undefined;
-        return { code: code.replaceAll("__dirname", 'path.dirname(require.resolve("better-sqlite3"))'), map: null };
+        if (!id.includes("/@opentelemetry/otlp-grpc-exporter-base/")) return undefined;
+        return { code: code.replaceAll('__require("', '  require("'), map: null };
       },
     },
   ],
-  // Compiled code stays where its package manager has put it; so does the exporter of traces, which requires its gRPC library by name.
-  external: [/^@opentelemetry\/exporter-/, /^@node-rs\//],
+  // Compiled code stays where its package manager has put it.
+  external: [/^@node-rs\//, sqliteAddon],
 });
-const { output } = await bundle.write({
+const { output: parts } = await bundle.write({
   dir: directory,
   // As ES modules the same files take a thread 30 ms more, and each import of one of Node's modules loads whatever that could export.
   format: "cjs",
@@ -74,17 +80,25 @@ const { output } = await bundle.write({
   // What V8 has compiled of a file is found by its name, which therefore changes with the text.
   entryFileNames: ({ name }) => (name === "daemon" ? "[name]-[hash].js" : "[name].js"),
   chunkFileNames: "[name]-[hash].js",
-  banner: (chunk) => (Object.hasOwn(threads, chunk.name) ? `require("./${first}.js");` : ""),
   sourcemap: true,
   cleanDir: true,
 });
 await bundle.close();
 
+// What runs the other files from memory is one file that requires none of them, since each thread begins with its text.
+const loader = await rolldown({
+  input: { program: `${root}dist/process/run-bundled.js` },
+  platform: "node",
+  treeshake: { moduleSideEffects: false },
+});
+const { output: loaderParts } = await loader.write({ dir: directory, format: "cjs", comments: false, sourcemap: true });
+await loader.close();
+const output = [...parts, ...loaderParts];
+
 const daemon = output.find(({ name, isEntry }) => isEntry && name === "daemon");
 const main = `// The size of the heap is set by now. V8 takes no code that was compiled with other flags, Node's own included, so the flag is taken back.
 require("node:v8").setFlagsFromString("--max-semi-space-size=0");
-require("./${first}.js");
-require("./program.js").runBundled(require, "${daemon.fileName}");
+require("./program.js").runBundled("${daemon.fileName}");
 `;
 writeFileSync(`${directory}/main.js`, main);
 writeFileSync(`${directory}/package.json`, `{ "type": "commonjs" }\n`);
@@ -95,7 +109,7 @@ const own = new Set(output.map(({ fileName }) => fileName));
 for (const name of new Set(
   output.flatMap(({ imports, dynamicImports }) => [...(imports ?? []), ...(dynamicImports ?? [])]),
 )) {
-  if (own.has(name) || isBuiltin(name) || dependencies[name] !== undefined) continue;
+  if (own.has(name) || isBuiltin(name) || name === sqliteAddon || dependencies[name] !== undefined) continue;
   throw new Error(`${name} stays outside of the bundle, so apps/server/package.json has to name it`);
 }
 for (const { fileName, map, code } of output) {

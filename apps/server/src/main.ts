@@ -6,7 +6,7 @@ import { RealRandom } from "./ports/real-random.js";
 import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./process/daemon.js";
 import { endWithParent } from "./process/end-with-parent.js";
-import { realProcess, realProcessView, realWait } from "./process/real-process.js";
+import { hideSecretsInTitle, realProcess, realProcessView, realWait } from "./process/real-process.js";
 
 const ports = {
   clock: new RealClock(),
@@ -16,6 +16,7 @@ const ports = {
   process: realProcessView,
 };
 
+hideSecretsInTitle();
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
 /** Whether a member serves now. Settled as well when it cannot start, and when something else was asked for. */

@@ -1,4 +1,5 @@
 export type { Context, Span, SpanContext, Tracer } from "@opentelemetry/api";
+export { explainAddonFailure } from "./addon-failure.js";
 export { AssertionError, assert, assertNever } from "./assert.js";
 export type { Brand, ClusterId, LeaseId, LogIndex, MemberId, Revision, Term } from "./brand.js";
 export { compareBytes, equalBytes, prefixEnd } from "./bytes.js";

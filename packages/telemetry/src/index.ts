@@ -4,6 +4,7 @@ export { etcdFamilies, exponential } from "./etcd-families.js";
 export { expositionContentType } from "./exposition.js";
 export { type CellOf, Family, type FamilySpec, type FamilyType, type Series } from "./family.js";
 export { readFileDescriptors } from "./file-descriptors.js";
+export { readMemoryUsage } from "./memory-usage.js";
 export { type GrpcMethod, type GrpcMethodMetrics, GrpcMetrics, grpcCodeNames } from "./grpc-metrics.js";
 export type { LineFacts } from "./journal-entry.js";
 export type { JournalSocket } from "./journal-writer.js";

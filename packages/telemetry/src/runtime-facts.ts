@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { getHeapStatistics } from "node:v8";
+import { readMemoryUsage } from "./memory-usage.js";
 
 /**
  * What the process can tell of itself at one moment. Sizes are in bytes; 0 stands for what the
@@ -25,7 +26,7 @@ export type RuntimeFacts = Readonly<{
 }>;
 
 export function readRuntimeFacts(): RuntimeFacts {
-  const { heapUsed, heapTotal, external, rss } = process.memoryUsage();
+  const { heapUsed, heapTotal, external, rss } = readMemoryUsage();
   const status = readText("/proc/self/status");
   const [networkIn, networkOut] = readNetwork(readText("/proc/self/net/netstat"));
   return {

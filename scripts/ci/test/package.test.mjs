@@ -25,7 +25,7 @@ describe("the package that users install", () => {
   it("depends on what the bundles leave outside, in the same versions, and on nothing else", () => {
     const outside = Object.fromEntries(["apps/server", "apps/ctl"].flatMap(leftOutside));
     assert.notEqual(outside["better-sqlite3"], undefined);
-    // The exporter of traces expects it beside itself.
+    // Installing from git needs one bundled dependency (scripts/prepare.sh).
     const api = "@opentelemetry/api";
     outside[api] = readManifest("apps/server").dependencies[api];
     assert.deepEqual(readManifest(".").dependencies, outside);

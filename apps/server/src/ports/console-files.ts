@@ -1,5 +1,6 @@
-import { readdir, readFile } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { filesBelow, installedFiles } from "./installation.js";
 
 /** The files of the web console. */
 export interface ConsoleFiles {
@@ -9,16 +10,13 @@ export interface ConsoleFiles {
 }
 
 /** Where the build puts them. The bundle and the compiled modules lie equally deep, so that both find the same place. */
-const builtConsole = new URL("../../../console/dist/site/", import.meta.url);
+export const consoleDirectory = join(import.meta.dirname, "../../../console/dist/site/");
 
-/** Reads the files from the disk, each time it is asked. */
+/** The files as they were at the start of the bundle. Without a bundle they are read from the disk. */
 export const realConsoleFiles: ConsoleFiles = {
-  names: async () => {
-    const directory = fileURLToPath(builtConsole);
-    const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => []);
-    return entries
-      .filter((entry) => entry.isFile())
-      .map((entry) => `${entry.parentPath}/${entry.name}`.slice(directory.length).replace(/^\/+/, ""));
-  },
-  read: (name) => readFile(new URL(name, builtConsole)),
+  names: async () =>
+    [...(installedFiles()?.keys() ?? filesBelow(consoleDirectory))]
+      .filter((path) => path.startsWith(consoleDirectory))
+      .map((path) => path.slice(consoleDirectory.length)),
+  read: async (name) => installedFiles()?.get(consoleDirectory + name) ?? readFile(consoleDirectory + name),
 };

@@ -1,7 +1,7 @@
-import process from "node:process";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Clock, Timer } from "@quorate/common";
+import { readMemoryUsage } from "@quorate/telemetry";
 import { releaseProgram } from "./program-pages.js";
 import { loadSystemCalls } from "./system-calls.js";
 
@@ -104,9 +104,9 @@ export class SpareMemory {
 export function ownMemory(releaseCaches: () => void): MemoryView {
   let isStartOver = false;
   return {
-    residentBytes: () => process.memoryUsage.rss(),
+    residentBytes: () => readMemoryUsage().rss,
     activeMs: () => performance.eventLoopUtilization().active,
-    bufferBytes: () => process.memoryUsage().arrayBuffers,
+    bufferBytes: () => readMemoryUsage().arrayBuffers,
     collect: collectGarbage,
     giveBack: async () => {
       releaseCaches();

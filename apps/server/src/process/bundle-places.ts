@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
 /**
@@ -63,10 +62,10 @@ function titleOf(error: unknown): string {
   }
 }
 
-/** Reads the table beside a bundled file. A broken or absent one leaves traces as they are. */
-export function readPlaces(directory: string, file: string): BundlePlaces | undefined {
+/** Parses the table beside a bundled file. A broken or absent one leaves traces as they are. */
+export function readPlaces(bytes: Uint8Array | undefined): BundlePlaces | undefined {
   try {
-    return JSON.parse(readFileSync(fileURLToPath(`${directory}${file}.places.json`), "utf8")) as BundlePlaces;
+    return JSON.parse(new TextDecoder().decode(bytes?.slice())) as BundlePlaces;
   } catch {
     return undefined;
   }

@@ -1,18 +1,7 @@
-import {
-  closeSync,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { constants, Script } from "node:vm";
-import { crc32c } from "@node-rs/crc32";
+import type * as Crc32 from "@node-rs/crc32";
 
 /** A checksum in front of the code, and room for V8 to find it at an even address. */
 const headBytes = 8;
@@ -20,8 +9,7 @@ const headBytes = 8;
 /** So many builds keep their code in one directory. That of older ones goes. */
 const buildsMax = 4;
 
-const wrapping = ["(function (exports, require, module, __filename, __dirname) {", "\n})"] as const;
-
+type Checksum = typeof Crc32.crc32c;
 type Loaded = { exports: unknown };
 type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: string, directory: string) => void;
 
@@ -32,18 +20,28 @@ type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: st
 export class KeptCode {
   readonly #directory: string;
   readonly #cache: string | undefined;
-  readonly #outside: NodeJS.Require;
+  readonly #read: (file: string) => string;
+  readonly #outside: (id: string) => unknown;
+  readonly #checksum: Checksum;
   readonly #loaded = new Map<string, Loaded>();
   readonly #fresh = new Map<string, Script>();
 
   /**
    * @param options.directory of the bundle.
+   * @param options.read gives the text of one of its files.
    * @param options.require finds what lies outside of the bundle.
    * @param options.cache where compiled code is kept; without it nothing is.
    */
-  constructor(options: { directory: string; require: NodeJS.Require; cache: string | undefined }) {
+  constructor(options: {
+    directory: string;
+    read: (file: string) => string;
+    require: (id: string) => unknown;
+    cache: string | undefined;
+  }) {
     this.#directory = options.directory;
+    this.#read = options.read;
     this.#outside = options.require;
+    this.#checksum = (options.require("@node-rs/crc32") as typeof Crc32).crc32c;
     this.#cache = options.cache === undefined ? undefined : join(options.cache, `${process.version}-${process.arch}`);
   }
 
@@ -54,8 +52,8 @@ export class KeptCode {
     const module: Loaded = { exports: {} };
     this.#loaded.set(file, module);
     const path = join(this.#directory, file);
-    const text = readBriefly(path, ...wrapping).toString("latin1");
-    const code = this.#cache === undefined ? undefined : readCode(`${this.#cache}/${file}.code`);
+    const text = `(function (exports, require, module, __filename, __dirname) {${this.#read(file)}\n})`;
+    const code = this.#cache === undefined ? undefined : readCode(`${this.#cache}/${file}.code`, this.#checksum);
     const script = new Script(text, {
       filename: path,
       ...(code === undefined ? {} : { cachedData: code }),
@@ -63,7 +61,6 @@ export class KeptCode {
     });
     if (code === undefined || script.cachedDataRejected === true) this.#fresh.set(file, script);
     const require = (id: string): unknown => (id.startsWith("./") ? this.run(id.slice(2)) : this.#outside(id));
-    require.resolve = this.#outside.resolve;
     (script.runInThisContext() as Wrapped)(module.exports, require, module, path, this.#directory);
     return module.exports;
   }
@@ -78,7 +75,8 @@ export class KeptCode {
     if (this.#cache === undefined || !this.hasNew) return;
     try {
       mkdirSync(this.#cache, { recursive: true });
-      for (const [file, script] of this.#fresh) writeCode(`${this.#cache}/${file}.code`, script.createCachedData());
+      for (const [file, script] of this.#fresh)
+        writeCode(`${this.#cache}/${file}.code`, script.createCachedData(), this.#checksum);
       forgetOldBuilds(this.#cache);
     } catch {
       // See above.
@@ -87,31 +85,9 @@ export class KeptCode {
   }
 }
 
-/** All files are read into the same memory: to get new memory takes longer than to read. It goes with the next collection. */
-let scratch: WeakRef<Buffer> | undefined;
-const scratchBytesMin = 1_048_576;
-
-/** @returns a file between two texts. The next call writes over it. */
-function readBriefly(path: string, before = "", after = ""): Buffer {
-  const file = openSync(path, "r");
+function readCode(path: string, crc32c: Checksum): Buffer | undefined {
   try {
-    const length = before.length + fstatSync(file).size + after.length;
-    let bytes = scratch?.deref();
-    if (bytes === undefined || bytes.length < length) {
-      bytes = Buffer.allocUnsafeSlow(Math.max(length, scratchBytesMin));
-      scratch = new WeakRef(bytes);
-    }
-    let end = bytes.write(before);
-    for (let count = 1; count > 0; end += count) count = readSync(file, bytes, end, length - after.length - end, null);
-    return bytes.subarray(0, end + bytes.write(after, end));
-  } finally {
-    closeSync(file);
-  }
-}
-
-function readCode(path: string): Buffer | undefined {
-  try {
-    const bytes = readBriefly(path);
+    const bytes = readFileSync(path);
     const code = bytes.subarray(headBytes);
     return bytes.length > headBytes && bytes.readUInt32LE(0) === crc32c(code) ? code : undefined;
   } catch {
@@ -120,7 +96,7 @@ function readCode(path: string): Buffer | undefined {
 }
 
 /** Others may start at the same time, and find either nothing or all of it. */
-function writeCode(path: string, code: Buffer): void {
+function writeCode(path: string, code: Buffer, crc32c: Checksum): void {
   const head = Buffer.alloc(headBytes);
   head.writeUInt32LE(crc32c(code), 0);
   const own = `${path}.${process.pid}`;

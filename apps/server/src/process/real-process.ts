@@ -6,7 +6,7 @@ import { getHeapStatistics } from "node:v8";
 import { withoutSecrets } from "../config/secrets.js";
 import type { Wait } from "../http/profiles.js";
 import type { ProcessView } from "../http/debug-pages.js";
-import { openLogOutputs, readFileDescriptors } from "@quorate/telemetry";
+import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry";
 import { RealClock } from "@quorate/common";
 import { openJournalSocket } from "../ports/journal-socket.js";
 import { askPeer } from "./ask-peer.js";
@@ -61,10 +61,16 @@ export function realProcess(): ProcessWorld {
   };
 }
 
+/** Takes passwords out of the command line that `ps` shows to all users. Without one it stays as it is. */
+export function hideSecretsInTitle(): void {
+  const shown = withoutSecrets(process.argv);
+  if (shown.some((word, index) => word !== process.argv[index])) process.title = shown.join(" ");
+}
+
 /** The process as `/debug` shows it. */
 export const realProcessView: ProcessView = {
   argv: withoutSecrets(process.argv),
-  memory: () => ({ ...process.memoryUsage() }),
+  memory: () => ({ ...readMemoryUsage() }),
   heapBytesMax: () => getHeapStatistics().heap_size_limit,
   fileDescriptorLimit: () => readFileDescriptors().limit,
   activeResources: () => process.getActiveResourcesInfo(),

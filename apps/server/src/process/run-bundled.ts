@@ -1,7 +1,12 @@
+import { writeSync } from "node:fs";
 import { isIP } from "node:net";
 import { availableParallelism } from "node:os";
 import { setFlagsFromString } from "node:v8";
-import { KeptCode } from "./kept-code.js";
+import { assert, explainAddonFailure } from "@quorate/common";
+import { consoleDirectory } from "../ports/console-files.js";
+import { holdInstalledFiles, installedFiles } from "../ports/installation.js";
+import { openBundle } from "./bundle-loader.js";
+import { sqliteAddon } from "./native-addons.js";
 
 // V8 complains about options that it does not have, so each is for the versions that are known to have it.
 const { v8 } = process.versions;
@@ -27,24 +32,55 @@ const keepAfterMs = 600;
 
 /**
  * Runs the daemon. The build writes the few lines that call this.
- * @param require finds what lies outside of the bundle.
  * @param file exports `started`: whether a member serves now, and so most of what a start needs has been compiled.
  */
-export function runBundled(require: NodeJS.Require, file: string): void {
+export function runBundled(file: string): void {
   // Compiled code does not depend on this flag.
   if (areHelpersInTheWay) setFlagsFromString("--no-parallel-scavenge");
   // To listen, Node needs its huge patterns of addresses. V8 compiles them twice, unless the first text is this long: 8 ms.
   isIP(" ".repeat(1001));
-  const code = new KeptCode({ directory: import.meta.dirname, require, cache: process.env.NODE_COMPILE_CACHE });
+  const { code, outside } = openBundle(
+    import.meta.dirname,
+    holdInstalledFiles([import.meta.dirname, consoleDirectory]),
+  );
+  checkPlatform(outside);
   const { started } = code.run(file) as { started: Promise<boolean> };
   void started.then((isServing) => {
     if (!isServing) return;
+    setTimeout(() => preloadKoffi(outside), keepAfterMs).unref();
     if (!code.hasNew) return tuneForServing();
     setTimeout(() => {
       code.keep();
       tuneForServing();
     }, keepAfterMs).unref();
   });
+}
+
+/** Runs a file of the bundle as a thread. `bundle-loader.ts` writes the line that calls this. */
+export function runThread({ directory, file }: Readonly<{ directory: string; file: string }>): void {
+  const files = installedFiles();
+  assert(files !== undefined, "a thread of the bundle inherits the installed files");
+  openBundle(directory, files).code.run(file);
+}
+
+/** Ends the process when SQLite does not load. Later that would look like a fault of the data directory. */
+function checkPlatform(require: (id: string) => unknown): void {
+  try {
+    require(sqliteAddon);
+  } catch (error) {
+    const reason = explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`;
+    writeSync(2, `${process.env.QUORATE_PROGRAM ?? "quorate"}: ${reason}\n`);
+    process.exit(1);
+  }
+}
+
+/** It returns free memory to the system, for the first time perhaps when its files are gone. */
+function preloadKoffi(require: (id: string) => unknown): void {
+  try {
+    require("koffi");
+  } catch {
+    // It is optional.
+  }
 }
 
 /** These flags come last because V8 takes no code that was compiled with other ones, Node's own included. */

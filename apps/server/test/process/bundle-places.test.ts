@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, describe, expect, it } from "vitest";
 import { type BundlePlaces, nameSources, placeBefore, readPlaces } from "../../src/process/bundle-places.js";
-import { scratchDirectory } from "./scratch.js";
 
 // Lines 3 to 7 are a.js from its line 10 on, 8 is the bundler's, from 9 on it is b.js.
 const places: BundlePlaces = { sources: ["../a.js", "../../b.js"], runs: [1, -1, 0, 3, 0, 10, 8, -1, 0, 9, 1, 1] };
@@ -78,7 +77,7 @@ describe("nameSources", () => {
 
 describe("readPlaces", () => {
   it("does without a table that is not there", () => {
-    expect(readPlaces(`file://${scratchDirectory()}/`, "main.js")).toBeUndefined();
+    expect(readPlaces(undefined)).toBeUndefined();
   });
 });
 

@@ -21,7 +21,12 @@ function buildBundle(): string {
 
 /** Runs the bundle in the way a start does. @returns what it says. */
 function start(directory: string, cache: string | undefined): string {
-  const code = new KeptCode({ directory, require, cache });
+  const code = new KeptCode({
+    directory,
+    read: (file) => readFileSync(join(directory, file), "latin1"),
+    require,
+    cache,
+  });
   const said = (code.run("main.js") as { text(): string }).text();
   code.keep();
   return said;

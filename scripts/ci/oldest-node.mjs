@@ -1,0 +1,69 @@
+// @ts-check
+// Installs the oldest Node of each line in `engines` from npm and runs the tests of an installed product on it: gRPC, the JSON gateway, an offer to
+// upgrade to h2c, WebSocket, TLS, authentication, snapshots, both command lines and the proxy. Ends with "N passed, N failed, N skipped".
+import { execFile } from "node:child_process";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { countResults } from "./count-results.mjs";
+
+const run = promisify(execFile);
+const root = join(import.meta.dirname, "../..");
+
+/**
+ * @param {string} range such as "^22.15.0 || >=24"
+ * @returns {string[]} the first version of each alternative
+ */
+function oldestVersions(range) {
+  return range.split("||").map((part) => {
+    const [major, minor = "0", patch = "0"] = part.match(/\d+/g) ?? [];
+    return `${major}.${minor}.${patch}`;
+  });
+}
+
+/**
+ * @param {string} version
+ * @param {string} directory an empty one
+ * @returns {Promise<{ passed: number, failed: number, skipped: number }>}
+ */
+async function check(version, directory) {
+  const node = join(directory, "node_modules/node/bin/node");
+  try {
+    await run("npm", [
+      "install",
+      "--prefix",
+      directory,
+      "--prefer-offline",
+      "--no-audit",
+      "--no-fund",
+      `node@${version}`,
+    ]);
+    const found = (await run(node, ["--version"])).stdout.trim();
+    if (found !== `v${version}`) throw new Error(`npm has installed Node ${found}`);
+    const { stdout } = await run(join(root, "node_modules/.bin/vitest"), ["run", "test/process/installation.test.ts"], {
+      cwd: join(root, "tests/compat"),
+      env: { ...process.env, QUORATE_TEST_NODE: node, NO_COLOR: "1" },
+    });
+    const counts = countResults(stdout);
+    if (counts.passed === 0) throw new Error(`no test has run:\n${stdout}`);
+    console.log(`ok      Node ${version}${counts.skipped === 0 ? "" : " (skipped: what needs mount namespaces)"}`);
+    return counts;
+  } catch (error) {
+    const { message, stdout = "" } = /** @type {Error & { stdout?: string }} */ (error);
+    // Quoted, so that vitest's own closing line is not counted a second time.
+    console.log(`FAILED  Node ${version}:\n${`${message}\n${stdout}`.replaceAll(/^/gm, "  | ")}`);
+    const counts = countResults(stdout);
+    return { ...counts, failed: Math.max(counts.failed, 1) };
+  }
+}
+
+const { engines } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+const work = await mkdtemp(join(tmpdir(), "oldest-node-"));
+const results = await Promise.all(oldestVersions(engines.node).map((version) => check(version, join(work, version))));
+await rm(work, { recursive: true, force: true });
+
+/** @param {"passed" | "failed" | "skipped"} kind */
+const total = (kind) => results.reduce((sum, counts) => sum + counts[kind], 0);
+console.log(`${total("passed")} passed, ${total("failed")} failed, ${total("skipped")} skipped`);
+process.exitCode = total("failed") === 0 ? 0 : 1;

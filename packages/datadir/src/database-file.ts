@@ -41,6 +41,16 @@ export function openDatabaseFile(path: string): DatabaseFile {
   };
 }
 
+/** True for a database of ours, false for any other file. @throws DatadirError. */
+export function isOwnDatabase(path: string): boolean {
+  return lookInto(path).begin === sqliteMark;
+}
+
+/** True when the size of a file says that a digest follows its data. @throws DatadirError. */
+export function endsWithDigest(path: string): boolean {
+  return hasDigest(lookInto(path).sizeBytes);
+}
+
 function lookInto(path: string): { begin: string; sizeBytes: number } {
   return reading(path, (file) => {
     const bytes = Buffer.alloc(sqliteMark.length);

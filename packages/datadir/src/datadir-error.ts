@@ -6,13 +6,19 @@ export type DatadirFault =
   | { code: "datadir/not-a-database"; path: string; reason: string }
   | { code: "datadir/corrupt"; path: string; reason: string }
   | { code: "datadir/missing"; path: string }
-  /** A program has it open. */
+  /** A program has it open. `process` is not positive when the system does not say which. */
   | { code: "datadir/in-use"; path: string; process: number }
   | { code: "datadir/digest-missing"; path: string }
   | { code: "datadir/digest-mismatch"; path: string; expected: Uint8Array; found: Uint8Array }
   /** There is something where a member should be made. */
   | { code: "datadir/not-empty"; path: string }
   | { code: "datadir/exists"; path: string }
+  /** Another restore or import is working there. */
+  | { code: "datadir/busy"; path: string }
+  /** The source of an import was written to while it was read. */
+  | { code: "datadir/changed"; path: string }
+  /** The source of an import holds data of etcd's v2 API. `examples` are the first few keys. */
+  | { code: "datadir/v2-keys"; path: string; count: number; examples: readonly string[] }
   /** It was made by a later version than those that are known. */
   | { code: "datadir/newer"; path: string; version: string }
   /** The log and the database of a member do not fit together. */

@@ -1,6 +1,7 @@
 export { BoltFileDatabase } from "./bolt-file-database.js";
 export { buildOwnDatabase, type OwnDatabaseOptions } from "./build-own-database.js";
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
+export { type DataOrigin, type Fingerprint, fingerprintOf, readOrigin, writeOrigin } from "./data-origin.js";
 export { checkDigest, type DatabaseFile, openDatabaseFile } from "./database-file.js";
 export { type DatabaseStatus, statusOf } from "./database-status.js";
 export { DatadirError, type DatadirFault } from "./datadir-error.js";
@@ -37,10 +38,12 @@ export {
 export { type HashKv, type HashKvRefusal, hashKvOf } from "./hash-kv.js";
 export { importEtcd, type ImportOptions, type ImportResult } from "./import-etcd.js";
 export { decodeMark, encodeMark, type LogMark } from "./log-mark.js";
-export { checkTarget, type MemberPaths, memberPaths } from "./member-directory.js";
+export { type MemberPaths, memberPaths } from "./member-directory.js";
 export { memberFromJson, type MemberRecord, memberToJson } from "./member-json.js";
 export { type MemberLog, readMemberLog } from "./member-log.js";
+export { checkTarget, unfinishedRestoreIn } from "./member-target.js";
 export { OwnDatabase, storageVersion } from "./own-database.js";
 export { type RestoreOptions, restoreSnapshot } from "./restore-snapshot.js";
+export { checkIntegrity, readablePath } from "./snapshot-source.js";
 export { type Finding, verifyMember } from "./verify-member.js";
 export { writeEtcdFile } from "./write-etcd-file.js";

@@ -3,8 +3,10 @@ import { buildOwnDatabase } from "./build-own-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { checkDigest, openDatabaseFile } from "./database-file.js";
 import { checkStorageVersion, readMeta } from "./etcd-database.js";
-import { makeMember, writeLog } from "./member-directory.js";
+import { makeMember } from "./make-member.js";
+import { writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
+import { checkStructure, lacksCompanion, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -18,7 +20,7 @@ export type RestoreOptions = Readonly<{
   members: readonly MemberRecord[];
   /**
    * True: the snapshot's digest is not asked for, as for a file that was copied from a data
-   * directory.
+   * directory. Its structure is checked instead.
    */
   skipsDigest: boolean;
   /** Raises the revision by so much, and compacts there. */
@@ -40,9 +42,12 @@ export async function restoreSnapshot(
   ports: { clock: Clock; logger: Logger },
 ): Promise<{ revision: Revision; compactedRevision: Revision | undefined }> {
   const { snapshot, members, member, cluster, bumpRevision, onProgress } = options;
-  return makeMember(options, async ({ database, log }) => {
+  return makeMember(options, ports, async ({ database, log, scratch }) => {
     if (!options.skipsDigest) checkDigest(snapshot);
-    const source = openDatabaseFile(snapshot);
+    const mayBeStale = lacksCompanion(snapshot);
+    const at = readablePath(snapshot, () => scratch);
+    if (options.skipsDigest) checkStructure(snapshot, at);
+    const source = openDatabaseFile(at);
     try {
       checkStorageVersion(readMeta(source), snapshot);
       // Founding members are entries of the log. They count as applied, so that all members of the
@@ -56,6 +61,16 @@ export async function restoreSnapshot(
       const mark = { ...applied, confState: confStateOf(members) };
       const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
       await writeLog(log, { member, cluster, mark, entries: [], hardState }, ports);
+      if (mayBeStale) {
+        ports.logger.warn(
+          "restored a database without its -wal file; it may lack the last writes of a member that did not stop cleanly",
+          {
+            path: snapshot,
+            revision: made.revision - (bumpRevision ?? 0),
+            advice: `if member/snap/db-wal still exists, copy it to ${snapshot}-wal and restore again`,
+          },
+        );
+      }
       return { revision: made.revision, compactedRevision: made.compactedRevision };
     } finally {
       source.close();

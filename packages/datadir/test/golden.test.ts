@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
-import { spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
 import {
   buildOwnDatabase,
   type EtcdDatabase,
+  fingerprintOf,
   hashKvOf,
   openDatabaseFile,
   restoreSnapshot,
@@ -132,16 +132,44 @@ describe("restoreSnapshot", () => {
     await expect(restoreSnapshot(options, ports)).rejects.toThrow(/^datadir\/newer .*version=3\.8\.0/);
   });
 
-  it("takes away what a killed attempt has left, and nothing else", async () => {
-    const options = optionsFor(goldenPath);
-    const { pid: gone } = spawnSync("true");
-    mkdirSync(`${options.dataDir}/member.${gone}.part/snap`, { recursive: true });
-    await restoreSnapshot(options, ports);
-    expect(readdirSync(options.dataDir)).toEqual(["member"]);
+  it("warns of a member's database that was copied without its -wal file", async () => {
+    const warned: string[] = [];
+    const logger = { ...ports.logger, warn: (message: string) => void warned.push(message) };
+    await restoreSnapshot({ ...optionsFor(goldenPath), skipsDigest: true }, { ...ports, logger });
+    expect(warned).toEqual([]);
+    await restoreSnapshot({ ...optionsFor(buildOwn()), skipsDigest: true }, { ...ports, logger });
+    expect(warned).toEqual([expect.stringContaining("without its -wal file")]);
+  });
 
-    const busy = optionsFor(goldenPath);
-    mkdirSync(`${busy.dataDir}/member.${process.ppid}.part`, { recursive: true });
-    await expect(restoreSnapshot(busy, ports)).rejects.toThrow(/^datadir\/not-empty/);
+  it("gives every restore of one snapshot the same fingerprint, and any other content another", async () => {
+    const fingerprint = async (
+      options: RestoreOptions,
+      change: (source: EtcdDatabase) => EtcdDatabase = (same) => same,
+    ) => {
+      await restoreSnapshot({ ...options, skipsDigest: true }, ports);
+      const database = openDatabaseFile(`${options.dataDir}/member/snap/db`);
+      const found = fingerprintOf(change(database));
+      database.close();
+      return found?.digest;
+    };
+    const wanted = await fingerprint(optionsFor(goldenPath));
+    expect(await fingerprint(optionsFor(buildOwn()))).toBe(wanted);
+    const others = [await fingerprint({ ...optionsFor(goldenPath), bumpRevision: 1 })];
+    for (const bucket of ["key", "lease", "authUsers", "authRoles", "auth", "alarm"]) {
+      const extra = [Buffer.from("a"), Buffer.from("b")] as const;
+      const entries = (source: EtcdDatabase, name: string) => [
+        ...source.entries(name),
+        ...(name === bucket ? [extra] : []),
+      ];
+      others.push(
+        await fingerprint(optionsFor(goldenPath), (source) => ({
+          ...source,
+          entries: (name) => entries(source, name),
+        })),
+      );
+    }
+    expect(new Set([wanted, ...others]).size).toBe(8);
+    expect(fingerprintOf({ names: [], entries: () => [] })).toBeUndefined();
   });
 
   it("raises the revision and compacts there", async () => {

@@ -1,5 +1,14 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
 import {
@@ -44,11 +53,37 @@ const addLearner: Partial<RaftpbEntry> = {
   Data: RaftpbConfChange.encode({ type: 3, nodeId: 9n, context: Buffer.from('{"id":9,"peerURLs":["http://x:1"]}') }),
 };
 
+const confChange = (type: number, id: number, context?: object): Partial<RaftpbEntry> => ({
+  Type: RaftpbEntryType.EntryConfChange,
+  Data: RaftpbConfChange.encode({
+    type,
+    nodeId: BigInt(id),
+    context: Buffer.from(context ? JSON.stringify(context) : ""),
+  }),
+});
+const urls = (host: string) => ({ peerURLs: [`http://${host}:1`] });
+const [add, remove, update, learn] = [0, 1, 2, 3];
+
+/** A request of the v2 API. @param more further fields, encoded. */
+function v2(method: string, path: string, more: readonly number[] = []): Partial<RaftpbEntry> {
+  const text = (tag: number, value: string) => [tag, value.length, ...Buffer.from(value)];
+  return {
+    Type: RaftpbEntryType.EntryNormal,
+    Data: Uint8Array.from([0x08, 1, ...text(0x12, method), ...text(0x1a, path), ...more]),
+  };
+}
+const [isRecursive, ifPreviousIndex] = [
+  [0x60, 1],
+  [0x38, 5],
+];
+
 type Changes = Readonly<{
   /** Entries of bucket `meta`, in hexadecimal; undefined takes one away. */
   meta?: Record<string, string | undefined>;
   clusterVersion?: string;
   first?: number;
+  /** The first entries of the log; puts fill it up to the database. */
+  begin?: readonly Partial<RaftpbEntry>[];
   later?: readonly Partial<RaftpbEntry>[];
   snapshot?: EntryId;
 }>;
@@ -58,6 +93,7 @@ function buildEtcd({
   meta = {},
   clusterVersion = "3.7.0",
   first = applied - 5,
+  begin = [],
   later = [put, addLearner],
   snapshot,
 }: Changes = {}): ImportOptions {
@@ -81,7 +117,7 @@ function buildEtcd({
   };
   writeFileSync(`${dataDir}/member/snap/db`, "");
   writeEtcdFile(database, `${dataDir}/member/snap/db`);
-  const earlier = Array.from({ length: Math.max(0, applied - first + 1) }, () => put);
+  const earlier = Array.from({ length: Math.max(0, applied - first + 1) }, (_, at) => begin[at] ?? put);
   const entries = [...earlier, ...later].map((entry, i) => ({
     ...entry,
     Index: BigInt(Math.min(first, applied + 99) + i),
@@ -155,12 +191,80 @@ describe("importEtcd", () => {
     database.close();
   });
 
+  it("gives a change of the members that etcd 3.4 has refused no effect", async () => {
+    const begin = [
+      confChange(add, 1, urls("a")),
+      confChange(add, 2, urls("b")),
+      confChange(add, 3, urls("a")), // its URL is taken
+      confChange(add, 2, urls("c")), // its id is taken
+      confChange(update, 2, urls("a")),
+      confChange(update, 4, urls("d")), // no such member
+      confChange(add, 4, { isPromote: true }),
+      confChange(remove, 5),
+      confChange(learn, 5, { ...urls("e"), isLearner: true }), // accepted: 5 was never removed
+      confChange(learn, 6, { ...urls("f"), isLearner: true }), // one learner too many
+      confChange(add, 7, urls("g")),
+      confChange(remove, 7),
+      confChange(add, 7, urls("g")), // a removed id never returns
+      confChange(update, 1, urls("z")),
+    ];
+    const options = buildEtcd({ clusterVersion: "3.4.0", first: 1, begin });
+    await importEtcd(options, ports);
+    const database = openDatabaseFile(`${options.to.dataDir}/member/snap/db`);
+    expect([...database.entries("members")].map(([, value]) => JSON.parse(Buffer.from(value).toString()))).toEqual([
+      { id: 1, ...urls("z") },
+      { id: 2, ...urls("b") },
+      { id: 5, ...urls("e"), isLearner: true },
+    ]);
+    expect([...database.entries("members_removed")].map(([key]) => Buffer.from(key).toString())).toEqual(["7"]);
+    database.close();
+    const log = readLog(
+      { directory: `${options.to.dataDir}/member/wal` },
+      { disk: new RealDisk(), logger: ports.logger },
+    );
+    const { context } = decodeConfChange("conf-change", decodeEntry(log?.entries[1]?.data ?? new Uint8Array(0)).data);
+    expect(JSON.parse(Buffer.from(context).toString()), "the start refuses the second learner").toMatchObject({
+      learnersMax: 1,
+    });
+  });
+
+  it("refuses keys of the v2 API unless it is told to skip them", async () => {
+    const begin = [v2("PUT", "/1/a"), v2("PUT", "/1/b"), v2("DELETE", "/1/b", ifPreviousIndex)];
+    const options = buildEtcd({ begin, later: [v2("POST", "/1/queue")] });
+    await expect(importEtcd(options, ports)).rejects.toMatchObject({
+      fault: { code: "datadir/v2-keys", count: 3, examples: ["/a", "/b", "/queue/*"] },
+    });
+    expect(existsSync(options.to.dataDir)).toBe(false);
+    expect(await importEtcd({ ...options, skipsV2Keys: true }, ports)).toMatchObject({ entriesInLog: 1 });
+  });
+
+  it("ignores v2 keys that were deleted, or only read", async () => {
+    const begin = [v2("PUT", "/1/a"), v2("PUT", "/1/d/e"), v2("QGET", "/1/c"), v2("DELETE", "/1/a")];
+    const options = buildEtcd({ begin, later: [v2("DELETE", "/1/d", isRecursive)] });
+    expect(await importEtcd(options, ports)).toMatchObject({ member });
+  });
+
+  it("refuses a directory that is written to meanwhile", async () => {
+    const options = buildEtcd();
+    const importing = importEtcd(options, ports);
+    utimesSync(`${options.from.dataDir}/member/snap/db`, 1, 1);
+    await expect(importing).rejects.toThrow(/^datadir\/changed/);
+    expect(readdirSync(options.to.dataDir)).toEqual([]);
+  });
+
   it.each<[string, RegExp, (options: ImportOptions) => void, Changes]>([
     [
       "a log that goes on too late",
       /^datadir\/log-mismatch .*the database ends with entry 620, the log goes on with entry 625/,
       () => {},
       { first: applied + 5 },
+    ],
+    ["a committed entry that is nowhere", /^datadir\/log-mismatch .*entry 621 is committed/, () => {}, { later: [] }],
+    [
+      "a second learner that etcd 3.6 may have refused",
+      /^datadir\/log-mismatch .*entry 622 adds a further learner/,
+      () => {},
+      { later: [addLearner, confChange(learn, 10, urls("y"))] },
     ],
     [
       "a later version of etcd",

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { silentLogger, RealClock } from "@quorate/common";
 
@@ -6,7 +6,7 @@ const made: string[] = [];
 
 /** A fresh directory, removed by `removeScratch`. */
 export function scratchDirectory(): string {
-  const directory = mkdtempSync(`${tmpdir()}/quorate-datadir-`);
+  const directory = realpathSync(mkdtempSync(`${tmpdir()}/quorate-datadir-`));
   made.push(directory);
   return directory;
 }

@@ -1,24 +1,15 @@
-import { readFileSync } from "node:fs";
-import { crc32c } from "@node-rs/crc32";
 import type { MemberId } from "@quorate/common";
-import type { EntryId } from "@quorate/mvcc";
-import {
-  RaftpbConfChange,
-  RaftpbConfChangeType,
-  RaftpbEntryType,
-  RaftpbSnapshot,
-  SnappbSnapshot,
-} from "@quorate/proto";
-import { DatadirError } from "../datadir-error.js";
+import { RaftpbConfChange, RaftpbConfChangeType, RaftpbEntryType } from "@quorate/proto";
 import { memberFromEtcdJson, type MemberRecord } from "../member-json.js";
 import { readFormerRequest } from "./former-request.js";
 import type { EtcdLog } from "./read-etcd-log.js";
+import { readV2Tree, type V2Node } from "./v2-store.js";
 
 /** Who is in a cluster, and who never comes back. */
 export type Membership = Readonly<{ members: readonly MemberRecord[]; removed: readonly MemberId[] }>;
 
-/** A node of the tree in which etcd's second API keeps its values. */
-type Node = Readonly<{ Value?: string; Children?: Readonly<Record<string, Node>> | null }>;
+/** Up to 3.5 etcd admits one learner, and judges that when it applies the entry. */
+export const formerLearnersMax = 1;
 
 /**
  * The members of a cluster of etcd 3.4 as of an entry. That version also names members in its
@@ -30,7 +21,7 @@ type Node = Readonly<{ Value?: string; Children?: Readonly<Record<string, Node>>
  */
 export function formerMembers(directory: string, log: EtcdLog, applied: number): Membership {
   const base = log.snapshots.findLast(({ index }) => index > 0 && index <= applied);
-  const table = base === undefined ? new MemberTable({}) : new MemberTable(readTree(directory, base));
+  const table = base === undefined ? new MemberTable({}) : new MemberTable(readV2Tree(directory, base));
   for (const entry of log.aboutMembers) {
     const index = Number(entry.Index ?? 0n);
     if (index <= (base?.index ?? 0) || index > applied) continue;
@@ -45,8 +36,8 @@ class MemberTable {
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
 
-  constructor(tree: Node) {
-    const ids = (name: string): [MemberId, Node][] =>
+  constructor(tree: V2Node) {
+    const ids = (name: string): [MemberId, V2Node][] =>
       Object.entries(tree.Children?.["0"]?.Children?.[name]?.Children ?? {}).map(([id, node]) => [
         BigInt(`0x${id}`) as MemberId,
         node,
@@ -64,20 +55,31 @@ class MemberTable {
     return { members: [...this.#members.values()], removed: [...this.#removed] };
   }
 
+  /**
+   * A change that etcd has refused is in its log like any other, and has no effect.
+   * @see etcd 3.4, RaftCluster.ValidateConfigurationChange.
+   */
   change({ type = 0, nodeId = 0n, context }: RaftpbConfChange): void {
     const id = nodeId as MemberId;
     const known = this.#members.get(id);
+    if (this.#removed.has(id)) return;
     if (type === RaftpbConfChangeType.ConfChangeRemoveNode) {
-      this.#members.delete(id);
-      this.#removed.add(id);
+      if (this.#members.delete(id)) this.#removed.add(id);
       return;
     }
     const json = Buffer.from(context ?? []).toString() || "{}";
     const record = memberFromEtcdJson(id, json);
-    if (known === undefined) this.#members.set(id, record);
-    else if ((JSON.parse(json) as { isPromote?: boolean }).isPromote === true) {
-      this.#members.set(id, { ...known, isLearner: false });
-    } else this.#members.set(id, { ...known, peerURLs: record.peerURLs });
+    const others = [...this.#members.values()].filter((other) => other.id !== id);
+    const isUrlTaken = others.some(({ peerURLs }) => peerURLs.some((url) => record.peerURLs.includes(url)));
+    if (type === RaftpbConfChangeType.ConfChangeUpdateNode) {
+      if (known !== undefined && !isUrlTaken) this.#members.set(id, { ...known, peerURLs: record.peerURLs });
+    } else if ((JSON.parse(json) as { isPromote?: boolean }).isPromote === true) {
+      if (known !== undefined) this.#members.set(id, { ...known, isLearner: false });
+    } else {
+      const learners = others.filter(({ isLearner }) => isLearner).length;
+      const isOneTooMany = record.isLearner && learners >= formerLearnersMax;
+      if (known === undefined && !isUrlTaken && !isOneTooMany) this.#members.set(id, record);
+    }
   }
 
   /** A member has said its name and where clients reach it. */
@@ -89,19 +91,5 @@ class MemberTable {
     if (known === undefined || memberAttributes === undefined) return;
     const { name, clientUrls } = memberAttributes;
     this.#members.set(known.id, { ...known, name, clientURLs: clientUrls });
-  }
-}
-
-function readTree(directory: string, { index, term }: EntryId): Node {
-  const hex = (value: number): string => value.toString(16).padStart(16, "0");
-  const path = `${directory}/${hex(term)}-${hex(index)}.snap`;
-  try {
-    const { crc = 0, data = new Uint8Array(0) } = SnappbSnapshot.decode(readFileSync(path));
-    if (crc32c(data) !== crc >>> 0) throw new Error("its checksum does not fit");
-    const tree = Buffer.from(RaftpbSnapshot.decode(data).data ?? []).toString();
-    return (JSON.parse(tree) as { Root: Node }).Root;
-  } catch (error) {
-    const reason = `it names the members, and cannot be read: ${(error as Error).message}`;
-    throw new DatadirError({ code: "datadir/corrupt", path, reason }, { cause: error });
   }
 }

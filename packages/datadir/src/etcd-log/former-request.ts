@@ -1,7 +1,7 @@
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** Fields of the request that etcd 3.5 and earlier also wrote, which belongs to its second API. */
-const FormerField = { method: 2, path: 3, value: 4 } as const;
+const FormerField = { method: 2, path: 3, value: 4, dir: 5, prevValue: 6, prevIndex: 7, recursive: 12 } as const;
 /** The field of an InternalRaftRequest that held one. */
 const formerRequestField = 2;
 /** The header that all other requests have. */
@@ -19,23 +19,46 @@ type Meaning = Partial<InternalRaftRequest> | "nothing";
  * @returns undefined for a request that is none of these.
  */
 export function readFormerRequest(data: Uint8Array): Meaning | undefined {
+  const fields = requestFields(data);
+  return fields && meaningOf(fields);
+}
+
+/** What a v2 request does to the keys. Directories and conditional deletes are left out. */
+export function readV2Write(
+  data: Uint8Array,
+): Readonly<{ kind: "set" | "delete" | "delete-tree"; path: string }> | undefined {
+  const fields = requestFields(data) ?? [];
+  const isSet = (wanted: number): boolean => fields.some(({ field, value }) => field === wanted && value > 0);
+  const [method, path] = [textOf(fields, FormerField.method), textOf(fields, FormerField.path)];
+  if (method === "PUT" && !isSet(FormerField.dir)) return { kind: "set", path };
+  // The name of a key that is appended to a directory is not in the request.
+  if (method === "POST" && !isSet(FormerField.dir)) return { kind: "set", path: `${path}/*` };
+  if (method !== "DELETE" || isSet(FormerField.prevValue) || isSet(FormerField.prevIndex)) return undefined;
+  return { kind: isSet(FormerField.recursive) ? "delete-tree" : "delete", path };
+}
+
+function requestFields(data: Uint8Array): readonly Field[] | undefined {
   const fields = readFields(data);
   if (fields === undefined || fields.length === 0 || fields.some(({ field }) => field === headerField))
     return undefined;
   const inner = fields.find(({ field, bytes }) => field === formerRequestField && bytes !== undefined)?.bytes;
   const wrapped = inner === undefined ? undefined : readFields(inner);
-  return meaningOf(isRequest(wrapped) ? wrapped : fields);
+  return isRequest(wrapped) ? wrapped : fields;
 }
 
-type Field = Readonly<{ field: number; bytes: Uint8Array | undefined }>;
+/** `value` is the number, or the length of the bytes. */
+type Field = Readonly<{ field: number; value: number; bytes: Uint8Array | undefined }>;
+
+function textOf(fields: readonly Field[], wanted: number): string {
+  return Buffer.from(fields.find(({ field }) => field === wanted)?.bytes ?? []).toString();
+}
 
 function isRequest(fields: readonly Field[] | undefined): fields is readonly Field[] {
   return fields?.some(({ field, bytes }) => field === FormerField.path && bytes?.[0] === 0x2f) ?? false;
 }
 
 function meaningOf(fields: readonly Field[]): Meaning | undefined {
-  const text = (wanted: number): string =>
-    Buffer.from(fields.find(({ field }) => field === wanted)?.bytes ?? []).toString();
+  const text = (wanted: number): string => textOf(fields, wanted);
   if (!/^[A-Z]+$/.test(text(FormerField.method))) return undefined;
   const path = text(FormerField.path);
   if (path === versionPath) return { clusterVersionSet: { ver: text(FormerField.value) } };
@@ -64,12 +87,13 @@ function readFields(data: Uint8Array): Field[] | undefined {
     const field = Math.floor(tag / 8);
     const wireType = tag % 8;
     if (wireType === 0) {
-      if (Number.isNaN(varint())) return undefined;
-      fields.push({ field, bytes: undefined });
+      const value = varint();
+      if (Number.isNaN(value)) return undefined;
+      fields.push({ field, value, bytes: undefined });
     } else if (wireType === 2) {
       const length = varint();
       if (!(at + length <= data.length)) return undefined;
-      fields.push({ field, bytes: data.subarray(at, at + length) });
+      fields.push({ field, value: length, bytes: data.subarray(at, at + length) });
       at += length;
     } else return undefined;
   }

@@ -22,14 +22,15 @@ const changeKinds = new Map<number, MemberChange["kind"]>([
 /**
  * An entry of etcd's log as ours has it: the same place and the same effect. Requests are the same
  * bytes. What changes members is written in our way, and what has no effect here is an empty entry.
+ * @param learnersMax the limit by which etcd judges an added learner; undefined: none is applied.
  * @returns the reason when it cannot be translated.
  */
-export function ownEntry(entry: RaftpbEntry): Entry | string {
+export function ownEntry(entry: RaftpbEntry, learnersMax?: number): Entry | string {
   const { Type = RaftpbEntryType.EntryNormal, Data = nothing } = entry;
   const place = { index: Number(entry.Index ?? 0n) as LogIndex, term: Number(entry.Term ?? 0n) as Term };
   if (Type === RaftpbEntryType.EntryNormal) return { ...place, kind: "normal", data: ownRequest(Data) };
   if (Type !== RaftpbEntryType.EntryConfChange) return `entry ${place.index} changes several members at once`;
-  const change = ownConfChange(RaftpbConfChange.decode(Data));
+  const change = ownConfChange(RaftpbConfChange.decode(Data), learnersMax);
   if (change === undefined) return `entry ${place.index} changes the members in an unknown way`;
   return { ...place, kind: entryKindOf(change), data: encodeConfChange(change) };
 }
@@ -44,18 +45,22 @@ function ownRequest(data: Uint8Array): Uint8Array {
   return isWithoutEffect === undefined ? data : nothing;
 }
 
-function ownConfChange(change: RaftpbConfChange) {
+function ownConfChange(change: RaftpbConfChange, learnersMax: number | undefined) {
   const kind = changeKinds.get(change.type ?? 0);
   if (kind === undefined) return undefined;
   const member = (change.nodeId ?? 0n) as MemberId;
-  return { version: 1, change: { kind, member }, context: ownContext(member, change.context ?? nothing) } as const;
+  return {
+    version: 1,
+    change: { kind, member },
+    context: ownContext(member, change.context ?? nothing, learnersMax),
+  } as const;
 }
 
-function ownContext(member: MemberId, context: Uint8Array): Uint8Array {
+function ownContext(member: MemberId, context: Uint8Array, learnersMax: number | undefined): Uint8Array {
   if (context.length === 0) return context;
   const json = Buffer.from(context).toString();
   const { isPromote } = JSON.parse(json) as { isPromote?: boolean };
-  return Buffer.from(
-    isPromote === true ? JSON.stringify({ isPromote }) : memberToJson(memberFromEtcdJson(member, json)),
-  );
+  if (isPromote === true) return Buffer.from(JSON.stringify({ isPromote }));
+  const record = JSON.parse(memberToJson(memberFromEtcdJson(member, json))) as object;
+  return Buffer.from(JSON.stringify({ ...record, learnersMax }));
 }

@@ -50,7 +50,8 @@ export function readEtcdLog(directory: string, from: number): EtcdLog {
   return reading.finish();
 }
 
-function segmentNames(directory: string): readonly string[] {
+/** The files of a log in their order. @throws DatadirError "datadir/missing", "datadir/corrupt". */
+export function segmentNames(directory: string): readonly string[] {
   let names: string[];
   try {
     names = readdirSync(directory).filter((name) => parseSegmentFileName(name) !== undefined);

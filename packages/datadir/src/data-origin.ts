@@ -1,0 +1,72 @@
+import { createHash } from "node:crypto";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { MemberId } from "@quorate/common";
+import { RealDisk } from "@quorate/wal";
+import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta, uint64Bytes } from "./etcd-database.js";
+
+/** Identifies the content of a restored database, whichever tool and file format it came from. */
+export type Fingerprint = Readonly<{ digest: string; revision: number }>;
+
+/**
+ * What a member records about data that did not come through its cluster's log. A cluster that was
+ * bootstrapped empty has no such record.
+ */
+export type DataOrigin = Readonly<{
+  /** Absent: the data was imported from an etcd member that had run. */
+  snapshot?: Fingerprint | undefined;
+  /** The cluster has had a member of a release that records no origin. */
+  isMixed?: boolean | undefined;
+  /** Members whose data is still to be compared. Absent until a quorum has the same data. */
+  unverified?: readonly MemberId[] | undefined;
+}>;
+
+/** Buckets that clients can observe, apart from the keys. */
+const stateBuckets = ["alarm", "authRoles", "authUsers", "lease"] as const;
+const digestCharacters = 32;
+
+/** Reads the whole database. @returns undefined when it holds nothing, like that of a new cluster. */
+export function fingerprintOf(database: EtcdDatabase): Fingerprint | undefined {
+  const hash = createHash("sha256");
+  const compacted = compactionOf(readMeta(database)) ?? 0;
+  let revision = Math.max(1, compacted);
+  let isEmpty = true;
+  hash.update(uint64Bytes(compacted));
+  for (const bucket of ["key", ...stateBuckets, "auth"]) {
+    hash.update(bucket);
+    for (const [key, value] of database.entries(bucket)) {
+      hash.update(uint64Bytes(key.length)).update(key).update(uint64Bytes(value.length)).update(value);
+      if (bucket === "key") revision = Math.max(revision, parseRecordKey(key)?.main ?? 0);
+      if (bucket !== "auth") isEmpty = false;
+    }
+  }
+  return isEmpty && revision === 1 ? undefined : { digest: hash.digest("hex").slice(0, digestCharacters), revision };
+}
+
+const originPath = (databasePath: string): string => `${databasePath}.origin`;
+
+/** @returns undefined when the database has no record. @throws when the record cannot be read. */
+export function readOrigin(databasePath: string): DataOrigin | undefined {
+  const path = originPath(databasePath);
+  try {
+    const read = JSON.parse(readFileSync(path, "utf8")) as Omit<DataOrigin, "unverified"> & { unverified?: string[] };
+    return { ...read, unverified: read.unverified?.map((id) => BigInt(`0x${id}`) as MemberId) };
+  } catch (error) {
+    if ((error as { code?: unknown }).code === "ENOENT") return undefined;
+    const advice = "correct its permissions, or copy the file from another member of the cluster";
+    throw new Error(`${path} cannot be read (${(error as Error).message}): ${advice}`, { cause: error });
+  }
+}
+
+/** Replaces the record atomically and durably; undefined removes it. @throws the system's error. */
+export function writeOrigin(databasePath: string, origin: DataOrigin | undefined): void {
+  const path = originPath(databasePath);
+  if (origin === undefined) {
+    rmSync(path, { force: true });
+    return;
+  }
+  const json = JSON.stringify({ ...origin, unverified: origin.unverified?.map((id) => id.toString(16)) });
+  writeFileSync(`${path}.tmp`, `${json}\n`, { mode: 0o600, flush: true });
+  renameSync(`${path}.tmp`, path);
+  new RealDisk().syncDirectory(dirname(path));
+}

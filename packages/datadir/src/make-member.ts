@@ -1,0 +1,163 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import type { Clock, Logger } from "@quorate/common";
+import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
+import { asDatadirError, DatadirError } from "./datadir-error.js";
+import type { MemberPaths } from "./member-directory.js";
+import {
+  checkVacant,
+  isWithin,
+  journalName,
+  type MemberTarget,
+  nearestExisting,
+  stageName,
+  targetPaths,
+} from "./member-target.js";
+
+type Ports = Readonly<{ clock: Clock; logger: Logger }>;
+
+const privateMode = 0o700;
+/** The part of a stage that is moved into place. */
+const filesName = "files";
+
+/**
+ * Makes a member in directories that are empty or do not exist.
+ *
+ * Files are built in a stage inside the directory that they will end up in, so that the directory
+ * itself may be a mount point, a link, or in a parent that cannot be written to. They are moved into
+ * place when all are on disk: usually with one rename. The stage in the data directory goes last.
+ * While it is there a member refuses to start, and the next attempt removes what this one has left.
+ * @param build writes the database and the log at the paths that it is given. `scratch` is a directory for temporary files.
+ * @throws DatadirError; what `build` throws. There is no member then.
+ */
+export async function makeMember<T>(
+  target: MemberTarget,
+  ports: Ports,
+  build: (paths: MemberPaths & Readonly<{ scratch: string }>) => Promise<T>,
+): Promise<T> {
+  const stages = new Stages(ports);
+  let createdLog: string | undefined;
+  try {
+    checkVacant(target);
+    const { data, snap, log } = targetPaths(target);
+    createDirectory(data);
+    await stages.open(data);
+    // Checked again under the lock: another attempt may have finished meanwhile.
+    for (const path of checkVacant(target)) rmSync(path, { recursive: true, force: true });
+    if (!isWithin(log, data) && createDirectory(log)) createdLog = log;
+    const staged = { snap: await stages.placeFor(snap), log: await stages.placeFor(log) };
+    const made = await build({ database: join(staged.snap, "db"), log: staged.log, scratch: join(data, stageName) });
+    stages.moveIntoPlace(data);
+    stages.remove();
+    return made;
+  } catch (error) {
+    stages.abandon();
+    if (createdLog !== undefined && readdirSync(createdLog).length === 0) rmdirSync(createdLog);
+    throw asDatadirError(error, (error instanceof WalError ? target.walDir : undefined) ?? target.dataDir);
+  }
+}
+
+/** Creates a directory and its parents durably. @returns false when it was there. */
+function createDirectory(path: string): boolean {
+  if (existsSync(path)) return false;
+  createDirectory(dirname(path));
+  try {
+    mkdirSync(path, { mode: privateMode });
+    new RealDisk().syncDirectory(dirname(path));
+  } catch (error) {
+    if (existsSync(path) && (error as { code?: unknown }).code === "EEXIST") return false; // by a restore beside this one
+    const isLink = (error as { code?: unknown }).code === "EEXIST";
+    const reason = isLink
+      ? "it is a link to a directory that does not exist"
+      : `the directory cannot be created (${(error as Error).message})`;
+    throw new DatadirError({ code: "datadir/io", path, reason }, { cause: error });
+  }
+  return true;
+}
+
+/** The stages of one attempt, each locked against other attempts. */
+class Stages {
+  readonly #ports: Ports;
+  readonly #disk = new RealDisk();
+  /** By the directory that the stage is in. The data directory is the first. */
+  readonly #locks = new Map<string, DirectoryLock>();
+  readonly #moved: string[] = [];
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+  }
+
+  /** @throws DatadirError "datadir/busy". */
+  async open(home: string): Promise<void> {
+    if (this.#locks.has(home)) return;
+    const stage = join(home, stageName);
+    mkdirSync(stage, { recursive: true, mode: privateMode });
+    // The first attempt to lock is made before the call returns, so this never waits.
+    const giveUp = new AbortController();
+    const locking = lockDirectory(stage, this.#ports, { signal: giveUp.signal });
+    giveUp.abort();
+    try {
+      this.#locks.set(home, await locking);
+    } catch (error) {
+      if (error instanceof WalError && error.fault.code === "wal/lock-aborted") {
+        throw new DatadirError({ code: "datadir/busy", path: home });
+      }
+      rmSync(join(stage, "lock"), { force: true });
+      if (readdirSync(stage).length === 0) rmdirSync(stage);
+      const reason = `files cannot be created and locked there (${((error as Error).cause as Error | undefined)?.message})`;
+      throw new DatadirError({ code: "datadir/io", path: home, reason }, { cause: error });
+    }
+    for (const name of readdirSync(stage)) {
+      if (name !== "lock" && name !== journalName) rmSync(join(stage, name), { recursive: true, force: true });
+    }
+    mkdirSync(join(stage, filesName), { mode: privateMode });
+    this.#disk.syncDirectory(home);
+  }
+
+  /** Creates the staged counterpart of a directory, on the file system where that will be. */
+  async placeFor(directory: string): Promise<string> {
+    const home = nearestExisting(directory);
+    await this.open(home);
+    const files = join(home, stageName, filesName);
+    const staged = join(files, relative(home, directory));
+    createDirectory(staged);
+    return staged;
+  }
+
+  moveIntoPlace(data: string): void {
+    const moves = [...this.#locks.keys()].reverse().flatMap((home) => {
+      const files = join(home, stageName, filesName);
+      return readdirSync(files).map((name) => ({ from: join(files, name), to: join(home, name) }));
+    });
+    const taken = moves.find(({ to }) => existsSync(to));
+    if (taken !== undefined) throw new DatadirError({ code: "datadir/not-empty", path: dirname(taken.to) });
+    const journal = moves.map(({ to }) => `${to}\0`).join("");
+    writeFileSync(join(data, stageName, journalName), journal, { mode: 0o600, flush: true });
+    this.#disk.syncDirectory(join(data, stageName));
+    for (const { from, to } of moves) {
+      renameSync(from, to);
+      this.#moved.push(to);
+      this.#disk.syncDirectory(dirname(to));
+    }
+  }
+
+  /** Removes the stages durably, that of the data directory last. */
+  remove(): void {
+    for (const [home, lock] of [...this.#locks].reverse()) {
+      lock.release(); // first, since NFS cannot remove a directory with an open file
+      this.#locks.delete(home);
+      rmSync(join(home, stageName), { recursive: true, force: true });
+      this.#disk.syncDirectory(home);
+    }
+  }
+
+  abandon(): void {
+    try {
+      for (const path of this.#moved) rmSync(path, { recursive: true, force: true });
+      this.remove();
+    } catch {
+      // The first error is the one to report. The next attempt removes what is left.
+      for (const lock of this.#locks.values()) lock.release();
+    }
+  }
+}

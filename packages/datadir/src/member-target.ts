@@ -1,0 +1,117 @@
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join, resolve, sep } from "node:path";
+import { DatadirError } from "./datadir-error.js";
+
+/** Where a member is to be made. `walDir` undefined: the log goes beside the database. */
+export type MemberTarget = Readonly<{ dataDir: string; walDir: string | undefined }>;
+
+/** The same with absolute paths in which symbolic links are resolved. */
+export type TargetPaths = Readonly<{ data: string; snap: string; log: string }>;
+
+/** The directory in which a restore or an import builds its files. */
+export const stageName = "restore.part";
+/** In the stage of the data directory: the paths that are about to be moved into place. */
+export const journalName = "moving";
+/** The stage of earlier releases, named after their process. */
+const formerStageName = /^member\.\d+\.part$/;
+const volumeName = "lost+found";
+
+export function targetPaths({ dataDir, walDir }: MemberTarget): TargetPaths {
+  const data = realPath(dataDir);
+  return { data, snap: realPath(join(data, "member/snap")), log: realPath(walDir ?? join(data, "member/wal")) };
+}
+
+function realPath(path: string): string {
+  const absolute = resolve(path);
+  const existing = nearestExisting(absolute);
+  return join(realpathSync(existing), absolute.slice(existing.length));
+}
+
+/** The path itself, or the closest directory above it that exists. */
+export function nearestExisting(path: string): string {
+  return existsSync(path) ? path : nearestExisting(dirname(path));
+}
+
+export const isWithin = (path: string, directory: string): boolean =>
+  path === directory || path.startsWith(directory + sep);
+
+/** What an unfinished restore or import has left in a data directory, given the names in it. */
+export function unfinishedRestoreIn(names: readonly string[]): string | undefined {
+  // An earlier release may have been started beside its own stage, and that member is real.
+  return names.find((name) => name === stageName || (formerStageName.test(name) && !names.includes("member")));
+}
+
+/**
+ * Checks that a member can be made there without overwriting anything. A directory counts as empty
+ * when it holds only `lost+found`, the empty directories of a member, and what an interrupted
+ * attempt has left.
+ * @returns what interrupted attempts have left, apart from their stages.
+ * @throws DatadirError "datadir/not-empty", "datadir/exists".
+ */
+export function checkVacant(target: MemberTarget): readonly string[] {
+  const paths = targetPaths(target);
+  const moved = movedByInterrupted(paths);
+  const leftovers = [...moved];
+  const isVacant = (directory: string): boolean =>
+    !existsSync(directory) ||
+    readdirSync(directory).every((name) => {
+      const path = join(directory, name);
+      if (name === volumeName || name === stageName || moved.includes(path)) return true;
+      if (directory === paths.data && formerStageName.test(name)) return leftovers.push(path) > 0;
+      const real = existsSync(path) ? realpathSync(path) : undefined;
+      const isOnTheWay = real !== undefined && (isWithin(paths.snap, real) || isWithin(paths.log, real));
+      return isOnTheWay && !isWithin(directory, real) && isVacant(real);
+    });
+  if (!isKnownToBe(() => isVacant(paths.data))) {
+    throw new DatadirError({ code: "datadir/not-empty", path: target.dataDir });
+  }
+  if (!isKnownToBe(() => isVacant(paths.log))) {
+    throw new DatadirError({ code: "datadir/exists", path: target.walDir ?? paths.log });
+  }
+  return [...new Set(leftovers)];
+}
+
+/**
+ * As `checkVacant`. Like etcd's tool it also refuses an empty log directory, unless that cannot
+ * simply be left out: a volume, a link, or one inside the data directory.
+ * @throws DatadirError "datadir/not-empty", "datadir/exists".
+ */
+export function checkTarget(target: MemberTarget): void {
+  checkVacant(target);
+  const { walDir } = target;
+  const { data, log } = targetPaths(target);
+  if (walDir === undefined || !existsSync(log) || isWithin(log, data) || readdirSync(log).length > 0) return;
+  const [own, parent] = [statSync(log), statSync(dirname(log))];
+  const isProvided = own.uid !== parent.uid || own.dev !== parent.dev || isMountPoint(log);
+  if (isProvided || lstatSync(resolve(walDir)).isSymbolicLink()) return;
+  throw new DatadirError({ code: "datadir/exists", path: walDir });
+}
+
+/** A bind mount has the device of its parent. Only Linux tells. */
+function isMountPoint(path: string): boolean {
+  const escaped = path.replaceAll(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
+  return isKnownToBe(() =>
+    readFileSync("/proc/self/mountinfo", "utf8")
+      .split("\n")
+      .some((line) => line.split(" ")[4] === escaped),
+  );
+}
+
+function movedByInterrupted({ data, snap, log }: TargetPaths): readonly string[] {
+  const journal = join(data, stageName, journalName);
+  // Every start creates the lock file: then the files are a member's, and no leftovers.
+  if (!existsSync(journal) || existsSync(join(data, "member/lock"))) return [];
+  const listed = readFileSync(journal, "utf8").split("\0").slice(0, -1);
+  const isOurs = (path: string): boolean => [data, snap, log].some((place) => isWithin(path, place));
+  return listed.filter(
+    (path) => path === resolve(path) && path !== data && basename(path) !== volumeName && isOurs(path),
+  );
+}
+
+function isKnownToBe(look: () => boolean): boolean {
+  try {
+    return look();
+  } catch {
+    return false; // what cannot be read is not known
+  }
+}

@@ -1,0 +1,87 @@
+import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { findDamage } from "@quorate/mvcc";
+import { BoltFileDatabase } from "./bolt-file-database.js";
+import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
+import { asDatadirError, DatadirError } from "./datadir-error.js";
+import { processUsing } from "./file-locks.js";
+
+/**
+ * A path at which a database file can be opened. SQLite creates companion files beside a database
+ * even to read it, so one of ours in a read-only place is copied, with its `-wal` file.
+ * @param scratch gives a directory for the copy, which the caller removes.
+ * @throws DatadirError.
+ */
+export function readablePath(path: string, scratch: () => string): string {
+  if (!isOwnDatabase(path) || isWritable(dirname(path)) || processUsing([path]) !== undefined) return path;
+  const copy = join(scratch(), "source.db");
+  try {
+    copyFileSync(path, copy);
+    if (existsSync(`${path}-wal`)) copyFileSync(`${path}-wal`, `${copy}-wal`);
+  } catch (error) {
+    throw asDatadirError(error, path);
+  }
+  return copy;
+}
+
+function isWritable(directory: string): boolean {
+  try {
+    accessSync(directory, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Checks the structure of a whole database file. A copy of a file that was being written to may be
+ * readable and still mix two states.
+ * @param at where it is opened, see `readablePath`.
+ * @throws DatadirError "datadir/corrupt", "datadir/in-use", and what opening it throws.
+ */
+export function checkStructure(path: string, at: string): void {
+  if (isOwnDatabase(at)) {
+    const advice = lacksCompanion(path)
+      ? `; if it is a copy of member/snap/db, copy db-wal to ${path}-wal as well`
+      : "";
+    const [damage] = damageOf(path, at);
+    if (damage !== undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: damage + advice });
+    return;
+  }
+  const process = processUsing([path]);
+  if (process !== undefined) throw new DatadirError({ code: "datadir/in-use", path, process });
+  const database = new BoltFileDatabase(at);
+  try {
+    database.check();
+  } finally {
+    database.close();
+  }
+}
+
+function damageOf(path: string, at: string): readonly string[] {
+  try {
+    return findDamage(at);
+  } catch (error) {
+    const { fault } = asDatadirError(error, path) as Partial<DatadirError>;
+    if (fault?.code === "datadir/corrupt" || fault?.code === "datadir/not-a-database") return [fault.reason];
+    throw asDatadirError(error, path);
+  }
+}
+
+/** Checks a file against its digest, or its structure if it has none. @throws DatadirError. */
+export function checkIntegrity(path: string, at: string): void {
+  if (endsWithDigest(path)) checkDigest(path);
+  else checkStructure(path, at);
+}
+
+/**
+ * True for a member's own database that was copied without the file that holds its latest changes.
+ * An empty one proves nothing: reading the database creates it.
+ */
+export function lacksCompanion(path: string): boolean {
+  return (
+    isOwnDatabase(path) &&
+    !endsWithDigest(path) &&
+    (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0
+  );
+}

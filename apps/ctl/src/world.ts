@@ -48,7 +48,7 @@ export interface World {
   readFile(path: string): Uint8Array;
   /** Makes a file that only its owner may read, or empties the one that is there. @throws Error as node:fs does. */
   createFile(path: string): OutputFile;
-  /** The file may replace another one. @throws Error as node:fs does. */
+  /** The file may replace another one. The new name is on disk when this returns. @throws Error as node:fs does. */
   renameFile(from: string, to: string): void;
   /** True when nothing is there, or a file: a device, a pipe or a directory must not be replaced by one. */
   mayReplace(path: string): boolean;
@@ -64,6 +64,8 @@ export interface World {
     argv: readonly string[],
     options: { readonly env: Readonly<Record<string, string>>; readonly stdin: "inherit" | "none" },
   ): Promise<ChildEnd>;
+  /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */
+  runOffline?(argv: readonly string[]): Promise<number | undefined>;
   /** Calls `run` for SIGINT and SIGTERM instead of ending, until it is taken back. Without this, signals end the program. */
   onInterrupt(run: () => void): () => void;
   /** Asks on the terminal, without echo if it is a secret. Without a terminal, a line of standard input is the answer. */

@@ -5,13 +5,18 @@ import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
 import { Progress } from "../output/progress.js";
 import { clusterFlags, connectToChosen } from "./endpoint/chosen-endpoints.js";
+import { runOffline } from "./offline-forms.js";
 
 export const defrag = defineCommand({
   name: "defrag",
   short: "Defragments the storage of the etcd members with given endpoints",
   group: "Cluster maintenance commands",
-  flags: clusterFlags,
+  flags: {
+    ...clusterFlags,
+    "data-dir": { kind: "string", help: "defragment the data directory of a stopped member instead" },
+  },
   async run(context) {
+    if (context.flags["data-dir"] !== "") return runOffline(context, { words: ["defrag"], flags: ["data-dir"] });
     const session = await connectToChosen(context);
     const { clock } = context.world;
     let failures = 0;

@@ -12,6 +12,7 @@ import { Progress } from "../output/progress.js";
 import type { OutputFile, World } from "../world.js";
 import { untilInterrupted } from "./concurrency/held.js";
 import { badArguments } from "./message-forms.js";
+import { restoreSpec, runOffline, statusSpec } from "./offline-forms.js";
 
 /** What a file has beyond whole pages when it ends with a SHA-256 digest. */
 const digestBytes = 32;
@@ -55,11 +56,21 @@ The snapshot is one that etcd's tools restore. A member of Quorate also gives it
   },
 });
 
+const snapshotRestore = defineCommand({
+  ...restoreSpec,
+  run: (context) => runOffline(context, { words: ["snapshot", "restore"], flags: Object.keys(restoreSpec.flags) }),
+});
+
+const snapshotStatus = defineCommand({
+  ...statusSpec,
+  run: (context) => runOffline(context, { words: ["snapshot", "status"], flags: [] }),
+});
+
 export const snapshot = defineCommand({
   name: "snapshot",
   short: "Manages etcd node snapshots",
   group: "Cluster maintenance commands",
-  commands: [snapshotSave],
+  commands: [snapshotRestore, snapshotSave, snapshotStatus],
 });
 
 /** What fetching a snapshot needs to know. `timeoutMs` is undefined when it may take as long as it likes. */

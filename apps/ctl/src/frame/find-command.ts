@@ -27,8 +27,11 @@ export function findCommand(root: Command, argv: readonly string[], globals: Fla
     if (at === undefined || word === undefined) return { path, command, rest };
     const next = childNamed(command, word);
     if (next === undefined) {
-      if (command !== root) return { path, command, rest };
-      throw unknownCommand(root, word);
+      if (command === root) throw unknownCommand(path, word);
+      const others = rest.filter((_one, index) => index !== at);
+      const hasArguments = firstWord(others, { ...globals, ...command.flags }) !== undefined;
+      if (command.run === undefined && isMistake(path, word, hasArguments)) throw unknownCommand(path, word);
+      return { path, command, rest };
     }
     path.push(next);
     command = next;
@@ -68,13 +71,28 @@ export function childNamed(command: Command, word: string): Command | undefined 
   return near.length === 1 ? near[0] : undefined;
 }
 
-function unknownCommand(root: Command, word: string): CommandFailure {
-  const near = (root.commands ?? []).map((one) => one.name).filter((name) => isNear(word.toLowerCase(), name));
+/**
+ * A group answers an unknown word with its help and exit code 0, as etcd's programs do. That must not
+ * hide a command that was meant to do something: one that is misspelled, or that has arguments.
+ * etcdutl is recorded to print its help for unknown commands with arguments, too.
+ */
+function isMistake(path: readonly Command[], word: string, hasArguments: boolean): boolean {
+  if (word === "help") return false;
+  return nearNames(path, word).length > 0 || (hasArguments && path[0]?.globals === undefined);
+}
+
+function nearNames(path: readonly Command[], word: string): readonly string[] {
+  return (path.at(-1)?.commands ?? []).map((one) => one.name).filter((name) => isNear(word.toLowerCase(), name));
+}
+
+function unknownCommand(path: readonly Command[], word: string): CommandFailure {
+  const near = nearNames(path, word);
+  const name = path.map((one) => one.name).join(" ");
   const hint = near.length === 0 ? "" : `\n\nDid you mean this?\n${near.map((name) => `\t${name}\n`).join("")}`;
-  const unknown = `unknown command ${quoteText(word)} for ${quoteText(root.name)}`;
+  const unknown = `unknown command ${quoteText(word)} for ${quoteText(name)}`;
   // etcdutl says it once more at the end.
-  const again = root.globals === undefined ? "" : `\nError: ${unknown}`;
-  return new CommandFailure(ExitCode.Error, `${unknown}${hint}\nRun '${root.name} --help' for usage.${again}`);
+  const again = path[0]?.globals === undefined ? "" : `\nError: ${unknown}`;
+  return new CommandFailure(ExitCode.Error, `${unknown}${hint}\nRun '${name} --help' for usage.${again}`);
 }
 
 const nearAtMost = 2;

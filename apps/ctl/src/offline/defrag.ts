@@ -1,7 +1,9 @@
-import { renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { formatGoBytes, formatGoDuration, type Logger, silentMeter } from "@quorate/common";
 import { memberPaths, openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
 import { openMvcc } from "@quorate/mvcc";
+import { RealDisk } from "@quorate/wal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
@@ -33,7 +35,7 @@ export const defrag = defineCommand({
     await withFileFailures(() =>
       whenFree(database, { world, timeoutMs: waitMs(context), tells: true }, async () => {
         const { kind } = findMember(dataDir, "");
-        await (kind === "quorate" ? shrinkOwn(database, world, log) : shrinkEtcds(database, world, log));
+        await (kind === "quorate" ? shrinkOwn(database, world, log) : shrinkEtcds(realpathSync(database), world, log));
       }),
     );
     return undefined;
@@ -74,7 +76,12 @@ async function shrinkEtcds(path: string, world: World, log: Logger): Promise<voi
       } finally {
         database.close();
       }
+      // Run as root, this must leave a file that the member's own user can open.
+      const { uid, gid, mode } = statSync(path);
+      if (process.getuid?.() === 0) chownSync(part, uid, gid);
+      chmodSync(part, mode & 0o777);
       renameSync(part, path);
+      new RealDisk().syncDirectory(dirname(path));
     });
   } finally {
     rmSync(part, { force: true });

@@ -28,7 +28,16 @@ function faultText(fault: DatadirFault): string {
     case "datadir/corrupt":
       return `${fault.path} is damaged: ${fault.reason}`;
     case "datadir/in-use":
-      return `${fault.path} is in use by process ${fault.process}: stop that member first`;
+      return `${fault.path} is in use by ${fault.process > 0 ? `process ${fault.process}` : "another process"}: stop that member first`;
+    case "datadir/busy":
+      return `another restore or import is writing to ${fault.path}: wait until it has ended`;
+    case "datadir/changed":
+      return `${fault.path} changed while it was read: stop that member and import again`;
+    case "datadir/v2-keys":
+      return (
+        `${fault.path} holds ${fault.count} key(s) of the v2 API (${fault.examples.join(", ")}), which Quorate does not serve: ` +
+        "copy them to the v3 API first, or pass --skip-v2-keys to import without them"
+      );
     case "datadir/digest-missing":
       return "snapshot missing hash but --skip-hash-check=false";
     case "datadir/digest-mismatch":

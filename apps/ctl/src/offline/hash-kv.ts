@@ -1,10 +1,11 @@
-import { hashKvOf, openDatabaseFile } from "@quorate/datadir";
+import { hashKvOf } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
 import { formNamed } from "../output/forms.js";
 import { withFileFailures } from "./file-failure.js";
 import { requireArguments, waitMs } from "./offline-flags.js";
+import { readDatabase } from "./readable-file.js";
 import { whenFree } from "./wait-for-file.js";
 
 const refusals = {
@@ -26,14 +27,9 @@ The file may be a snapshot, or the database of a stopped member (member/snap/db)
     formNamed(context.globals["write-out"]);
     const revision = context.flags.rev === 0n ? undefined : Number(context.flags.rev);
     const result = await withFileFailures(() =>
-      whenFree(path, { world: context.world, timeoutMs: waitMs(context), tells: false }, () => {
-        const database = openDatabaseFile(path);
-        try {
-          return hashKvOf(database, revision);
-        } finally {
-          database.close();
-        }
-      }),
+      whenFree(path, { world: context.world, timeoutMs: waitMs(context), tells: false }, () =>
+        readDatabase(path, (database) => hashKvOf(database, revision)),
+      ),
     );
     if ("refusal" in result) throw new CommandFailure(ExitCode.Error, refusals[result.refusal]);
     const { hash, revision: hashRevision, compactRevision } = result;

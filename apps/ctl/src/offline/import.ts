@@ -1,10 +1,10 @@
-import { importEtcd } from "@quorate/datadir";
+import { DatadirError, importEtcd } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
 import { Progress } from "../output/progress.js";
 import { clockOf, consoleLog } from "./console-log.js";
-import { withFileFailures } from "./file-failure.js";
+import { failureText, withFileFailures } from "./file-failure.js";
 import { requireArguments, requireFlags } from "./offline-flags.js";
 
 export const importCommand = defineCommand({
@@ -14,10 +14,12 @@ export const importCommand = defineCommand({
   long: `Takes over a stopped member of etcd, 3.4 to 3.7: its keys with all revisions, leases, users, alarms, ids and its place in the log. Start the new member with the
 flags of the old one and the new --data-dir. Of a cluster, stop and import every member before the first one is started again.
 
-The old directory is only read, and the new one has to be empty or not to exist.`,
+The old directory is only read. The new one must be empty or absent; lost+found may be in it. A directory with keys of the v2 API is refused, since they cannot
+be imported.`,
   flags: {
     "data-dir": { kind: "string", help: "directory to make (required)" },
     "from-wal-dir": { kind: "string", help: "where the log of the old member is, if it had a --wal-dir" },
+    "skip-v2-keys": { kind: "bool", help: "import although keys of the v2 API are left behind" },
     "wal-dir": { kind: "string", help: "directory for the new log (default <data-dir>/member/wal)" },
   },
   async run(context) {
@@ -32,10 +34,15 @@ The old directory is only read, and the new one has to be empty or not to exist.
         {
           from: { dataDir: context.args[0] ?? "", walDir: orNone(flags["from-wal-dir"]) },
           to: { dataDir: flags["data-dir"], walDir: orNone(flags["wal-dir"]) },
+          skipsV2Keys: flags["skip-v2-keys"],
           onProgress: (changes) => progress.show(() => `${changes} changes taken over`),
         },
         { clock: clockOf(world), logger: consoleLog(world) },
-      ).finally(() => progress.end()),
+      )
+        .catch((error: unknown) => {
+          throw flags["from-wal-dir"] === "" ? withWalAdvice(error) : error;
+        })
+        .finally(() => progress.end()),
     );
     const ids = { member: member.toString(16), cluster: cluster.toString(16) };
     return {
@@ -55,3 +62,10 @@ The old directory is only read, and the new one has to be empty or not to exist.
     };
   },
 });
+
+function withWalAdvice(error: unknown): unknown {
+  const isMissing = error instanceof DatadirError && error.fault.code === "datadir/missing";
+  if (!isMissing || !/member\/wal(\/\*\.wal)?$/.test(error.fault.path)) return error;
+  const advice = "if etcd ran with --wal-dir, name that directory with --from-wal-dir";
+  return new CommandFailure(ExitCode.Error, `${failureText(error)}; ${advice}`, { cause: error });
+}

@@ -1,21 +1,23 @@
 import { statSync } from "node:fs";
 import { formatGoBytes, type Logger, type MemberId } from "@quorate/common";
 import {
+  checkIntegrity,
   checkTarget,
   describeMismatch,
   type Identity,
   identityOf,
   type MemberRecord,
   missingLocal,
-  openDatabaseFile,
   parseInitialCluster,
   parseUrls,
   restoreSnapshot,
+  sharedUrl,
   statusOf,
   whyDifferent,
 } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
+import { restoreSpec, statusSpec } from "../commands/offline-forms.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
 import { formNamed } from "../output/forms.js";
@@ -23,21 +25,19 @@ import { Progress } from "../output/progress.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
 import { offlineValues } from "./offline-flags.js";
+import { readDatabase } from "./readable-file.js";
 import { whenFree } from "./wait-for-file.js";
 
 const status = defineCommand({
-  name: "status",
-  usage: "<filename>",
-  short: "Gets backend snapshot status of a given file",
-  long: `Reads a whole snapshot, of etcd or Quorate, and tells its hash, last revision, number of keys, size and storage version.`,
+  ...statusSpec,
   async run(context) {
     const [path = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("snapshot status requires exactly one argument");
     formNamed(offlineValues(context)["write-out"]);
-    checkFile(path);
-    const found = await withFileFailures(() =>
-      whenFree(path, { world: context.world, timeoutMs: undefined, tells: false }, () => read(path)),
-    );
+    const found = await withFileFailures(() => {
+      checkFile(path);
+      return whenFree(path, { world: context.world, timeoutMs: undefined, tells: false }, () => read(path));
+    });
     const { hash, revision, totalKeys, bytes } = found;
     const version = found.storageVersion ?? "";
     return {
@@ -60,12 +60,10 @@ const status = defineCommand({
 });
 
 function read(path: string) {
-  const database = openDatabaseFile(path);
-  try {
+  return readDatabase(path, (database, at) => {
+    checkIntegrity(path, at);
     return { ...statusOf(database), bytes: database.dataBytes };
-  } finally {
-    database.close();
-  }
+  });
 }
 
 /** Says what etcd's tool says of files that cannot be databases. @throws CommandFailure */
@@ -79,34 +77,11 @@ function checkFile(path: string): void {
 /** Both kinds have several pages of at least this many bytes. */
 const smallestDatabase = 512;
 
-const restore = defineCommand({
-  name: "restore",
-  usage: "<filename>",
-  short: "Restores an etcd member snapshot to a data directory",
-  long: `Makes a member of a new cluster from a snapshot of etcd or Quorate. Keys, revisions, leases, users and alarms are kept.
+/** Revisions stay below 2^53. Half of that is left for those of the snapshot and the future. */
+const bumpMax = 2 ** 52;
 
-Each member of the new cluster is made from the same snapshot, with its own --name and the same --initial-cluster. The directory has to be empty or not to exist:
-nothing is overwritten, and a member is there only when it is whole.`,
-  flags: {
-    "bump-revision": { kind: "uint", help: "raise the revision by so much, so that no revision is seen twice" },
-    "data-dir": { kind: "string", help: "directory to make (default <name>.etcd)" },
-    "initial-advertise-peer-urls": {
-      kind: "string",
-      default: "http://localhost:2380",
-      help: "where the other members will reach this one",
-    },
-    "initial-cluster": {
-      kind: "string",
-      default: "default=http://localhost:2380",
-      help: "all members: name=url,name=url",
-    },
-    "initial-cluster-token": { kind: "string", default: "etcd-cluster", help: "tells clusters apart" },
-    "initial-memory-map-size": { kind: "uint", help: "taken for the sake of scripts; it has no effect here" },
-    "mark-compacted": { kind: "bool", help: "compact at the raised revision, so that old watches are refused" },
-    name: { kind: "string", default: "default", help: "name of this member" },
-    "skip-hash-check": { kind: "bool", help: "take a file without a digest, as one copied from a data directory" },
-    "wal-dir": { kind: "string", help: "directory for the log (default <data-dir>/member/wal)" },
-  },
+const restore = defineCommand({
+  ...restoreSpec,
   async run(context) {
     const [path = ""] = context.args;
     const { flags, world } = context;
@@ -115,6 +90,7 @@ nothing is overwritten, and a member is there only when it is whole.`,
     if (bump > 0 !== flags["mark-compacted"]) {
       throw badArguments("--mark-compacted required if --revision-bump > 0");
     }
+    if (bump > bumpMax) throw badArguments(`--bump-revision must not exceed ${bumpMax}`);
     const target = {
       dataDir: flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"],
       walDir: flags["wal-dir"] === "" ? undefined : flags["wal-dir"],
@@ -202,7 +178,7 @@ async function identify(
     log.info("resolved URL Host", { url, host, "resolved-addr": address });
     return address;
   });
-  const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference);
+  const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? sharedUrl(cluster);
   if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);
   return identityOf(cluster, flags["initial-cluster-token"], name) as Identity;
 }

@@ -1,5 +1,5 @@
-import { existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { accessSync, constants } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { silentLogger } from "@quorate/common";
 import { processUsing } from "@quorate/datadir";
 import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
@@ -34,7 +34,7 @@ export async function whenFree<T>(database: string, waiting: Waiting, work: () =
     lock = await lockOwn(database, world, limit);
     while (processUsing([database]) !== undefined) {
       if (limit?.aborted === true) throw timedOut;
-      await new Promise<void>((resolve) => world.clock.after(retryMs, resolve));
+      await new Promise<void>((wake) => world.clock.after(retryMs, wake));
     }
   } catch (error) {
     lock?.release();
@@ -53,9 +53,20 @@ export async function whenFree<T>(database: string, waiting: Waiting, work: () =
  * nobody's.
  */
 async function lockOwn(database: string, world: World, signal: AbortSignal | undefined): Promise<DirectoryLock> {
-  const member = dirname(dirname(database));
-  if (!database.endsWith("/snap/db") || !existsSync(`${member}/lock`)) return { path: database, release: () => {} };
+  const path = resolve(database);
+  const member = dirname(dirname(path));
+  if (!path.endsWith("/snap/db") || !isLockable(`${member}/lock`)) return { path: database, release: () => {} };
   return lockDirectory(member, { clock: clockOf(world), logger: silentLogger }, { signal });
+}
+
+/** On a read-only mount no lock can be taken, and no member can start. */
+function isLockable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function isAborted(error: unknown): boolean {

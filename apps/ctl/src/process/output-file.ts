@@ -1,9 +1,12 @@
-import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
+import { dirname } from "node:path";
 import type { OutputFile } from "../world.js";
 
-/** Makes a file that only its owner may read, or empties the one that is there. @throws Error as node:fs does. */
+/** Makes a file that only its owner may read, in place of the one that is there. @throws Error as node:fs does. */
 export function createFile(path: string): OutputFile {
-  const file = openSync(path, "w", 0o600);
+  // A file that was left there would keep its mode, and a link would lead elsewhere.
+  rmSync(path, { force: true });
+  const file = openSync(path, "wx", 0o600);
   return {
     write(bytes) {
       for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
@@ -11,4 +14,19 @@ export function createFile(path: string): OutputFile {
     sync: () => fsyncSync(file),
     close: () => closeSync(file),
   };
+}
+
+/** Renames a file and syncs its directory. @throws Error as node:fs does. */
+export function renameFile(from: string, to: string): void {
+  renameSync(from, to);
+  let directory: number | undefined;
+  try {
+    directory = openSync(dirname(to), "r");
+    fsyncSync(directory);
+  } catch (error) {
+    // A directory may be write-only, and some network file systems cannot sync one.
+    if (!["EACCES", "EINVAL", "ENOTSUP"].includes(String((error as { code?: unknown }).code))) throw error;
+  } finally {
+    if (directory !== undefined) closeSync(directory);
+  }
 }

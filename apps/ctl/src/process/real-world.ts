@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, rmSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import type { Endpoint, Transport } from "@quorate/client";
 import { lookUpService } from "@quorate/common";
 import { openHttp2Transport } from "../connection/http2-transport.js";
@@ -7,7 +7,8 @@ import type { TransportOptions } from "../connection/transport-options.js";
 import { argumentText } from "../frame/argument-bytes.js";
 import type { World } from "../world.js";
 import { runProgram } from "./child.js";
-import { createFile } from "./output-file.js";
+import { continueOffline } from "./offline-entry.js";
+import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
 import { fetchMetrics } from "./metrics.js";
 import { standardInput } from "./standard-input.js";
@@ -43,7 +44,7 @@ export function realWorld(programName: string): World {
     now: () => new Date(),
     readFile: readSmallFile,
     createFile,
-    renameFile: (from, to) => renameSync(from, to),
+    renameFile,
     mayReplace: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? true,
     removeFile: (path) => rmSync(path, { force: true }),
     async resolveService(name) {
@@ -54,6 +55,7 @@ export function realWorld(programName: string): World {
     openTransport: (endpoint: Endpoint, options: TransportOptions): Transport => openHttp2Transport(endpoint, options),
     fetchMetrics,
     runProgram,
+    runOffline: async (argv) => continueOffline(programName, argv),
     onInterrupt(run) {
       process.on("SIGINT", run);
       process.on("SIGTERM", run);

@@ -74,3 +74,27 @@ describe("snapshot save", () => {
     expect(run).toMatchObject({ exitCode: 5, stderr: `Error: ${message}\n` });
   });
 });
+
+describe("commands on files, in a build without quorateutl", () => {
+  it.each([
+    [["snapshot", "restore", "s.db"], "snapshot restore"],
+    [["snapshot", "status", "s.db"], "snapshot status"],
+    [["defrag", "--data-dir=d"], "defrag"],
+  ])("%j fails and names that program", async (argv, command) => {
+    const run = await runFake(argv);
+    expect(run).toMatchObject({ exitCode: 1, stdout: "", stderr: expect.stringContaining(`"quorateutl ${command}"`) });
+  });
+});
+
+describe("a subcommand that does not exist", () => {
+  it.each([
+    ["snapshot", "svae", "s.db"],
+    ["snapshot", "s"],
+    ["auth", "enabel"],
+    ["member", "rm", "1"],
+    ["alarm", "--endpoints", "a:1", "disarn"],
+  ])("fails: %s %s", async (...argv) => {
+    const run = await runFake(argv);
+    expect(run).toMatchObject({ exitCode: 1, stdout: "", stderr: expect.stringMatching(/^Error: unknown command/) });
+  });
+});

@@ -5,7 +5,7 @@ import { everyCommand } from "./every-command.js";
 
 const nobody = { status: 14, message: "connect ECONNREFUSED 127.0.0.1:2379: nobody listens there", wasSent: false };
 /** These ask no member. */
-const alone = new Set(["version", "options", "completion", "help"]);
+const alone = new Set(["version", "options", "completion", "help", "snapshot restore", "snapshot status"]);
 const asking = everyCommand().filter(({ name }) => !alone.has(name));
 
 /** What stands between the time that is up and a second sentence: usage, stacks, repeated lines. */

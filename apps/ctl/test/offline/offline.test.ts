@@ -1,4 +1,5 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { silentLogger } from "@quorate/common";
@@ -26,7 +27,52 @@ async function restore(): Promise<string> {
   return dataDir;
 }
 
+describe("etcdctl, as backup scripts for etcd 3.4 and 3.5 call it", () => {
+  const program = fileURLToPath(new URL("../../../../bin/etcdctl", import.meta.url));
+  const etcdctl = (...words: readonly string[]) =>
+    spawnSync(program, ["--cacert=/absent", ...words], {
+      cwd: directory,
+      encoding: "utf8",
+      env: { ...process.env, ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: "https://127.0.0.1:1" },
+    });
+
+  it("checks, restores and defragments", () => {
+    const status = etcdctl("-w", "json", "snapshot", "status", snapshot);
+    expect(JSON.parse(status.stdout)).toMatchObject({ revision: 581, totalKey: 28 });
+    expect(etcdctl("snapshot", "status", "absent.db").status).toBe(1);
+    expect(etcdctl("snapshot", "restore", snapshot, "--bump-revision", "19", "--mark-compacted").status).toBe(0);
+    expect(etcdctl("defrag", "--data-dir", "default.etcd").status).toBe(0);
+    expect(etcdctl("snapshot", "status", "default.etcd/member/snap/db").stdout).toMatch(/^[0-9a-f]+, 600, /);
+  });
+});
+
 describe("etcdutl", () => {
+  it("gives no status of a snapshot that a restore would refuse", async () => {
+    const bytes = readFileSync(snapshot);
+    bytes.writeUInt8(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
+    writeFileSync(`${directory}/bad.db`, bytes);
+    const run = await runOffline("snapshot", "status", `${directory}/bad.db`);
+    expect(run).toMatchObject({ exitCode: 1, stdout: "", stderr: expect.stringContaining("expected sha256") });
+  });
+
+  it.each([
+    [["--initial-cluster=default=http://localhost:2380,b=http://localhost:2380"], /has duplicate url/],
+    [["--bump-revision=18446744073709551615", "--mark-compacted"], /must not exceed/],
+  ])("restores nothing with %j", async (flags, message) => {
+    const run = await runOffline("snapshot", "restore", snapshot, `--data-dir=${directory}/d`, ...flags);
+    expect(run.stderr).toMatch(message);
+    expect(existsSync(`${directory}/d`)).toBe(false);
+  });
+
+  it("keeps the mode of etcd's database when it defragments it", async () => {
+    const path = `${directory}/member/snap/db`;
+    mkdirSync(`${directory}/member/snap`, { recursive: true });
+    writeFileSync(path, readFileSync(snapshot));
+    chmodSync(path, 0o640);
+    expect(await runOffline("defrag", "--data-dir", directory)).toMatchObject({ exitCode: 0 });
+    expect(statSync(path).mode & 0o777).toBe(0o640);
+  });
+
   it("restores a snapshot into a member whose parts are sound", async () => {
     const dataDir = await restore();
     const { exitCode, stdout } = await runOffline("verify", "--data-dir", dataDir);

@@ -1,0 +1,24 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type DatabaseFile, openDatabaseFile, readablePath } from "@quorate/datadir";
+
+/**
+ * Reads a database or a snapshot, also one in a read-only place.
+ * @param read also gets the path at which the file was opened.
+ */
+export function readDatabase<T>(path: string, read: (database: DatabaseFile, at: string) => T): T {
+  let scratch: string | undefined;
+  let database: DatabaseFile | undefined;
+  try {
+    const at = readablePath(path, () => {
+      scratch = mkdtempSync(join(tmpdir(), "quorateutl-"));
+      return scratch;
+    });
+    database = openDatabaseFile(at);
+    return read(database, at);
+  } finally {
+    database?.close();
+    if (scratch !== undefined) rmSync(scratch, { recursive: true, force: true });
+  }
+}

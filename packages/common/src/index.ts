@@ -30,6 +30,7 @@ export {
 } from "./meter.js";
 export {
   type MessageUrgency,
+  type OriginJudge,
   type PeerAddress,
   PeerError,
   type PeerFault,

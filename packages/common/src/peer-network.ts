@@ -49,8 +49,18 @@ export type PeerStatus = Readonly<{
   clockDifferenceMs: number | undefined;
 }>;
 
+/** Decides from the origin of their data which members may exchange messages. */
+export interface OriginJudge {
+  /** What this member states about its data in each call to a peer: printable ASCII. */
+  claim(): string;
+  /** @param claim undefined: the caller's release states none. @returns why the caller is refused, or undefined to admit it. */
+  refusal(from: MemberId, claim: string | undefined): string | undefined;
+}
+
 /** Who gets what arrives from other members. */
 export interface PeerReceiver {
+  /** Absent: nothing is stated, and every origin is admitted. */
+  readonly origins?: OriginJudge | undefined;
   /** `frame` is a view that is valid only during the call. Must not throw: whatever the bytes are, they are somebody's, not ours. */
   message(from: MemberId, frame: Uint8Array): void;
   /** Messages on their way to that member may be lost. */

@@ -1,4 +1,4 @@
-import { type ClusterId, joinHostPort, type LogFields, type MemberId } from "@quorate/common";
+import { type ClusterId, joinHostPort, type LogFields, type MemberId, type OriginJudge } from "@quorate/common";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 
@@ -14,7 +14,7 @@ export type PeerIdentity = Readonly<{
 }>;
 
 /** Why a member is not spoken to. */
-export type Refusal = "malformed" | "version" | "cluster" | "member" | "removed";
+export type Refusal = "malformed" | "version" | "cluster" | "member" | "removed" | "origin";
 
 /** What the caller is told, in etcd's words. It finds the reason again by them. */
 const words: Readonly<Record<Refusal, string>> = {
@@ -23,6 +23,7 @@ const words: Readonly<Record<Refusal, string>> = {
   cluster: "cluster ID mismatch",
   member: "cannot process message to mismatch member",
   removed: "removed member",
+  origin: "data origin mismatch",
 };
 
 /** What is logged here. */
@@ -32,6 +33,7 @@ const lines: Readonly<Record<Refusal, string>> = {
   cluster: "request cluster ID mismatch",
   member: "ignored streaming request; ID mismatch",
   removed: "rejected stream from remote peer because it was removed",
+  origin: "rejected stream from remote peer because its data differs",
 };
 
 const name = {
@@ -40,16 +42,22 @@ const name = {
   to: "quorate-to",
   version: "quorate-server-version",
   minCluster: "quorate-min-cluster-version",
+  origin: "quorate-data-origin",
 } as const;
 
 /** The metadata that goes with each call to that peer. */
-export function callHeaders(identity: PeerIdentity, to: MemberId): readonly (readonly [string, string])[] {
+export function callHeaders(
+  identity: PeerIdentity,
+  to: MemberId,
+  origins?: OriginJudge,
+): readonly (readonly [string, string])[] {
   return [
     [name.cluster, hex(identity.cluster)],
     [name.from, hex(identity.self)],
     [name.to, hex(to)],
     [name.version, identity.version.server],
     [name.minCluster, identity.version.minCluster],
+    ...(origins === undefined ? [] : [[name.origin, origins.claim()] as const]),
   ];
 }
 
@@ -59,7 +67,12 @@ export type Admission =
   | Readonly<{ kind: "refused"; refusal: Refusal; status: Status; line: string; fields: LogFields; from: string }>;
 
 /** Looks at the metadata of a call. */
-export function admit(call: CallInfo, identity: PeerIdentity, isRemoved: (member: MemberId) => boolean): Admission {
+export function admit(
+  call: CallInfo,
+  identity: PeerIdentity,
+  isRemoved: (member: MemberId) => boolean,
+  origins?: OriginJudge,
+): Admission {
   const { metadata } = call;
   const given = {
     cluster: metadata.get(name.cluster) ?? "",
@@ -70,8 +83,10 @@ export function admit(call: CallInfo, identity: PeerIdentity, isRemoved: (member
   };
   const from = parseId(given.from);
   const refusal = from === undefined ? "malformed" : refusalOf(given, from, identity, isRemoved);
-  if (from !== undefined && refusal === undefined) return { kind: "admitted", from };
-  const why = refusal ?? "malformed";
+  const isPeer = from !== undefined && refusal === undefined;
+  const conflict = isPeer ? origins?.refusal(from, metadata.get(name.origin)) : undefined;
+  if (isPeer && conflict === undefined) return { kind: "admitted", from };
+  const why = refusal ?? "origin";
   return {
     kind: "refused",
     refusal: why,
@@ -89,6 +104,7 @@ export function admit(call: CallInfo, identity: PeerIdentity, isRemoved: (member
       "remote-peer-cluster-id": given.cluster.slice(0, 64),
       "remote-peer-id-stream-handler": given.to.slice(0, 64),
       "remote-addr": joinHostPort(call.peer.remoteAddress, call.peer.remotePort),
+      ...(conflict === undefined ? {} : { error: conflict }),
     },
   };
 }

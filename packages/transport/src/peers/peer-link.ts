@@ -4,6 +4,7 @@ import {
   type MemberId,
   type MessageUrgency,
   PeerError,
+  type PeerReceiver,
   type PeerStatus,
   type Random,
   type Timer,
@@ -31,6 +32,7 @@ export interface LinkHost {
   /** Messages have been queued: flush the link at the end of this turn of the event loop. */
   flushLater(link: PeerLink): void;
   batch(from: MemberId, bytes: Buffer): void;
+  receiver(): PeerReceiver | undefined;
   linkLost(member: MemberId): void;
   refused(by: MemberId, refusal: Refusal): void;
 }
@@ -46,8 +48,6 @@ export class PeerLink {
   private readonly host: LinkHost;
   private readonly ordered: Lane;
   private readonly urgent: Lane;
-  /** What says who calls. */
-  readonly headers: ReadonlyMap<string, string>;
   /** Questions that wait for their answer. */
   private questions = 0;
   private readonly prober: Prober;
@@ -70,13 +70,17 @@ export class PeerLink {
     this.toLabel = { To: hex(member) };
     this.ordered = { name: "ordered", queue: new MessageQueue(host.limits), stream: undefined };
     this.urgent = { name: "urgent", queue: new MessageQueue(host.limits), stream: undefined };
-    this.headers = new Map(callHeaders(host.identity, member));
     const { limits } = host;
     this.prober = new Prober(
       { member, limits, ask: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
       host,
     );
     this.connect();
+  }
+
+  /** What says who calls. */
+  get headers(): ReadonlyMap<string, string> {
+    return new Map(callHeaders(this.host.identity, this.member, this.host.receiver()?.origins));
   }
 
   get isUp(): boolean {

@@ -226,4 +226,5 @@ const refusedLines: Readonly<Record<Refusal, string>> = {
   cluster: "request sent was ignored by remote peer due to cluster ID mismatch",
   member: "request sent was ignored by remote peer due to member ID mismatch",
   removed: "request sent was ignored by remote peer because this member was removed",
+  origin: "request sent was ignored by remote peer because its data differs; its log names the cause and the next step",
 };

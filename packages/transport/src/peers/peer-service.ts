@@ -65,7 +65,7 @@ export class PeerService {
   /** The caller's id; undefined when it has been turned away. */
   admitted(call: CallEnd & CallInfo): MemberId | undefined {
     const { identity, logger, clock } = this.host;
-    const admission = admit(call, identity, (member) => this.host.isRemoved(member));
+    const admission = admit(call, identity, (member) => this.host.isRemoved(member), this.host.receiver()?.origins);
     if (admission.kind === "admitted") return admission.from;
     const key = `${admission.from} ${admission.refusal}`;
     const nowMs = clock.monotonicMs();

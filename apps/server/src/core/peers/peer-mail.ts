@@ -4,6 +4,7 @@ import {
   type Logger,
   type MemberId,
   type MessageUrgency,
+  type OriginJudge,
   type PeerNetwork,
   type PeerReceiver,
   type Random,
@@ -43,6 +44,7 @@ export type MailParts = Readonly<{
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
+  origins?: OriginJudge;
   spans: Pick<ProposalSpans, "isQuiet" | "leaving" | "arrived">;
   snapshotSender: {
     /** The consensus core wants a member to have a snapshot. It is told how that went. */
@@ -119,6 +121,10 @@ export class PeerMail implements PeerReceiver {
     // From 1 on, since 0 stands for a life that is not known.
     this.#life = 1 + ports.random.integer(0, 2 ** 47);
     parts.network.receive(this);
+  }
+
+  get origins(): OriginJudge | undefined {
+    return this.#parts.origins;
   }
 
   /** Frames that could not be read. */

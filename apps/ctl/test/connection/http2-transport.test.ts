@@ -1,10 +1,10 @@
 import { rmSync } from "node:fs";
 import { createServer as createHttp1 } from "node:http";
-import { type AddressInfo, createServer as createTcp } from "node:net";
+import { type AddressInfo, connect, createServer as createTcp } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CallFailure, parseEndpoint, type Transport } from "@quorate/client";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openHttp2Transport } from "../../src/connection/http2-transport.js";
 import type { TransportOptions } from "../../src/connection/transport-options.js";
 import { FakeServer, framed, pem, type ServerCall } from "../fake-server.js";
@@ -223,6 +223,35 @@ describe("TLS", () => {
     await using server = await FakeServer.start(echo, { tls: "server" });
     using transport = open(server.address, { tls: { insecureSkipVerify: true } });
     expect(await ask(transport)).toBe("re: m");
+  });
+
+  it("for a Unix socket, if TLS is asked for", async () => {
+    await using server = await FakeServer.start(echo, {
+      tls: "server",
+      path: join(tmpdir(), `ctl-tls-${process.pid}`),
+    });
+    using transport = open(server.address, { tls: { ca } });
+    expect(await ask(transport)).toBe("re: m");
+  });
+
+  it("through the proxy that HTTPS_PROXY names, with the member's name checked", async () => {
+    await using server = await FakeServer.start(echo, { tls: "server" });
+    const proxy = createHttp1().on("connect", (_, client) => {
+      const member = connect(Number(server.address.split(":")[1]), "127.0.0.1");
+      for (const socket of [client, member]) socket.on("error", () => {});
+      client.write("HTTP/1.1 200 OK\r\n\r\n");
+      client.pipe(member).pipe(client);
+    });
+    await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+    vi.stubEnv("HTTPS_PROXY", `127.0.0.1:${(proxy.address() as AddressInfo).port}`).stubEnv("NO_PROXY", "other.test");
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      proxy.close();
+    });
+    using unchecked = open("db.invalid:2379", { tls: { insecureSkipVerify: true } });
+    expect(await ask(unchecked)).toBe("re: m");
+    using checked = open("db.invalid:2379", { tls: { ca } });
+    expect(await ask(checked)).toMatchObject({ wasSent: false, message: expect.stringContaining("Host: db.invalid.") });
   });
 
   it("but not for addresses with http", async () => {

@@ -289,7 +289,8 @@ function planListeners(
 ): readonly ListenerPlan[] {
   const plans = new Map<string, ListenerPlan>();
   for (const url of settings[name]) {
-    const address = addressOf(url, { sharesPort: settings["socket-reuse-port"] });
+    const served = settings[name].find((other) => alsoServes(other, url)) ?? url;
+    const address = addressOf(served, { sharesPort: settings["socket-reuse-port"] });
     const key = "path" in address ? address.path : `${address.host} ${address.port}`;
     const known = plans.get(key);
     plans.set(key, {
@@ -301,6 +302,13 @@ function planListeners(
     });
   }
   return [...plans.values()];
+}
+
+/** Whether the listener of one URL serves another too, which then could not be bound beside it. */
+function alsoServes(listener: MemberUrl, url: MemberUrl): boolean {
+  if (listener.scheme !== url.scheme || listener.port !== url.port || url.scheme.startsWith("unix")) return false;
+  if (listener.host === "0.0.0.0") return url.host.includes(":") || url.host === "localhost";
+  return listener.host === "127.0.0.1" && url.host === "localhost";
 }
 
 function addressOf(url: MemberUrl, { sharesPort }: { sharesPort: boolean }): ListenerPlan["address"] {

@@ -1,4 +1,3 @@
-import { lookup, resolveSrv } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { arch, availableParallelism, networkInterfaces, platform } from "node:os";
 import process from "node:process";
@@ -7,7 +6,7 @@ import { withoutSecrets } from "../config/secrets.js";
 import type { Wait } from "../http/profiles.js";
 import type { ProcessView } from "../http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry";
-import { RealClock } from "@quorate/common";
+import { lookUpAddresses, lookUpService, RealClock } from "@quorate/common";
 import { openJournalSocket } from "../ports/journal-socket.js";
 import { askPeer } from "./ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
@@ -30,8 +29,8 @@ export function realProcess(): ProcessWorld {
     defaultHost: findDefaultHost(),
     clock: new RealClock(),
     askPeer,
-    resolve: async (host) => (await lookup(host)).address,
-    resolveService: (service) => resolveSrv(service),
+    resolve: lookUpAddresses,
+    resolveService: lookUpService,
     // Few members need it, and it takes as long to load as a tenth of a start.
     openRegistry: async (settings) => (await import("./registry-client.js")).openRegistry(settings),
     journal: { open: openJournalSocket, identifier: process.env.QUORATE_PROGRAM ?? "quorate" },

@@ -66,6 +66,16 @@ describe("readConfig", () => {
     ]);
   });
 
+  it.each([
+    ["http://localhost:1,http://127.0.0.1:1", ["127.0.0.1"]],
+    ["http://0.0.0.0:1,http://[::1]:1,http://[::]:1", ["0.0.0.0"]],
+    ["http://0.0.0.0:1,https://[::1]:1", ["0.0.0.0", "::1"]],
+    ["http://localhost:1,http://127.0.0.1:2", ["127.0.0.1", "localhost"]],
+  ])("gives %s listeners on %j", (urls, hosts) => {
+    const config = configOf([`--listen-client-urls=${urls}`, "--advertise-client-urls=http://a:1", "--auto-tls"]);
+    expect(config.clientListeners.map(({ address }) => "host" in address && address.host)).toEqual(hosts);
+  });
+
   it("is frozen to the bottom", () => {
     const config = configOf([]);
     expect(Object.isFrozen(config.raft)).toBe(true);

@@ -132,6 +132,17 @@ describe("grpc-proxy start", () => {
     await expect(stranger.text.get("a")).rejects.toMatchObject({ message: expect.stringMatching(/certificate/) });
   });
 
+  it("logs the endpoints that it has synced", async () => {
+    const { port } = new URL(member.clientUrl);
+    await using proxy = await FrontProgram.launch(
+      "grpc-proxy",
+      `--endpoints=:${port}`,
+      "--endpoints-auto-sync-interval=1s",
+    );
+    const line = `"msg":"Resolver state updated","endpoints":["${member.clientUrl}"]`;
+    await expect.poll(() => proxy.output, { timeout: 30_000 }).toContain(line);
+  });
+
   it("tells clients of the proxies that are registered", async () => {
     await using proxy = await front(
       "grpc-proxy",

@@ -1,11 +1,12 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { Connection } from "../src/member/connection.js";
 import { MaybeDone } from "../src/member/gateway.js";
 
 const servers: Server[] = [];
 afterEach(() => {
+  vi.unstubAllGlobals();
   for (const server of servers.splice(0)) server.close();
 });
 
@@ -37,5 +38,17 @@ describe("Connection", () => {
     expect(await connection.ask("kv/range", {})).toEqual({});
     expect(other.asked).toEqual(["/v3/kv/range"]);
     expect(connection.link.value).toEqual({ kind: "moved", from: "own", to: "other" });
+  });
+
+  it.each([
+    ["RAFT NO LEADER", "etcdserver: no leader"],
+    ["", "etcdserver: request timed out"],
+  ])("explains a login that times out while /health says %j", async (reason, message) => {
+    const timeout = { code: 14, message: "etcdserver: request timed out" };
+    vi.stubGlobal("fetch", async (url: string) =>
+      Response.json(url.startsWith("/health") ? { reason } : timeout, { status: 503 }),
+    );
+    const connection = new Connection();
+    await expect(connection.authenticate("root", "secret")).rejects.toThrow(message);
   });
 });

@@ -84,6 +84,8 @@ export const chinese: Readonly<Record<string, string>> = {
     "此浏览器通过 {url} 得不到它的响应。它可能已停止，或只能从别处访问。",
   "It has not told where clients reach it.": "它没有公布客户端访问地址。",
   "It was not there before, as far as the history goes back.": "在历史所及的范围内，此前没有这个键。",
+  "The cluster has no leader. Logging in and writing need a majority of the members. ({message})":
+    "集群没有领导者。登录和写入需要多数成员在线。（{message}）",
   "Was it there before?": "以前存在过吗？",
   "deleted in revision {revision}": "在修订 {revision} 中删除",
   "It is deleted only if it is still as you see it. Until the next compaction its history has the value.":

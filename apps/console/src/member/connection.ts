@@ -1,5 +1,15 @@
 import { signal } from "@preact/signals";
-import { callMember, MaybeDone, NoAnswer, Refusal, streamMember, unauthenticated, unavailable } from "./gateway.js";
+import {
+  callMember,
+  isLeaderless,
+  MaybeDone,
+  NoAnswer,
+  noLeader,
+  Refusal,
+  streamMember,
+  unauthenticated,
+  unavailable,
+} from "./gateway.js";
 import type { WireMember } from "./messages.js";
 
 /** A member as the page knows it. */
@@ -67,6 +77,19 @@ export class Connection {
       this.link.value = { kind: "lost", sinceMs: Date.now() };
     }
     throw failure;
+  }
+
+  /**
+   * Exchanges a password for a token. That needs a quorum, and times out without one.
+   * @throws as `ask`; the refusal "no leader" when /health gives that as the reason for a timeout.
+   */
+  async authenticate(name: string, password: string): Promise<string> {
+    try {
+      return (await this.ask<{ token: string }>("auth/authenticate", { name, password })).token;
+    } catch (error) {
+      if (error instanceof Refusal && error.code !== unavailable) throw error;
+      throw (await isLeaderless(this.origin.value)) ? new Refusal(unavailable, noLeader) : error;
+    }
   }
 
   /** Asks one member and no other. @throws as `ask`. */

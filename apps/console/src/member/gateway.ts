@@ -57,6 +57,20 @@ export async function callMember<Answer>(
   }
 }
 
+export const noLeader = "etcdserver: no leader";
+
+/** Whether the member's /health, which needs no authentication, says that it has no leader. */
+export async function isLeaderless(origin: string): Promise<boolean> {
+  try {
+    const response = await fetch(`${origin}/health?exclude=NOSPACE&exclude=CORRUPT`, {
+      signal: AbortSignal.timeout(2000),
+    });
+    return ((await response.json()) as { reason?: string }).reason === "RAFT NO LEADER";
+  } catch {
+    return false; // unknown: the caller reports its original error
+  }
+}
+
 /** @param path below `/v3/`, or a whole one, which begins with a slash. */
 function addressOf(origin: string, path: string): string {
   return path.startsWith("/") ? origin + path : `${origin}/v3/${path}`;

@@ -26,7 +26,7 @@ export class Session {
   /** @throws Refusal when name and password do not fit. */
   async logIn(name: string, password: string): Promise<void> {
     this.#connection.token = undefined;
-    const { token } = await this.#connection.ask<{ token: string }>("auth/authenticate", { name, password });
+    const token = await this.#connection.authenticate(name, password);
     this.#connection.token = token;
     sessionStorage.setItem(storageName, JSON.stringify({ user: name, token }));
     this.user.value = name;

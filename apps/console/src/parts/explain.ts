@@ -1,5 +1,5 @@
 import { say } from "../language/say.js";
-import { MaybeDone, NoAnswer, permissionDenied, Refusal, unauthenticated } from "../member/gateway.js";
+import { MaybeDone, NoAnswer, noLeader, permissionDenied, Refusal, unauthenticated } from "../member/gateway.js";
 
 /** What went wrong, in words, with what the member said. */
 export function explain(error: unknown): string {
@@ -10,6 +10,10 @@ export function explain(error: unknown): string {
     const { code, message } = error;
     if (code === permissionDenied) return say("Your user has no right to this. ({message})", { message });
     if (code === unauthenticated) return say("Your login has ended: log in again. ({message})", { message });
+    if (message === noLeader)
+      return say("The cluster has no leader. Logging in and writing need a majority of the members. ({message})", {
+        message,
+      });
     if (message.startsWith("CommonName of client"))
       return say(
         "Your browser shows a certificate with a name. Members do not take such names from web pages while the cluster has users: use a certificate without a Common Name, and log in.",

@@ -11,6 +11,7 @@ import { AnswerTimes } from "./answer-times.js";
 import { AddMember } from "./add-member.js";
 import { Diagnosis } from "./diagnosis.js";
 import { hexId, type MemberAction, MemberActionDialog } from "./member-actions.js";
+import { percentOf } from "./percent.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
 
@@ -124,7 +125,7 @@ function MemberCard({ health, ask }: { health: MemberHealth; ask: ((action: Memb
           <span class="faint">
             {" "}
             {say("{used} in use", { used: sayBytes(Number(status?.dbSizeInUse ?? 0)) })}
-            {quota > 0 ? ` · ${say("{percent} % of the quota", { percent: Math.ceil((100 * size) / quota) })}` : ""}
+            {quota > 0 ? ` · ${say("{percent} % of the quota", { percent: percentOf(size, quota) })}` : ""}
           </span>
         </dd>
         <dt>{say("Version")}</dt>

@@ -1,8 +1,13 @@
-import { rpcs } from "@quorate/client";
+import { ClientError, rpcs } from "@quorate/client";
 import { DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
+import { isLoginFailure } from "../connection/go-error.js";
 import { defineCommand } from "../frame/command.js";
+import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
+import { findingsOf, isOutage, probeEndpoints } from "./probe-endpoints.js";
+
+const probeMsMax = 2000;
 
 const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
 
@@ -10,25 +15,45 @@ export const diagnose = defineCommand({
   name: "diagnose",
   short: "Says what is wrong in the cluster, and what to do",
   long: `Asks one member, which asks all others, and says what is wrong: slow disks and links, clocks that are apart, stores near
-their quota, watchers that cannot keep up, members that are away or have other data. The worst comes first.`,
+their quota, watchers that cannot keep up, members that are away or have other data. The worst comes first.
+
+If no member can give a diagnosis, it says which endpoints are unreachable or have no leader, and fails.`,
   group: "Cluster maintenance commands",
   async run(context) {
     const { timeoutMs } = context;
     const session = await context.connect();
-    const answer = await session.call(rpcs.diagnose, {}, { timeoutMs });
-    const { findings, members } = answer;
-    return {
-      simple: (page) => {
-        if (findings.length === 0) page.line(`Nothing is wrong. Members asked: ${members.length}`);
-        for (const one of findings)
-          page.line(rowOf(one).slice(0, 2).join("  ")).line(`          ${harmless(one.advice)}`);
-      },
-      json: () => messageJson(DiagnoseResponse.name, answer),
-      protobuf: () => DiagnoseResponse.encode(answer),
-      table: () => ({ header: ["severity", "what", "advice"], rows: findings.map(rowOf) }),
-    };
+    try {
+      return formsOf(await session.call(rpcs.diagnose, {}, { timeoutMs }));
+    } catch (error) {
+      if (!(error instanceof ClientError) || !isOutage(error)) throw error;
+      const anonymous = await context.connectTo({ user: "", password: "", "auth-jwt-token": "" });
+      const probes = await probeEndpoints(anonymous, Math.min(timeoutMs, probeMsMax));
+      // The endpoint that was asked may be the only one that hangs.
+      const endpoint = probes.find(({ state }) => state !== "unreachable")?.endpoint;
+      if (endpoint !== undefined && probes.length > 1 && !isLoginFailure(error)) {
+        const answer = await session.client.call(rpcs.diagnose, {}, { endpoint, timeoutMs }).catch(() => undefined);
+        if (answer !== undefined) return formsOf(answer);
+      }
+      const findings = findingsOf(probes);
+      if (findings.length > 0) context.print(formsOf(DiagnoseResponse.create({ findings })));
+      throw error; // the diagnosis is incomplete
+    }
   },
 });
+
+function formsOf(answer: DiagnoseResponse): Forms {
+  const { findings, members } = answer;
+  return {
+    simple: (page) => {
+      if (findings.length === 0) page.line(`Nothing is wrong. Members asked: ${members.length}`);
+      for (const one of findings)
+        page.line(rowOf(one).slice(0, 2).join("  ")).line(`          ${harmless(one.advice)}`);
+    },
+    json: () => messageJson(DiagnoseResponse.name, answer),
+    protobuf: () => DiagnoseResponse.encode(answer),
+    table: () => ({ header: ["severity", "what", "advice"], rows: findings.map(rowOf) }),
+  };
+}
 
 function rowOf({ severity, sentence, advice }: Finding): string[] {
   return [(severityNames.get(severity) ?? "").padEnd(8), harmless(sentence), harmless(advice)];

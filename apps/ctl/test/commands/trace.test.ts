@@ -148,4 +148,33 @@ describe("diagnose", () => {
     };
     expect((await runFake(["diagnose"], { answers })).stdout).toBe("Nothing is wrong. Members asked: 2\n");
   });
+
+  const refusal = (status: number, message: string) => ({ status, message, wasSent: true });
+  const quick = ["diagnose", "--command-timeout=300ms"];
+
+  it("reports a missing leader when authentication times out", async () => {
+    const answers = {
+      "/etcdserverpb.Auth/Authenticate": () => refusal(14, "etcdserver: request timed out"),
+      "/etcdserverpb.Maintenance/Status": () => refusal(14, "etcdserver: no leader"),
+    };
+    const run = await runFake([...quick, "--user=root:secret"], { answers });
+    expect(run.stdout).toMatch(/^CRITICAL {2}There is no leader at 127.0.0.1:2379.*\n.*--force-new-cluster/);
+    expect(run.exitCode).not.toBe(0);
+  });
+
+  it("adds nothing to a refused password", async () => {
+    const message = "etcdserver: authentication failed, invalid user ID or password";
+    const answers = { "/etcdserverpb.Auth/Authenticate": () => refusal(3, message) };
+    const run = await runFake([...quick, "--user=root:wrong"], { answers });
+    expect([run.stdout, run.stderr]).toEqual(["", `Error: ${message}\n`]);
+  });
+
+  it("names every endpoint when none responds", async () => {
+    const run = await runFake([...quick, "--endpoints=a:1,b:2"], { unanswered: "silent" });
+    expect(run.stdout.match(/No member responds at \w:\d/g)).toEqual([
+      "No member responds at a:1",
+      "No member responds at b:2",
+    ]);
+    expect(run.exitCode).toBe(1);
+  });
 });

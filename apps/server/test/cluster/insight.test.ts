@@ -98,6 +98,56 @@ describe("a trace that a member remembers", () => {
     expect(Number(sync?.durationUs)).toBe(790_000);
   });
 
+  describe("does not blame the network or the disk", () => {
+    /** The explanation of a put during which a member does nothing for two seconds, while a third one is down. */
+    async function explainInterrupted(at: "leader" | "follower", interrupt: "pause" | "pause in sync" | "crash") {
+      const harness = await mustStart({ options: { electionTicks: 50 } });
+      const leader = await harness.led();
+      const [follower, away] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
+      const [asked, other] = at === "leader" ? [leader, follower] : [follower, leader];
+      const { cluster } = harness;
+      await harness.level();
+      cluster.crash(away, "process");
+      cluster.machine(other).syncMs = { min: 20, max: 20 };
+      if (interrupt === "pause") cluster.pause(other);
+      if (interrupt === "crash") cluster.crash(other, "process");
+      const put = harness.begin(asked, "KV/Put", { key: "a" });
+      await cluster.advance(10);
+      if (interrupt === "pause in sync") cluster.pause(other);
+      await cluster.advance(2000);
+      if (interrupt === "crash") await cluster.finished(cluster.start(other));
+      else cluster.wake(other);
+      await cluster.until(() => put.isOver);
+      await cluster.advance(500);
+      const { traces } = await tracesAt(harness, asked, { method: "etcdserverpb.KV/Put", local: true });
+      return traces[0]?.explanation.replace(`m${other}`, "OTHER").replace(/^Put took 2\S* s: \S+ s /, "");
+    }
+
+    it.each([
+      ["leader", "pause", "waiting for member OTHER, which was stalled"],
+      ["leader", "pause in sync", "waiting for member OTHER, which was stalled"],
+      ["follower", "pause", "waiting for member OTHER, which was stalled"],
+      ["leader", "crash", "waiting for member OTHER to start"],
+    ] as const)("for a put at the %s during the other member's %s", async (at, interrupt, explanation) => {
+      expect(await explainInterrupted(at, interrupt)).toBe(explanation);
+    });
+
+    it("for a put that waited for an election", async () => {
+      const harness = await mustStart();
+      const leader = await harness.led();
+      const [at, other] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
+      harness.cluster.crash(leader, "process");
+      harness.cluster.network.cut(at, other);
+      await harness.cluster.advance(3000);
+      const put = harness.begin(at, "KV/Put", { key: "a" });
+      await harness.cluster.advance(1000);
+      harness.cluster.network.heal();
+      await harness.cluster.until(() => put.isOver);
+      const { trace } = await traceAt(harness, at, await onlyPut(harness, at));
+      expect(trace?.explanation).toMatch(/ s waiting for a leader election$/);
+    });
+  });
+
   it("is explained in one line of the log when it was slow", async () => {
     const lines: [string, Record<string, unknown>][] = [];
     const warn = (message: string, fields: Record<string, unknown> = {}): void => void lines.push([message, fields]);
@@ -166,6 +216,16 @@ describe("a diagnosis", () => {
     harness.cluster.crash(other, "process");
     const [away] = await troublesAt(harness, leader);
     expect([away?.kind, away?.memberIds]).toEqual(["member-away", [other]]);
+  });
+
+  it("names a member that is suspended with its connections open", async () => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    const paused = harness.founders.find((id) => id !== leader) as MemberId;
+    harness.cluster.pause(paused);
+    const findings = await troublesAt(harness, leader);
+    expect(findings.map(({ kind, memberIds }) => [kind, memberIds])).toEqual([["member-away", [paused]]]);
+    harness.cluster.wake(paused);
   });
 
   it("sees a store that fills, and one that is full", async () => {

@@ -12,7 +12,13 @@ export type Piece = Readonly<{
 }>;
 
 /** What one member did for an entry. Each piece has another name. */
-export type MemberPart = Readonly<{ member: MemberId; isLeader: boolean; pieces: readonly Piece[] }>;
+export type MemberPart = Readonly<{
+  member: MemberId;
+  isLeader: boolean;
+  pieces: readonly Piece[];
+  /** When the member learned that the entry was committed. Known of this member only. */
+  committedMs?: number | undefined;
+}>;
 
 /**
  * What this member did for an entry, in the pieces that `ProposalSpans` and `FollowerSpans` make for
@@ -47,30 +53,33 @@ export function partOf(
     pieces.push({ name: "core.apply", startMs: atMs, endMs: doneMs + (watchMs ?? 0), facts });
     if (watchMs !== undefined) pieces.push({ name: "core.watch", startMs: doneMs, endMs: doneMs + watchMs });
   }
-  return { member, isLeader, pieces };
+  return { member, isLeader, pieces, committedMs: committed?.atMs };
 }
 
 /** A part as it travels to the member that asked for it: its times count from now. */
 export function encodablePart({ isLeader, pieces }: MemberPart, index: LogIndex, nowMs: number): EntryPart {
-  const spans = pieces.map(({ name, startMs, endMs, facts = [] }) =>
-    TraceSpan.create({
-      name,
-      offsetUs: microseconds(startMs - nowMs),
-      durationUs: microseconds((endMs ?? nowMs) - startMs),
-      open: endMs === undefined,
-      attributes: [...facts],
-    }),
-  );
+  const spans = pieces.map((piece) => encodablePiece(piece, nowMs));
   return EntryPart.create({ index: BigInt(index), led: isLeader, spans });
+}
+
+export function encodablePiece({ name, startMs, endMs, facts = [] }: Piece, nowMs: number): TraceSpan {
+  return TraceSpan.create({
+    name,
+    offsetUs: microseconds(startMs - nowMs),
+    durationUs: microseconds((endMs ?? nowMs) - startMs),
+    open: endMs === undefined,
+    attributes: [...facts],
+  });
 }
 
 /** @param nowMs the moment of this member's clock at which the other one has answered. */
 export function receivedPart({ led, spans }: EntryPart, member: MemberId, nowMs: number): MemberPart {
-  const pieces = spans.map(({ name, offsetUs, durationUs, open, attributes }): Piece => {
-    const startMs = nowMs + Number(offsetUs) / 1000;
-    return { name, startMs, endMs: open ? undefined : startMs + Number(durationUs) / 1000, facts: attributes };
-  });
-  return { member, isLeader: led, pieces };
+  return { member, isLeader: led, pieces: spans.map((span) => receivedPiece(span, nowMs)) };
+}
+
+export function receivedPiece({ name, offsetUs, durationUs, open, attributes }: TraceSpan, nowMs: number): Piece {
+  const startMs = nowMs + Number(offsetUs) / 1000;
+  return { name, startMs, endMs: open ? undefined : startMs + Number(durationUs) / 1000, facts: attributes };
 }
 
 export function pieceNamed(part: MemberPart | undefined, name: string): Piece | undefined {

@@ -1,10 +1,8 @@
 import type { MemberId } from "@quorate/common";
+import { attributeWaits, type Cause, type Period, type Stretch, type Wait } from "./attribute-waits.js";
 import { type MemberPart, type Piece, pieceNamed } from "./entry-part.js";
 import type { KeptRequest } from "./kept-request.js";
 import type { NameOf } from "./span-tree.js";
-
-/** A stretch of the time of a request, and what was waited for, as the end of a sentence. */
-export type Stretch = Readonly<{ ms: number; what: string }>;
 
 /** A stretch is named when it is at least this part of the whole. */
 const shareMin = 0.3;
@@ -30,79 +28,91 @@ export function explainRequest(request: KeptRequest, self: MemberId, nameOf: Nam
 function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): Stretch | undefined {
   const { work } = request;
   if (work.kind === "none") return undefined;
-  const stretches = work.kind === "read" ? readStretches(request, self, nameOf) : writeStretches(request, self, nameOf);
+  const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, self, nameOf);
+  const stretches = attributeWaits(waits, request.interruptions, nameOf);
   return stretches.reduce<Stretch | undefined>((best, one) => (best && best.ms >= one.ms ? best : one), undefined);
 }
 
-function readStretches({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Stretch[] {
+function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
   const servedMs = (work.kind === "read" ? work.servedMs : undefined) ?? endMs;
   const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isAlone;
   const what = isLeaderAsked
     ? "waiting for the leader's word that nothing newer is committed"
     : `waiting for the main thread of member ${nameOf(self)}`;
   return [
-    { ms: servedMs - startMs, what },
-    { ms: endMs - servedMs, what: `reading on member ${nameOf(self)}` },
+    { startMs, endMs: servedMs, what, members: [self], needsLeader: isLeaderAsked },
+    // A long read is itself what keeps the main thread busy.
+    { startMs: servedMs, endMs, what: `reading on member ${nameOf(self)}`, members: [] },
   ];
 }
 
-function writeStretches({ parts, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Stretch[] {
+function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
   const own = parts.find(({ member }) => member === self);
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
-    return [{ ms: endMs - startMs, what: "waiting for a leader to take it" }];
+    return [{ startMs, endMs, what: "waiting for a leader to take it", members: [self] }];
   }
-  const between = (one: MemberId, other: MemberId): string =>
-    `on the way between members ${nameOf(one)} and ${nameOf(other)}`;
-  const busy = `waiting for the main thread of member ${nameOf(self)}`;
+  const busy = { what: `waiting for the main thread of member ${nameOf(self)}`, members: [self] };
   const replicate = pieceNamed(leader, "core.replicate");
   const apply = pieceNamed(own, "core.apply");
   const committedMs = (replicate ?? propose).endMs;
-  const stretches = [
-    { ms: propose.startMs - startMs, what: leader === own ? busy : between(self, leader.member) },
-    ...majorityStretches(parts, leader, { propose, replicate }, nameOf),
+  const submitted = leader === own ? busy : between(self, leader.member, nameOf);
+  const waits = [
+    { startMs, endMs: propose.startMs, ...submitted, needsLeader: true },
+    ...majorityWaits(parts, leader, { propose, replicate }, nameOf),
   ];
-  if (committedMs === undefined) return [...stretches, { ms: endMs - propose.startMs, what: "waiting for a majority" }];
-  if (apply?.endMs === undefined) return stretches;
-  const watchMs = lengthOf(pieceNamed(own, "core.watch"));
+  if (committedMs === undefined) {
+    return [...waits, { startMs: propose.startMs, endMs, what: "waiting for a majority", members: [leader.member] }];
+  }
+  if (apply?.endMs === undefined) return waits;
+  const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
+  const appliedMs = pieceNamed(own, "core.watch")?.startMs ?? apply.endMs;
+  const name = nameOf(self);
   return [
-    ...stretches,
-    {
-      ms: apply.startMs - committedMs,
-      what: leader === own ? `waiting for earlier entries on member ${nameOf(self)}` : between(leader.member, self),
-    },
-    { ms: lengthOf(apply) - watchMs, what: `applying it on member ${nameOf(self)}` },
-    { ms: watchMs, what: `handing its events to watchers on member ${nameOf(self)}` },
-    { ms: endMs - apply.endMs, what: busy },
+    ...waits,
+    { startMs: committedMs, endMs: knownMs, ...between(leader.member, self, nameOf) },
+    { startMs: knownMs, endMs: apply.startMs, what: `waiting for earlier entries on member ${name}`, members: [] },
+    { startMs: apply.startMs, endMs: appliedMs, what: `applying it on member ${name}`, members: [] },
+    { startMs: appliedMs, endMs: apply.endMs, what: `handing its events to watchers on member ${name}`, members: [] },
+    { startMs: apply.endMs, endMs, ...busy },
   ];
 }
 
 /** Until a majority had the entry: only the member that completed it counts. */
-function majorityStretches(
+function majorityWaits(
   parts: readonly MemberPart[],
   leader: MemberPart,
   { propose, replicate }: { propose: Piece; replicate: Piece | undefined },
   nameOf: NameOf,
-): Stretch[] {
-  const syncOn = (member: MemberId): string => `waiting for fdatasync on member ${nameOf(member)}`;
+): Wait[] {
+  const syncOn = (member: MemberId): Cause => ({
+    what: `waiting for fdatasync on member ${nameOf(member)}`,
+    members: [member],
+  });
   const id = replicate?.facts?.find(({ name }) => name === "raft.quorum.member")?.value;
   const last = parts.find(({ member }) => member.toString(16) === id);
   const sync = pieceNamed(last, "core.sync");
-  if (last === undefined || last === leader || sync === undefined || replicate === undefined) {
-    const isOwn = replicate === undefined || last === leader;
-    const ms = lengthOf(isOwn ? propose : replicate);
-    return [{ ms, what: isOwn ? syncOn(leader.member) : "waiting for a majority" }];
+  if (replicate === undefined || last === leader) return [{ ...periodOf(propose), ...syncOn(leader.member) }];
+  if (last === undefined || sync === undefined) {
+    return [{ ...periodOf(replicate), what: "waiting for a majority", members: [leader.member] }];
   }
-  const way = lengthOf(replicate) - lengthOf(sync);
+  const [whole, synced] = [periodOf(replicate), periodOf(sync)];
+  const way = between(leader.member, last.member, nameOf);
   return [
-    { ms: lengthOf(sync), what: syncOn(last.member) },
-    { ms: way, what: `on the way between members ${nameOf(leader.member)} and ${nameOf(last.member)}` },
+    { ...synced, ...syncOn(last.member) },
+    { startMs: whole.startMs, endMs: synced.startMs, ...way },
+    { startMs: synced.endMs, endMs: whole.endMs, ...way },
   ];
 }
 
-function lengthOf(piece: Piece | undefined): number {
-  return piece?.endMs === undefined ? 0 : piece.endMs - piece.startMs;
+function between(one: MemberId, other: MemberId, nameOf: NameOf): Cause {
+  return { what: `on the way between members ${nameOf(one)} and ${nameOf(other)}`, members: [one, other] };
+}
+
+/** A piece that has not ended has no length. */
+function periodOf({ startMs, endMs = startMs }: Piece): Period {
+  return { startMs, endMs };
 }
 
 /** Three digits are enough for people: "812 ms", "1.24 s", "0.35 ms". */

@@ -1,8 +1,7 @@
 import {
   type AlarmMember,
   AlarmType,
-  type Fact,
-  Finding,
+  type Finding,
   Finding_Severity as Severity,
   type MemberCondition,
   type PeerCondition,
@@ -10,6 +9,8 @@ import {
 } from "@quorate/proto";
 import { findBetterLeader, slowSyncUs } from "./better-leader.js";
 import { duration } from "./explain-request.js";
+import { findLeaderless, findSilent, isAway } from "./find-absent.js";
+import { finding } from "./finding.js";
 
 /** What a diagnosis is made from. */
 export type Evidence = Readonly<{
@@ -31,13 +32,11 @@ const quotaShare = 0.8;
 const behindMax = 5000;
 const pendingEventsMax = 1000;
 
-type Words = Readonly<{ severity: number; kind: string; sentence: string; advice: string; about: readonly bigint[] }>;
-
 /** What is wrong in a cluster, the worst first. It only judges what it is given. */
 export function findTroubles(evidence: Evidence): Finding[] {
   const { members } = evidence;
   const findings = [
-    ...findLeaderless(evidence),
+    ...findLeaderless(members, evidence.hasLeader),
     ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, members)),
     ...findSilent(members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
@@ -46,22 +45,6 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...findSlowRequests(evidence.slowRequests),
   ];
   return findings.sort((a, b) => b.severity - a.severity);
-}
-
-function finding({ about, ...words }: Words, facts: Readonly<Record<string, string | number | bigint>> = {}): Finding {
-  const list = Object.entries(facts).map(([name, value]): Fact => ({ name, value: String(value) }));
-  return Finding.create({ ...words, memberIds: [...about], facts: list });
-}
-
-function findLeaderless({ hasLeader, members }: Evidence): Finding[] {
-  if (hasLeader) return [];
-  const silent = members.filter((member) => member.silent);
-  const advice =
-    2 * silent.length >= members.length
-      ? `Start ${listed(silent)} again: a majority of ${members.length} members has to be there.`
-      : "Wait for the election. If it does not end, look at the links between the members and at their logs.";
-  const sentence = "There is no leader: nothing can be written, and only serializable reads are answered.";
-  return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [] })];
 }
 
 function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCondition[]): Finding[] {
@@ -86,23 +69,6 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }
 
-/** A member that only the asked one cannot reach is not away: their link is cut, which `findLinks` tells. */
-function findSilent(members: readonly MemberCondition[]): Finding[] {
-  return members
-    .filter((member) => member.silent && !isSeen(member, members))
-    .map((member) => {
-      const sentence = `Member ${member.memberName} is away: no other member can reach it.`;
-      const advice =
-        "Start it again, or look at its machine and its network. If it is lost for good, remove it and add a new one.";
-      const words = { severity: Severity.WARNING, kind: "member-away", sentence, advice, about: [member.memberId] };
-      return finding(words, { member: member.memberName });
-    });
-}
-
-function isSeen({ memberId }: MemberCondition, members: readonly MemberCondition[]): boolean {
-  return members.some(({ peers }) => peers.some((peer) => peer.memberId === memberId && peer.connected));
-}
-
 function judgeMember(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
   const { memberName: name, memberId } = member;
   const found: Finding[] = [];
@@ -120,7 +86,8 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     const sentence = `The disk of member ${name} is slow: half of its syncs take ${shown(syncMedianUs)} or longer, the longest took ${shown(syncMaxUs)}.`;
     const advice = "Give the log a disk of its own (--wal-dir), a faster one, or find out what else writes to it.";
     tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
-  } else if (syncMaxUs >= stuckSyncUs) {
+  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs) {
+    // A sync during which the whole process was stalled says nothing about the disk.
     const sentence = `The disk of member ${name} has hung: one sync took ${shown(syncMaxUs)}, while most take ${shown(syncMedianUs)}.`;
     tell(Severity.NOTE, "slow-disk", [sentence, "Find out what else writes to that disk."], syncs);
   }
@@ -186,7 +153,7 @@ function judgeLink(
       { one, other, roundTripUs, clockDifferenceUs },
     );
   if (!peer.connected) {
-    if (at.silent && !isSeen(at, members)) return [];
+    if (isAway(at, members)) return [];
     const sentence = `Members ${one} and ${other} cannot reach each other, although both are there.`;
     return [make("cut-link", sentence, "Look at the network and the firewalls between their peer URLs.")];
   }
@@ -237,9 +204,4 @@ function shown(us: bigint): string {
 
 function megabytes(bytes: bigint): string {
   return `${Math.round(Number(bytes) / 1_048_576)} MiB`;
-}
-
-function listed(members: readonly MemberCondition[]): string {
-  const names = members.map(({ memberName }) => memberName);
-  return `${names.length === 1 ? "member" : "members"} ${names.join(" and ")}`;
 }

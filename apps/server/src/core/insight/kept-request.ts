@@ -1,4 +1,5 @@
 import type { LogIndex, MemberId } from "@quorate/common";
+import type { Interruption } from "../tracing/interruptions.js";
 import type { MemberPart } from "./entry-part.js";
 
 /** A request that is remembered, with what is known of its way. Times are monotonic milliseconds. */
@@ -24,6 +25,8 @@ export type KeptRequest = {
   parts: readonly MemberPart[];
   /** Members that have not said what they did for it. */
   silent: readonly MemberId[];
+  /** The interruptions of each member while the request lasted. */
+  readonly interruptions: Map<MemberId, readonly Interruption[]>;
 };
 
 /** What a request made the core do. */

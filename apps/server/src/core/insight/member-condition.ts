@@ -55,6 +55,8 @@ export class MemberConditions {
     const nowMs = this.#ports.clock.monotonicMs();
     const lateMs = nowMs - (this.#tickedMs ?? nowMs) - this.#intervalMs;
     this.#tickedMs = nowMs;
+    const { stages, leadership } = this.#parts;
+    stages.interruptions.ticked(nowMs, { lateMs, hasLeader: leadership.leader !== undefined });
     const piece = Math.floor(nowMs / pieceMs);
     const slot = this.#busy[piece % pieces] as { piece: number; ms: number };
     if (slot.piece !== piece) slot.ms = 0;
@@ -99,14 +101,15 @@ export class MemberConditions {
 
   /** How all members are, this one first. */
   async all(): Promise<readonly MemberCondition[]> {
-    const { others } = this.#parts;
+    const { others, state } = this.#parts;
     const answers = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition);
     return [
       this.own(),
       ...others.ids.map((id) => {
         const found = answers.find(({ member }) => member === id);
         if (found !== undefined) return found.answer;
-        return MemberCondition.create({ memberId: id, memberName: others.nameOf(id), silent: true });
+        const learner = state.membership.get(id)?.isLearner === true;
+        return MemberCondition.create({ memberId: id, memberName: others.nameOf(id), learner, silent: true });
       }),
     ];
   }

@@ -6,10 +6,20 @@ import type { Limits } from "../contract/core-options.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { MemberState } from "../state/replicated-state.js";
+import { type Interruption, interruptionKinds } from "../tracing/interruptions.js";
 import type { Stages } from "../tracing/stages.js";
 import { viewEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
-import { encodablePart, type MemberPart, microseconds, partOf, pieceNamed, receivedPart } from "./entry-part.js";
+import {
+  encodablePart,
+  encodablePiece,
+  type MemberPart,
+  microseconds,
+  partOf,
+  pieceNamed,
+  receivedPart,
+  receivedPiece,
+} from "./entry-part.js";
 import { explainRequest } from "./explain-request.js";
 import type { KeptRequest, Work } from "./kept-request.js";
 import { RequestShelves } from "./request-shelves.js";
@@ -174,7 +184,13 @@ export class RequestTraces {
     const work = this.#workOf(question);
     const request = { id, clientTrace, path, startMs, endMs, tookMs, startWallMs, code, refusal, work };
     const own = work.kind === "write" && work.index !== undefined ? this.#ownPart(work.index) : undefined;
-    return { ...request, hasFailed: code !== 0, parts: own === undefined ? [] : [own], silent: [] };
+    return {
+      ...request,
+      hasFailed: code !== 0,
+      parts: own === undefined ? [] : [own],
+      silent: [],
+      interruptions: new Map(),
+    };
   }
 
   #workOf(question: ToCore | undefined): Work {
@@ -226,6 +242,7 @@ export class RequestTraces {
     const members = this.#members;
     const wanted = new Map<LogIndex, KeptRequest>();
     for (const request of requests) {
+      noteInterruptions(request, this.#parts.state.member, this.#parts.stages.interruptions.recent);
       const { work } = request;
       if (work.kind !== "write" || work.index === undefined || isComplete(request, members)) continue;
       wanted.set(work.index, request);
@@ -238,6 +255,8 @@ export class RequestTraces {
     for (const { member: from, answer, roundTripMs } of answers) {
       // The answer was made on half of its way.
       const answeredMs = this.#clock.monotonicMs() - roundTripMs / 2;
+      const interruptions = receivedInterruptions(answer.interruptions, answeredMs);
+      for (const request of wanted.values()) noteInterruptions(request, from, interruptions);
       for (const part of answer.parts) {
         const request = wanted.get(Number(part.index) as LogIndex);
         if (request !== undefined) request.parts = withPart(request.parts, receivedPart(part, from, answeredMs));
@@ -256,7 +275,10 @@ export class RequestTraces {
       const part = this.#ownPart(index);
       return part === undefined ? [] : [encodablePart(part, index, nowMs)];
     });
-    return EntryPartsResponse.encode({ parts });
+    const interruptions = this.#parts.stages.interruptions.recent.map(({ kind, startMs, endMs }) =>
+      encodablePiece({ name: kind, startMs, endMs }, nowMs),
+    );
+    return EntryPartsResponse.encode({ parts, interruptions });
   }
 
   /** One line says where the time of the slowest request went. */
@@ -283,6 +305,20 @@ function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boole
   const isOver = (part: MemberPart): boolean =>
     pieceNamed(part, "core.apply") !== undefined && part.pieces.every(({ endMs }) => endMs !== undefined);
   return members.every((id) => parts.some((part) => part.member === id && isOver(part)));
+}
+
+/** Keeps those that overlap the request, unless the member has forgotten some since it last reported them. */
+function noteInterruptions(request: KeptRequest, member: MemberId, recent: readonly Interruption[]): void {
+  const during = recent.filter(({ startMs, endMs }) => startMs < request.endMs && endMs > request.startMs);
+  if (during.length >= (request.interruptions.get(member)?.length ?? 1)) request.interruptions.set(member, during);
+}
+
+function receivedInterruptions(spans: readonly TraceSpan[], answeredMs: number): Interruption[] {
+  return spans.flatMap((span) => {
+    const { name, startMs, endMs = answeredMs } = receivedPiece(span, answeredMs);
+    const kind = interruptionKinds.find((known) => known === name);
+    return kind === undefined ? [] : [{ kind, startMs, endMs }];
+  });
 }
 
 /** A later word of the same member counts, unless it has forgotten some of it. */

@@ -1,5 +1,6 @@
 import type { Clock, LogIndex, MemberId } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
+import { Interruptions } from "./interruptions.js";
 
 /** What happened to entries that were given to the log together. Times are monotonic milliseconds. */
 export type LogWrite = {
@@ -53,6 +54,7 @@ const pieces = 12;
  * turn or a sync shares is noted once for all of them. Nothing here outlives some seconds.
  */
 export class Stages {
+  readonly interruptions: Interruptions;
   readonly #clock: Clock;
   readonly #appliedMs = new Float64Array(entriesKept);
   readonly #applyTookMs = new Float32Array(entriesKept);
@@ -74,6 +76,7 @@ export class Stages {
 
   constructor(ports: { clock: Clock }) {
     this.#clock = ports.clock;
+    this.interruptions = new Interruptions(ports.clock.monotonicMs());
   }
 
   /** Inputs that came together begin to be stepped. */

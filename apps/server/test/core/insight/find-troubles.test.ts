@@ -94,4 +94,36 @@ describe("a diagnosis", () => {
       ["member-away", "Start it again, or look at its machine an"],
     ]);
   });
+
+  const away = { silent: true, peers: [] };
+  const alone = { peers: [] };
+
+  it.each([true, false])("advises recovery, not removal, without a quorum (leader still known: %s)", (hasLeader) => {
+    const [first, ...others] = findTroubles(buildEvidence({ one: alone, two: away, three: away }, { hasLeader }));
+    expect(first?.kind).toBe("no-leader");
+    expect(first?.advice).toContain("network partition");
+    expect(first?.advice).toContain("start one once with --force-new-cluster");
+    expect(others.map(({ advice }) => advice.includes("cannot be removed"))).toEqual([true, true]);
+  });
+
+  it("does not count learners towards a quorum", () => {
+    const kindsOf = (evidence: Evidence) => findTroubles(evidence).map(({ kind }) => kind);
+    const learner = { ...away, learner: true };
+    expect(kindsOf(buildEvidence({ one: alone, two: learner, three: learner }))).not.toContain("no-leader");
+    expect(kindsOf(buildEvidence({ one: alone, two: away, three: { ...alone, learner: true } }))).toContain(
+      "no-leader",
+    );
+  });
+
+  it("does not say that the cluster has no leader when only the asked member has none", () => {
+    const evidence = buildEvidence({ one: { leader: false }, two: { leader: true } }, { hasLeader: false });
+    expect(sentencesOf(evidence)).toEqual([
+      "Member one has no leader, although member two leads: it serves only serializable reads.",
+    ]);
+  });
+
+  it("does not blame the disk for a sync during which the process was stalled", () => {
+    const evidence = buildEvidence({ two: { syncMaxUs: 3_000_000n, busyMaxUs: 2_900_000n } });
+    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);
+  });
 });

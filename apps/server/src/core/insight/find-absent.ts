@@ -1,0 +1,77 @@
+import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { finding } from "./finding.js";
+
+/** All members, the one that was asked first. */
+type Members = readonly MemberCondition[];
+
+/** Reports a missing leader or a lost quorum. A member believes in its leader for a while after the quorum is gone. */
+export function findLeaderless(members: Members, hasLeader: boolean): Finding[] {
+  const isLost = isQuorumLost(members);
+  if (hasLeader && !isLost) return [];
+  const [asked] = members;
+  const leader = members.find((member) => member.leader && member !== asked);
+  if (!isLost && asked !== undefined && leader !== undefined) {
+    const sentence = `Member ${asked.memberName} has no leader, although member ${leader.memberName} leads: it serves only serializable reads.`;
+    const advice = "Send requests to another member. If this persists, check the link between the two and their logs.";
+    return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [asked.memberId] })];
+  }
+  const sentence = "There is no leader: nothing can be written, and only serializable reads are answered.";
+  const advice = isLost
+    ? recoveryAdvice(members)
+    : "Wait for the election. If it does not end, look at the links between the members and at their logs.";
+  return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [] })];
+}
+
+function recoveryAdvice(members: Members): string {
+  const voters = members.filter(({ learner }) => !learner);
+  const away = voters.filter((member) => isAway(member, members));
+  const survivors = voters.filter(({ silent }) => !silent);
+  const [best] = survivors.sort((a, b) => Number(b.committedIndex - a.committedIndex));
+  const recovery =
+    best === undefined
+      ? "save a snapshot of this member and restore a new cluster from it"
+      : `save a snapshot of member ${best.memberName}, stop all members, start ${best.memberName} once with --force-new-cluster, and add new members with empty data directories`;
+  return (
+    `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required. ` +
+    `If that is impossible, make sure that no missing member is still running behind a network partition. Then ${recovery}. ` +
+    "The most recent writes may be lost."
+  );
+}
+
+/** Reports members that do not respond. A member that only the asked one cannot reach has a cut link instead. */
+export function findSilent(members: Members): Finding[] {
+  // Removing a member is a write, so it takes a quorum.
+  const ifLost = isQuorumLost(members)
+    ? "It cannot be removed until the cluster has a quorum again."
+    : "If it is lost for good, remove it and add a new one.";
+  return members
+    .filter((member) => isAway(member, members))
+    .map((member) => {
+      const sentence = isConnected(members[0], member)
+        ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded.`
+        : `Member ${member.memberName} is away: no other member can reach it.`;
+      const advice = `Start it again, or look at its machine and its network. ${ifLost}`;
+      const words = { severity: Severity.WARNING, kind: "member-away", sentence, advice, about: [member.memberId] };
+      return finding(words, { member: member.memberName });
+    });
+}
+
+/** It has not responded, and a cut link between it and the asked member does not explain that. */
+export function isAway(member: MemberCondition, members: Members): boolean {
+  if (!member.silent) return false;
+  return isConnected(members[0], member) || !members.some((other) => isConnected(other, member));
+}
+
+function isConnected(from: MemberCondition | undefined, to: MemberCondition): boolean {
+  return from?.peers.some(({ memberId, connected }) => memberId === to.memberId && connected) === true;
+}
+
+function isQuorumLost(members: Members): boolean {
+  const voters = members.filter(({ learner }) => !learner);
+  return 2 * voters.filter((member) => isAway(member, members)).length >= voters.length;
+}
+
+function listed(members: Members): string {
+  const names = members.map(({ memberName }) => memberName);
+  return `${names.length === 1 ? "member" : "members"} ${names.join(" and ")}`;
+}

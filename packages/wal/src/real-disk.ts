@@ -15,6 +15,7 @@ import {
   writeSync,
   writevSync,
 } from "node:fs";
+import { constants } from "node:os";
 import type { Disk, DiskFile } from "@quorate/common";
 import { DirectWriter, directBlockBytes, directBytesMin } from "./direct-writer.js";
 
@@ -75,8 +76,9 @@ export function identifyFile(path: string): string | undefined {
     const { dev, ino } = statSync(path, { bigint: true });
     return `${dev}:${ino}`;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT" || code === "ENOTDIR" || code === "ESTALE") return undefined;
+    const { code, errno = 0 } = error as NodeJS.ErrnoException;
+    // Node has no code for a stale NFS handle.
+    if (code === "ENOENT" || code === "ENOTDIR" || -errno === constants.errno.ESTALE) return undefined;
     throw error;
   }
 }

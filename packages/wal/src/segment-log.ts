@@ -1,9 +1,9 @@
-import type { Disk, DiskFile, LogIndex } from "@quorate/common";
+import { type Disk, type DiskFile, isNoSpace, type LogIndex } from "@quorate/common";
 import { BatchBuffer } from "./batch-buffer.js";
 import { batchRecordBytes, encodeSegmentHeader, segmentHeaderBytes, segmentName } from "./format.js";
 import { SpaceAhead } from "./space-ahead.js";
 import type { WalSnapshot } from "./wal.js";
-import { ioError, isNoSpace, removedError, type WalError } from "./wal-error.js";
+import { ioError, removedError, type WalError } from "./wal-error.js";
 import { WritePlace, type WrittenBatch } from "./write-place.js";
 
 /** A segment on disk. */

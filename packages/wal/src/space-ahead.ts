@@ -1,5 +1,4 @@
-import type { Disk, DiskFile } from "@quorate/common";
-import { isNoSpace } from "./wal-error.js";
+import { type Disk, type DiskFile, isNoSpace } from "@quorate/common";
 
 /** Zeros written in one go: about a third of a millisecond with its sync on the disks this was measured on. */
 const sliceBytes = 256 * 1024;

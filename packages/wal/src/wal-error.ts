@@ -1,4 +1,4 @@
-import { CodedError, type LogIndex } from "@quorate/common";
+import { CodedError, isNoSpace, type LogIndex } from "@quorate/common";
 
 /** Everything this package refuses or fails with. `file` is a path, `offset` counts bytes from the beginning of that file. */
 export type WalFault =
@@ -38,12 +38,6 @@ export function ioError(operation: string, file: string, cause: unknown): WalErr
   if (isNoSpace(cause)) return new WalError({ code: "wal/no-space", file, operation }, { cause });
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new WalError({ code: "wal/io", file, operation, reason }, { cause });
-}
-
-/** Whether an error of the operating system says that the disk is full or a quota is used up. */
-export function isNoSpace(error: unknown): boolean {
-  const code = error instanceof Error && "code" in error ? error.code : undefined;
-  return code === "ENOSPC" || code === "EDQUOT";
 }
 
 /** The error for a segment that was taken away while it was open. */

@@ -1,7 +1,15 @@
 import type { Clock } from "@quorate/common";
 import type { CopyProgram } from "./body/copy.js";
 import { CopyThread, ownCopy } from "./body/copy-thread.js";
-import { backupPath, createPrivateFile, fileBytes, PieceFile, removeFile, removeLargeFile } from "./body/files.js";
+import {
+  backupPath,
+  createEmptyAside,
+  createPrivateFile,
+  fileBytes,
+  PieceFile,
+  removeAside,
+  removeFile,
+} from "./body/files.js";
 import { failureFault } from "./body/failures.js";
 import { MvccError } from "./mvcc-error.js";
 import { type DatabaseFacts, inspectDatabase } from "./inspect-database.js";
@@ -25,6 +33,11 @@ export class Backups {
     this.#usesThread = parts.usesThread;
     this.#telemetry = parts.telemetry;
     this.#clock = parts.clock;
+  }
+
+  /** Whether a copy is reading the database. */
+  get isCopying(): boolean {
+    return this.#running.size > 0;
   }
 
   /**
@@ -70,19 +83,26 @@ export class Backups {
     const to = backupPath(this.#path, ++this.#count);
     const span = this.#telemetry.start("mvcc.backup", {});
     const startMs = this.#clock.monotonicMs();
-    removeFile(to);
-    createPrivateFile(to);
     try {
-      if (this.#usesThread) await new CopyThread(program.thread, { from: this.#path, to }).finished(signal);
-      else program.write({ from: this.#path, to });
+      if (this.#usesThread) {
+        await createEmptyAside(to);
+        signal.throwIfAborted();
+        await new CopyThread(program.thread, { from: this.#path, to }).finished(signal);
+      } else {
+        removeFile(to);
+        createPrivateFile(to);
+        program.write({ from: this.#path, to });
+      }
       signal.throwIfAborted();
       const made = finish(new CopiedFile(to, this.#usesThread));
       this.#telemetry.end(span, undefined);
       this.#telemetry.countBackup((this.#clock.monotonicMs() - startMs) / 1000);
       return made;
     } catch (cause) {
-      removeFile(to);
-      removeFile(`${to}-journal`);
+      for (const file of [to, `${to}-journal`]) {
+        if (this.#usesThread) await removeAside(file);
+        else removeFile(file);
+      }
       const error =
         signal.aborted || cause instanceof MvccError ? cause : new MvccError(failureFault(to, cause), { cause });
       this.#telemetry.fail(span, error as Error);
@@ -114,7 +134,7 @@ class CopiedFile implements StoreCopy {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (this.#readsAside) removeLargeFile(this.path);
+    if (this.#readsAside) void removeAside(this.path);
     else removeFile(this.path);
     this.#file?.close();
   }

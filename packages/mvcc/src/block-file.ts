@@ -78,8 +78,9 @@ export class BlockFile {
     const size = starts.byteLength + bytes.length;
     const units = Math.ceil(size / unitBytes);
     const position = this.#free.get(units)?.pop() ?? this.#grow(units);
-    const file = position === undefined ? undefined : this.#openFile();
-    if (position === undefined || file === undefined) return undefined;
+    if (position === undefined) return undefined;
+    this.#file ??= new ScratchFile(this.#path);
+    const file = this.#file;
     const index = this.#indexBytes < indexBytesMax ? new KeyIndex(block) : undefined;
     this.#indexBytes += index?.weight ?? 0;
     const slot: Slot = { file, position, units, startsLength: starts.length, size, index, block, isDropped: false };
@@ -172,15 +173,6 @@ export class BlockFile {
       }
       if (!isWritten) this.#giveBack(file);
     });
-  }
-
-  #openFile(): ScratchFile | undefined {
-    try {
-      this.#file ??= new ScratchFile(this.#path);
-    } catch {
-      this.#endMax = 0; // tried again when the disk is looked at next
-    }
-    return this.#file;
   }
 
   #reuse(slot: Slot): void {

@@ -4,6 +4,7 @@ import type { Work } from "./scheduler.js";
 import type { Head } from "./head.js";
 import type { HeadLayer } from "./head-layer.js";
 import type { EntryId } from "./mvcc.js";
+import { PeriodicCheckpoint } from "./periodic-checkpoint.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /** When to flush and to checkpoint. */
@@ -12,6 +13,7 @@ export type FlushSettings = Readonly<{
   flushBytes: number;
   flushDelayMs: number;
   checkpointBytes: number;
+  checkpointIntervalMs: number | undefined;
 }>;
 
 /** What the flusher tells the store. */
@@ -35,6 +37,7 @@ export class Flusher {
   readonly #listener: FlushListener;
   readonly #telemetry: MvccTelemetry;
   readonly #wake: () => void;
+  readonly #periodic: PeriodicCheckpoint;
   #state: { flushed: EntryId; durable: EntryId; lastSeq: number };
   #timer: Timer | undefined;
   #isDue = false;
@@ -53,6 +56,7 @@ export class Flusher {
       listener: FlushListener;
       telemetry: MvccTelemetry;
       wake: () => void;
+      isCopying: () => boolean;
     },
     state: BodyState,
     isSynced: boolean,
@@ -63,6 +67,7 @@ export class Flusher {
     this.#listener = parts.listener;
     this.#telemetry = parts.telemetry;
     this.#wake = parts.wake;
+    this.#periodic = new PeriodicCheckpoint(parts.settings.checkpointIntervalMs, parts);
     const flushed = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
     // What was found in the file may sit in its log, unsynced. The first checkpoint makes it durable.
     const durable = isSynced ? flushed : { index: 0 as LogIndex, term: 0 as Term };
@@ -102,7 +107,8 @@ export class Flusher {
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;
       if (this.#head.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);
-      this.#isDue = true;
+      // Another flush may have taken everything. Then the next change has to start a timer of its own.
+      this.#isDue = !this.#head.isEmpty;
       this.#wake();
     });
   }
@@ -125,8 +131,10 @@ export class Flusher {
   /** The next flush or checkpoint, if there is a reason for one. */
   nextWork(): Work | undefined {
     const isAsked = this.#wantsCheckpoint || (this.#durableWaiters.length > 0 && !this.#needsFlush());
-    if (isAsked && !this.#isPausing) return this.#checkpoint();
-    if (this.#needsFlush()) return this.#flush();
+    if (isAsked && !this.#isPausing) return this.#checkpoint({ isRequired: true });
+    if (this.#periodic.next === "flush" && this.#head.isEmpty) this.#periodic.flushed();
+    if (this.#periodic.next === "checkpoint") return this.#checkpoint({ isRequired: false });
+    if (this.#periodic.next === "flush" || this.#needsFlush()) return this.#flush();
     return undefined;
   }
 
@@ -149,6 +157,7 @@ export class Flusher {
   }
 
   stop(): void {
+    this.#periodic.stop();
     this.#timer?.cancel();
     this.#timer = undefined;
   }
@@ -191,6 +200,7 @@ export class Flusher {
       this.#head.dropOldest(layers, result.runs ?? []);
       this.#isDue = this.#isDue && this.#head.layers.length > 1;
       this.#flushWaiters = settle(this.#flushWaiters, applied.index);
+      this.#periodic.flushed();
       this.#tellDrained();
       this.noteApplied(); // what has come since waits for more, as if it came now
     };
@@ -201,20 +211,23 @@ export class Flusher {
     return { job, done, failed };
   }
 
-  #checkpoint(): Work {
-    this.#wantsCheckpoint = false;
+  /** @param options `isRequired`: it is repeated before any further flush. A periodic one just waits for its next turn. */
+  #checkpoint({ isRequired }: { isRequired: boolean }): Work {
+    if (isRequired) this.#wantsCheckpoint = false;
+    this.#periodic.checkpointing();
     const { flushed } = this;
     const span = this.#telemetry.start("mvcc.checkpoint", {});
     const done = (result: BodyResult): void => {
       this.#telemetry.end(span, result);
       this.#telemetry.countCheckpoint(result);
-      if (result.isComplete !== true) return this.#pause();
+      if (result.isComplete !== true) return isRequired ? this.#pause() : this.#periodic.schedule();
       this.#state = { ...this.#state, durable: flushed };
       this.#durableWaiters = settle(this.#durableWaiters, flushed.index);
     };
     const failed = (error: Error): void => {
       this.#telemetry.fail(span, error);
-      this.#wantsCheckpoint = true;
+      if (isRequired) this.#wantsCheckpoint = true;
+      else this.#periodic.schedule();
     };
     return { job: { kind: "checkpoint" }, done, failed };
   }

@@ -24,6 +24,11 @@ export type MvccOptions = Readonly<{
   pageBytes?: number;
   /** WAL size from which a checkpoint is started. 96 MiB. */
   checkpointBytes?: number;
+  /**
+   * The database file by itself, without SQLite's log, is at most this many milliseconds behind, as long as no backup is being made.
+   * 3000 with a store thread. Without one there is no such bound by default, since each checkpoint blocks the caller.
+   */
+  checkpointIntervalMs?: number;
   /** Rows looked at in one slice of a compaction. 1000. */
   compactionBatchLimit?: number;
   /** Pause between two slices of a compaction, in milliseconds. 10. */
@@ -36,7 +41,7 @@ export type MvccPorts = Readonly<{
   logger: Logger;
   meter: Meter;
   tracer?: Tracer | undefined;
-  /** The store can not go on (disk full, I/O error, broken invariant): the process has to end. */
+  /** The store can not go on (files removed, I/O error, broken invariant): the process has to end. */
   fatal: (error: Error) => void;
 }>;
 
@@ -262,6 +267,8 @@ export interface Mvcc {
   headBytes(): number;
   /** True when the head has reached its limit: apply should wait for `onHeadDrained`. */
   isHeadFull(): boolean;
+  /** True while a write to the database waits for free space. */
+  isDiskFull(): boolean;
   /** Runs once, as soon as the head is at most half full. */
   onHeadDrained(run: () => void): void;
   /**

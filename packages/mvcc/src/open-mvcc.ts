@@ -2,11 +2,11 @@ import { Backups } from "./backup.js";
 import { failureFault } from "./body/failures.js";
 import { BlockFile, blockFileBytesMax } from "./block-file.js";
 import type { Body } from "./body/jobs.js";
-import { GrowingBody } from "./body/growing-body.js";
 import { LocalBody } from "./body/local-body.js";
 import { BodyReader } from "./body/reader.js";
 import { removeStaleBackups } from "./body/files.js";
-import { openForReading } from "./body/schema.js";
+import { openForReading, type WriterSettings } from "./body/schema.js";
+import { openThreadBody, replaceInThread } from "./body/thread-body.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { ReplaceableStore } from "./replaceable-store.js";
@@ -23,27 +23,48 @@ export function openMvcc(options: MvccOptions, ports: MvccPorts): Mvcc {
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);
   const backups = new Backups({ path, usesThread: options.storeThread !== false, telemetry, clock: ports.clock });
-  const store = new ReplaceableStore(path, (found) => openStore(options, ports, { telemetry, backups, ...found }));
+  let current: Store | undefined;
+  let hasFailed = false;
+  const fatal = (cause: Error): void => {
+    if (hasFailed) return;
+    hasFailed = true;
+    const error = new MvccError(failureFault(path, cause), { cause });
+    current?.fail(error);
+    ports.fatal(error);
+  };
+  const noSpace = (error: Error): void =>
+    ports.logger.warn("the database cannot be written; trying again", { path, job: "install", error: error.message });
+  const store = new ReplaceableStore(path, {
+    open: (found) => {
+      current = openStore(options, ports, { telemetry, backups, fatal, ...found });
+      return current;
+    },
+    replaceInThread:
+      options.storeThread === false ? undefined : (by) => replaceInThread(writerOf(options), by, { fatal, noSpace }),
+  });
   removeStaleBackups(path);
   return store;
+}
+
+function cacheBytesOf(options: MvccOptions): number {
+  return options.cacheBytes ?? 128 * mebibyte;
+}
+
+function writerOf(options: MvccOptions): WriterSettings {
+  const { path, pageBytes = 4096 } = options;
+  return { path, pageBytes, cacheBytes: Math.floor(cacheBytesOf(options) / 4) };
 }
 
 function openStore(
   options: MvccOptions,
   ports: MvccPorts,
-  shared: { telemetry: MvccTelemetry; backups: Backups; isSynced: boolean },
+  shared: { telemetry: MvccTelemetry; backups: Backups; fatal: (cause: Error) => void; isSynced: boolean; body?: Body },
 ): Store {
   const { path } = options;
-  const cacheBytes = options.cacheBytes ?? 128 * mebibyte;
-  const writer = { path, pageBytes: options.pageBytes ?? 4096, cacheBytes: Math.floor(cacheBytes / 4) };
-  let store: Store | undefined;
-  const fatal = (cause: Error): void => {
-    const error = new MvccError(failureFault(path, cause), { cause });
-    store?.fail(error);
-    ports.fatal(error);
-  };
+  const cacheBytes = cacheBytesOf(options);
+  const writer = writerOf(options);
   const isAlone = options.storeThread === false;
-  const body: Body = isAlone ? new LocalBody(writer) : new GrowingBody(writer, { fatal });
+  const body = shared.body ?? (isAlone ? new LocalBody(writer) : openThreadBody(writer, shared));
   const clock = isAlone ? undefined : ports.clock;
   let reader: BodyReader;
   try {
@@ -62,18 +83,9 @@ function openStore(
     flushBytes: options.flushBytes ?? 16 * mebibyte,
     flushDelayMs: options.flushDelayMs ?? 2000,
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,
+    checkpointIntervalMs: options.checkpointIntervalMs ?? (isAlone ? undefined : 3000),
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
   };
-  store = new Store({
-    body,
-    reader,
-    blockFile,
-    settings,
-    ports,
-    path,
-    fatal,
-    ...shared,
-  });
-  return store;
+  return new Store({ ...shared, body, reader, blockFile, settings, ports, path });
 }

@@ -1,5 +1,7 @@
 import { assert, type Revision, type SpanContext } from "@quorate/common";
 import type { CopyProgram } from "./body/copy.js";
+import { holdFiles } from "./body/files.js";
+import type { Body } from "./body/jobs.js";
 import { inspectDatabase, replaceDatabase } from "./inspect-database.js";
 import type { KeyRange } from "./key-range.js";
 import { FileGuard } from "./mirror/file-guard.js";
@@ -22,21 +24,28 @@ import type {
 import { MvccError } from "./mvcc-error.js";
 import type { Store } from "./store.js";
 
+/** How the file at the store's path is opened and replaced. */
+export type StoreOpener = Readonly<{
+  /** Opens the file as it is then, or takes the body that `replaceInThread` has opened. */
+  open(found: { isSynced: boolean; body?: Body }): Store;
+  /** Puts another file in its place without blocking the caller. Absent without a store thread. */
+  replaceInThread: ((by: string) => Promise<Body>) | undefined;
+}>;
+
 /** A store whose file can be replaced by another while those who hold it go on holding it. */
 export class ReplaceableStore implements Mvcc {
   readonly #path: string;
-  readonly #open: (found: { isSynced: boolean }) => Store;
+  readonly #opener: StoreOpener;
   readonly #guard = new FileGuard();
   #store: Store;
   /** Files that this one has taken the place of. */
   #files = 0;
   #installing: Promise<void> | undefined;
 
-  /** @param open opens the file at `path`, as it is then. */
-  constructor(path: string, open: (found: { isSynced: boolean }) => Store) {
+  constructor(path: string, opener: StoreOpener) {
     this.#path = path;
-    this.#open = open;
-    this.#store = open({ isSynced: false });
+    this.#opener = opener;
+    this.#store = opener.open({ isSynced: false });
   }
 
   get revision(): Revision {
@@ -123,6 +132,10 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.isHeadFull();
   }
 
+  isDiskFull(): boolean {
+    return this.#store.isDiskFull();
+  }
+
   onHeadDrained(run: () => void): void {
     this.#store.onHeadDrained(run);
   }
@@ -179,13 +192,19 @@ export class ReplaceableStore implements Mvcc {
   async #install(path: string): Promise<void> {
     const old = this.#store;
     await old.retire(new MvccError({ code: "mvcc/replaced" }));
-    const waiters = old.release();
+    const { open, replaceInThread } = this.#opener;
+    // Whoever closes a removed file last waits until its space is freed, which takes long for a large one.
+    const letGo = replaceInThread && (await holdFiles([this.#path, `${this.#path}-wal`]));
+    let waiters: (() => void)[];
     this.#guard.hold();
     try {
-      replaceDatabase({ path: this.#path, by: path });
-      this.#store = this.#open({ isSynced: true });
+      const body = replaceInThread && (await replaceInThread(path));
+      waiters = old.release();
+      if (body === undefined) replaceDatabase({ path: this.#path, by: path });
+      this.#store = open(body === undefined ? { isSynced: true } : { isSynced: true, body });
     } finally {
       this.#guard.release();
+      letGo?.();
     }
     this.#files++;
     for (const run of waiters) run();

@@ -108,8 +108,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #transaction: HeadTransaction | undefined;
   #failure: Error | undefined;
   #isClosed = false;
-  /** The work that cannot be done at the moment. */
-  #failing: BodyJob["kind"] | undefined;
+  /** The work that cannot be done at the moment, and why. */
+  readonly #failing = new Map<BodyJob["kind"], MvccError>();
 
   constructor(parts: StoreParts) {
     this.#parts = parts;
@@ -161,6 +161,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
         listener,
         telemetry: this.#telemetry,
         wake: () => this.#scheduler.pump(),
+        isCopying: () => parts.backups.isCopying,
       },
       state,
       parts.isSynced,
@@ -321,6 +322,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#flusher.isHeadFull;
   }
 
+  isDiskFull(): boolean {
+    return this.#failing.size > 0 && [...this.#failing.values()].some(({ fault }) => fault.code === "mvcc/no-space");
+  }
+
   onHeadDrained(run: () => void): void {
     this.#flusher.onHeadDrained(run);
   }
@@ -475,18 +480,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const { path, ports } = this.#parts;
     const error = new MvccError(failureFault(path, cause), { cause });
     if (consequence !== "again") return error;
-    if (this.#failing === undefined) {
+    if (this.#failing.size === 0) {
       ports.logger.warn("the database cannot be written; trying again", { path, job: kind, error: cause.message });
     }
-    this.#failing = kind;
+    this.#failing.set(kind, error);
     this.#flusher.refuse(error);
     return error;
   }
 
   /** The reader moves on after every job, so that it never holds a checkpoint back. */
   #takeChanged(result: BodyResult, kind: BodyJob["kind"]): void {
-    if (kind === this.#failing) {
-      this.#failing = undefined;
+    if (this.#failing.delete(kind) && this.#failing.size === 0) {
       this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });
     }
     this.#setSize(result.size);

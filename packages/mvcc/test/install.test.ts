@@ -123,7 +123,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("install with %o"
     expect(second.applied).toEqual(source.applied);
     backup.close();
     second.close();
-    expect(readdirSync(directory).filter((name) => name.includes("backup"))).toEqual([]);
+    await expect
+      .poll(() => readdirSync(directory).filter((name) => name.includes("backup")), { timeout: 20_000 })
+      .toEqual([]);
     await Promise.all([mvcc.close(), source.close()]);
   });
 

@@ -198,7 +198,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("backup with %o",
     const image = Buffer.concat(pieces);
     expect(image.length).toBe(backup.sizeBytes);
     backup.close();
-    expect(readdirSync(directory).filter((name) => name.includes("backup"))).toEqual([]);
+    await expect
+      .poll(() => readdirSync(directory).filter((name) => name.includes("backup")), { timeout: 20_000 })
+      .toEqual([]);
     writeFileSync(`${directory}/copy`, image);
     const copy = openMvcc({ path: `${directory}/copy`, storeThread: false }, buildPorts());
     expect([copy.revision, copy.keyCount(), copy.applied.index]).toEqual([301, 50, 300]);

@@ -1,5 +1,7 @@
 import { assert, assertNever } from "@quorate/common";
 import { Compactor } from "./compactor.js";
+import { withSystemCause } from "./failures.js";
+import { checkIdentities, type FileIdentities, identifyDatabase } from "./file-identity.js";
 import { Gatherer } from "./gatherer.js";
 import { Hasher } from "./hasher.js";
 import type { BodyJob, BodyOpened, BodyResult, HashRequest } from "./jobs.js";
@@ -12,6 +14,7 @@ type Outcome = Omit<BodyResult, "size" | "workMs">;
 
 /** Carries out the store thread's jobs on the writing connection, one at a time. */
 export class BodyExecutor {
+  readonly files: FileIdentities;
   readonly #path: string;
   readonly #db: Connection;
   #writer: BodyWriter;
@@ -23,8 +26,14 @@ export class BodyExecutor {
   constructor(settings: WriterSettings) {
     this.#path = settings.path;
     this.#db = openForWriting(settings);
-    this.#writer = new BodyWriter(this.#db);
-    this.#compactor = new Compactor(this.#db);
+    try {
+      this.#writer = new BodyWriter(this.#db);
+      this.#compactor = new Compactor(this.#db);
+      this.files = identifyDatabase(settings.path);
+    } catch (error) {
+      this.#db.close();
+      throw error;
+    }
   }
 
   /** Says what was found in the file. To be called before the first job of a process. */
@@ -36,6 +45,7 @@ export class BodyExecutor {
   /** @throws SQLite's error. Nothing of the job is in the file then, and another one may run. */
   run(job: BodyJob): BodyResult {
     const start = performance.now();
+    checkIdentities(this.files);
     if (job.kind !== "gather" || job.spans.length === 0) this.#endGathering();
     try {
       const outcome = this.#execute(job);
@@ -45,7 +55,7 @@ export class BodyExecutor {
       this.#writer = new BodyWriter(this.#db);
       this.#compactor = new Compactor(this.#db);
       this.#hasher = undefined;
-      throw error;
+      throw withSystemCause(this.#path, error);
     }
   }
 

@@ -1,4 +1,6 @@
+import { isNoSpace } from "@quorate/common";
 import { MvccError, type MvccFault } from "../mvcc-error.js";
+import { probeSpace } from "./files.js";
 import type { BodyJob } from "./jobs.js";
 
 /** What is wrong, as far as it decides what comes next. */
@@ -32,17 +34,39 @@ export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Re
   copy: { "no-space": "refuse", locked: "refuse", damaged: "refuse", other: "refuse" },
 };
 
-/** Codes of SQLite and of the system. The memory that SQLite's connections share is a file, too, which may find no room. */
-const noSpaceCodes: ReadonlySet<string> = new Set(["SQLITE_FULL", "SQLITE_IOERR_SHMSIZE", "ENOSPC", "EDQUOT"]);
+/** Codes of SQLite. The memory that SQLite's connections share is a file, too, which may find no room. */
+const noSpaceCodes: ReadonlySet<string> = new Set(["SQLITE_FULL", "SQLITE_IOERR_SHMSIZE"]);
 
 /** Tells by the code of an error what is wrong. Classes of errors do not survive the way between threads; codes do. */
 export function failureKindOf(error: unknown): FailureKind {
   const code = (error as { code?: unknown } | undefined)?.code;
   if (typeof code !== "string") return "other";
-  if (noSpaceCodes.has(code)) return "no-space";
+  if (noSpaceCodes.has(code) || isNoSpace(error)) return "no-space";
   if (code.startsWith("SQLITE_BUSY") || code.startsWith("SQLITE_LOCKED")) return "locked";
   if (code.startsWith("SQLITE_CORRUPT") || code === "SQLITE_NOTADB") return "damaged";
   return "other";
+}
+
+/** What SQLite reports for a used-up quota or for a lack of inodes, as for any other failure of these calls. */
+const ambiguousCodes: ReadonlySet<unknown> = new Set([
+  "SQLITE_IOERR_WRITE",
+  "SQLITE_IOERR_TRUNCATE",
+  "SQLITE_IOERR_SHMOPEN",
+  "SQLITE_CANTOPEN",
+]);
+
+/**
+ * SQLite does not pass on the system's error number. A test write beside the database tells a lack of space from a broken disk.
+ * @returns the system's error when there is no space, otherwise `error`.
+ */
+export function withSystemCause(path: string, error: unknown, probe: (path: string) => void = probeSpace): unknown {
+  if (!ambiguousCodes.has((error as { code?: unknown } | undefined)?.code)) return error;
+  try {
+    probe(`${path}.probe`);
+  } catch (cause) {
+    if (failureKindOf(cause) === "no-space") return cause;
+  }
+  return error;
 }
 
 /** True when an error means that the database file is damaged, whether it comes from the store or from SQLite. */

@@ -2,6 +2,7 @@ import {
   close,
   closeSync,
   fsyncSync,
+  open,
   openSync,
   read,
   readdirSync,
@@ -10,10 +11,14 @@ import {
   rmSync,
   statfs,
   statSync,
+  writeFileSync,
   writeSync,
   writev,
 } from "node:fs";
+import { constants } from "node:os";
+import { rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import process from "node:process";
 import { promisify } from "node:util";
 
 // The only file of this package that touches the file system beside SQLite itself. It can not be a port: it runs in the store
@@ -44,6 +49,57 @@ export function fileBytes(path: string): number {
 /** Removes a file, if it is there. */
 export function removeFile(path: string): void {
   rmSync(path, { force: true });
+}
+
+/**
+ * Identifies the file that a path leads to.
+ * @returns undefined when the path leads to nothing.
+ * @throws the system's error when it cannot tell.
+ */
+export function identifyFile(path: string): string | undefined {
+  try {
+    const { dev, ino } = statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch (error) {
+    const { code, errno = 0 } = error as NodeJS.ErrnoException;
+    // Node has no code for a stale NFS handle.
+    if (code === "ENOENT" || code === "ENOTDIR" || -errno === constants.errno.ESTALE) return undefined;
+    throw error;
+  }
+}
+
+const probeBytes = 1_048_576;
+
+/** Writes a file and removes it. Its bytes are random, since some file systems store no zeros. @throws the system's error. */
+export function probeSpace(path: string): void {
+  try {
+    writeFileSync(path, process.getBuiltinModule("node:crypto").randomBytes(probeBytes), { mode: 0o600, flush: true });
+  } finally {
+    removeFile(path);
+  }
+}
+
+/** Makes an empty file with mode 0600 in the place of whatever has its name, without blocking this thread. */
+export async function createEmptyAside(path: string): Promise<void> {
+  await rm(path, { force: true });
+  await writeFile(path, "", { flag: "wx", mode: 0o600 });
+}
+
+/** Removes a temporary file without blocking this thread. One that stays is removed by the next start. */
+export function removeAside(path: string): Promise<void> {
+  return rm(path, { force: true }).catch(() => {});
+}
+
+const openAside = promisify(open);
+
+/**
+ * Keeps the bytes of files although their names go, until the returned function is called. Closing
+ * them drops SQLite's locks, so that is for after its connections have been closed.
+ */
+export async function holdFiles(paths: readonly string[]): Promise<() => void> {
+  // A file that cannot be held is only slower to close.
+  const held = await Promise.all(paths.map((path) => openAside(path, "r").catch(() => undefined)));
+  return () => held.forEach(letGo);
 }
 
 const rewrittenBytes = 4_194_304;
@@ -137,30 +193,36 @@ export class PieceFile {
 
 /** A file without a name: nothing is left of it when it is closed, or when the process is killed. */
 export class ScratchFile {
-  readonly #file: number;
+  /** Resolves to undefined when the file cannot be made; then each write fails. */
+  readonly #opening: Promise<number | undefined>;
+  #file: number | undefined;
   #writing = 0;
   #isClosed = false;
 
+  /** The file is made beside this thread. */
   constructor(path: string) {
-    this.#file = openSync(path, "w+", 0o600);
-    removeFile(path);
+    this.#opening = this.#open(path);
   }
 
   /** Writes pieces one after the other, beside this thread. They must not change until `done` runs. */
   write(pieces: readonly Uint8Array[], position: number, done: (isWritten: boolean) => void): void {
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    this.#writing += 1;
-    writev(this.#file, pieces, position, (error, written) => {
+    const finish = (isWritten: boolean): void => {
       this.#writing -= 1;
       if (this.#isClosed && this.#writing === 0) letGo(this.#file);
-      done(error === null && written === length);
+      done(isWritten);
+    };
+    this.#writing += 1;
+    void this.#opening.then((file) => {
+      if (file === undefined) finish(false);
+      else writev(file, pieces, position, (error, written) => finish(error === null && written === length));
     });
   }
 
   /** Fills `bytes`. @returns false when that cannot be done. */
   read(bytes: Uint8Array, position: number): boolean {
     try {
-      return readSync(this.#file, bytes, 0, bytes.length, position) === bytes.length;
+      return this.#file !== undefined && readSync(this.#file, bytes, 0, bytes.length, position) === bytes.length;
     } catch {
       return false; // whoever asks has the same from elsewhere
     }
@@ -169,20 +231,20 @@ export class ScratchFile {
   /** Its space is given back aside, after what is being written. */
   close(): void {
     this.#isClosed = true;
-    if (this.#writing === 0) letGo(this.#file);
+    if (this.#writing === 0) void this.#opening.then(letGo);
+  }
+
+  async #open(path: string): Promise<number | undefined> {
+    await removeAside(path);
+    this.#file = await openAside(path, "wx+", 0o600).catch(() => undefined);
+    await removeAside(path);
+    return this.#file;
   }
 }
 
 /** Tells how much room there is on the disk of a file; 0 when that is not known. */
 export function lookForRoom(path: string, tell: (freeBytes: number) => void): void {
   statfs(dirname(path), (error, found) => tell(error === null ? found.bavail * found.bsize : 0));
-}
-
-/** Removes a file's name. Its space, which takes long for a large file, is given back aside. */
-export function removeLargeFile(path: string): void {
-  const held = hold(path);
-  removeFile(path);
-  letGo(held);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { BodyExecutor } from "./executor.js";
+import type { FileIdentities } from "./file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
 import type { WriterSettings } from "./schema.js";
 
@@ -15,6 +16,10 @@ export class LocalBody implements Body {
       this.#executor.close();
       throw error;
     }
+  }
+
+  get files(): FileIdentities {
+    return this.#executor.files;
   }
 
   run(job: BodyJob, done: (result: BodyResult) => void, failed: (error: Error) => void): void {

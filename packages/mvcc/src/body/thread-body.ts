@@ -1,14 +1,36 @@
 import { Worker } from "node:worker_threads";
-import type { Body, BodyJob, BodyResult } from "./jobs.js";
+import type { FileIdentities } from "./file-identity.js";
+import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
+import { LocalBody } from "./local-body.js";
 import type { WriterSettings } from "./schema.js";
+
+/** What the store thread starts with: the files that its owner has opened, or a file to put in their place. */
+export type ThreadStart = Readonly<
+  { settings: WriterSettings } & ({ kind: "take-over"; files: FileIdentities } | { kind: "replace"; by: string })
+>;
 
 /** From the core to the store thread. */
 export type ToThread = { kind: "job"; job: BodyJob } | { kind: "close" };
 
-/** From the store thread to the core. Errors cross as text: their class does not survive the way. */
+/** An error as it crosses threads: its class does not survive the way. */
+export type SentError = {
+  message: string;
+  code: string | undefined;
+  errno: number | undefined;
+  stack: string | undefined;
+};
+
+/** From the store thread to the core. */
 export type FromThread =
   | { kind: "done"; result: BodyResult }
-  | { kind: "failed"; message: string; code: string | undefined; stack: string | undefined };
+  | { kind: "failed"; error: SentError }
+  /** The file that replaces the database is in place, but there is no space to open it yet. */
+  | { kind: "no-space"; error: SentError }
+  | { kind: "replaced"; opened: BodyOpened }
+  /** The thread cannot go on. */
+  | { kind: "lost"; error: SentError };
+
+type ThreadPorts = Readonly<{ fatal: (error: Error) => void }>;
 
 // Run from the sources (as tests do) the thread still needs the built file: a worker is started by Node alone.
 const workerUrl = new URL(
@@ -19,29 +41,66 @@ const workerUrl = new URL(
 /** What the thread may use for young objects stays resident. */
 const maxYoungGenerationSizeMb = 24;
 
+/**
+ * Opens the database in this thread, so that whatever is wrong with it is thrown to the caller. All
+ * jobs run in the store thread, which starts with the first one.
+ */
+export function openThreadBody(settings: WriterSettings, ports: ThreadPorts): Body {
+  const here = new LocalBody(settings);
+  let thread: StoreThread | undefined;
+  // Only one connection writes. The store's reader is open by now, so SQLite does not clean up in between.
+  const takeOver = (): StoreThread => {
+    void here.close(); // done when the call returns
+    return new StoreThread({ kind: "take-over", settings, files: here.files }, ports);
+  };
+  return {
+    opened: here.opened,
+    run: (job, done, failed) => {
+      thread ??= takeOver();
+      thread.run(job, done, failed);
+    },
+    close: () => (thread ?? here).close(),
+  };
+}
+
+/** Starts a store thread that puts the file `by` in the place of the database and opens it. */
+export function replaceInThread(
+  settings: WriterSettings,
+  by: string,
+  ports: ThreadPorts & Readonly<{ noSpace: (error: Error) => void }>,
+): Promise<Body> {
+  return new Promise((resolve, reject) => {
+    let fatal: (error: Error) => void = reject;
+    const replaced = (opened: BodyOpened): void => {
+      fatal = ports.fatal;
+      resolve({ opened, run: (job, done, failed) => thread.run(job, done, failed), close: () => thread.close() });
+    };
+    const listener = { fatal: (error: Error) => fatal(error), noSpace: ports.noSpace, replaced };
+    const thread = new StoreThread({ kind: "replace", settings, by }, listener);
+  });
+}
+
+type ThreadListener = ThreadPorts & Readonly<{ noSpace?(error: Error): void; replaced?(opened: BodyOpened): void }>;
+
 /** The store thread, as its owner sees it. Jobs run there one after the other. */
-export class ThreadBody implements Omit<Body, "opened"> {
+class StoreThread implements Omit<Body, "opened"> {
+  readonly #listener: ThreadListener;
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
   /** Whoever waits for the job that runs. */
   #waiter: { done: (result: BodyResult) => void; failed: (error: Error) => void } | undefined;
-  #isClosing = false;
+  #isExitExpected = false;
 
-  /** @param settings of a file that has been opened before. While somebody reads it, SQLite does not clean up in between. */
-  constructor(settings: WriterSettings, ports: { fatal: (error: Error) => void }) {
+  constructor(start: ThreadStart, listener: ThreadListener) {
     const resourceLimits = { maxYoungGenerationSizeMb };
-    this.#worker = new Worker(workerUrl, { workerData: settings, name: "mvcc-store", resourceLimits });
-    this.#worker.on("message", (message: FromThread) => {
-      const waiter = this.#waiter;
-      this.#waiter = undefined;
-      if (message.kind === "failed") waiter?.failed(errorFrom(message));
-      else waiter?.done(message.result);
-    });
-    this.#worker.on("error", (error) => ports.fatal(error as Error));
+    this.#listener = listener;
+    this.#worker = new Worker(workerUrl, { workerData: start, name: "mvcc-store", resourceLimits });
+    this.#worker.on("message", (message: FromThread) => this.#receive(message));
+    this.#worker.on("error", (error) => this.#lose(error as Error));
     this.#exited = new Promise((resolve) => {
       this.#worker.once("exit", () => {
         resolve();
-        if (!this.#isClosing) ports.fatal(new Error("the store thread has ended"));
+        if (!this.#isExitExpected) this.#lose(new Error("the store thread has ended"));
       });
     });
   }
@@ -53,14 +112,33 @@ export class ThreadBody implements Omit<Body, "opened"> {
   }
 
   async close(): Promise<void> {
-    this.#isClosing = true;
+    this.#isExitExpected = true;
     this.#worker.postMessage({ kind: "close" } satisfies ToThread);
     await this.#exited;
   }
+
+  #receive(message: FromThread): void {
+    if (message.kind === "lost") return this.#lose(errorFrom(message.error));
+    if (message.kind === "no-space") return this.#listener.noSpace?.(errorFrom(message.error));
+    if (message.kind === "replaced") return this.#listener.replaced?.(message.opened);
+    const waiter = this.#waiter;
+    this.#waiter = undefined;
+    if (message.kind === "failed") waiter?.failed(errorFrom(message.error));
+    else waiter?.done(message.result);
+  }
+
+  #lose(error: Error): void {
+    this.#isExitExpected = true;
+    this.#waiter = undefined;
+    this.#listener.fatal(error);
+  }
 }
 
-function errorFrom(message: Extract<FromThread, { kind: "failed" }>): Error {
-  const error = Object.assign(new Error(message.message), message.code === undefined ? {} : { code: message.code });
-  if (message.stack !== undefined) error.stack = message.stack;
+function errorFrom(sent: SentError): Error {
+  const error = Object.assign(
+    new Error(sent.message),
+    sent.code === undefined ? {} : { code: sent.code, errno: sent.errno },
+  );
+  if (sent.stack !== undefined) error.stack = sent.stack;
   return error;
 }

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { GrowingBody } from "../../src/body/growing-body.js";
-import type { BodyJob, BodyResult } from "../../src/body/jobs.js";
+import type { Body, BodyJob, BodyResult } from "../../src/body/jobs.js";
+import { openThreadBody } from "../../src/body/thread-body.js";
 import { openMvcc } from "../../src/index.js";
 import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "../support/open.js";
 import { oneKey, put } from "../support/write.js";
@@ -8,7 +8,7 @@ import { oneKey, put } from "../support/write.js";
 afterEach(removeScratch);
 
 /** Runs a job. @returns its result, and whether it was there at once. */
-async function run(body: GrowingBody, job: BodyJob): Promise<{ isAtOnce: boolean; result: BodyResult }> {
+async function run(body: Body, job: BodyJob): Promise<{ isAtOnce: boolean; result: BodyResult }> {
   let isReturned = false;
   const ran = new Promise<{ isAtOnce: boolean; result: BodyResult }>((resolve, reject) =>
     body.run(job, (result) => resolve({ isAtOnce: !isReturned, result }), reject),
@@ -17,14 +17,14 @@ async function run(body: GrowingBody, job: BodyJob): Promise<{ isAtOnce: boolean
   return ran;
 }
 
-describe("GrowingBody", () => {
-  it("does what is small where it is asked for it, and everything in its thread once there was more", async () => {
+describe("openThreadBody", () => {
+  it("runs no job in the caller's thread, however small", async () => {
     const settings = { path: `${scratchDirectory()}/db`, pageBytes: 4096, cacheBytes: 1 << 20 };
     const failures: Error[] = [];
-    const body = new GrowingBody(settings, { fatal: (error) => failures.push(error) });
+    const body = openThreadBody(settings, { fatal: (error) => failures.push(error) });
     const checkpoint: BodyJob = { kind: "checkpoint" };
-    expect(await run(body, checkpoint)).toMatchObject({ isAtOnce: true, result: { isComplete: true } });
-    expect(await run(body, { kind: "release-pages" })).toMatchObject({ isAtOnce: true });
+    expect(await run(body, checkpoint)).toMatchObject({ isAtOnce: false, result: { isComplete: true } });
+    expect(await run(body, { kind: "release-pages" })).toMatchObject({ isAtOnce: false });
     expect(await run(body, { kind: "vacuum", pages: 1 })).toMatchObject({ isAtOnce: false });
     expect(await run(body, checkpoint)).toMatchObject({ isAtOnce: false, result: { isComplete: true } });
     expect(await run(body, { kind: "release-pages" })).toMatchObject({ isAtOnce: false });
@@ -35,7 +35,7 @@ describe("GrowingBody", () => {
   it("can be closed while its thread starts", async () => {
     const settings = { path: `${scratchDirectory()}/db`, pageBytes: 4096, cacheBytes: 1 << 20 };
     const failures: Error[] = [];
-    const body = new GrowingBody(settings, { fatal: (error) => failures.push(error) });
+    const body = openThreadBody(settings, { fatal: (error) => failures.push(error) });
     body.run(
       { kind: "vacuum", pages: 1 },
       () => {},
@@ -45,7 +45,7 @@ describe("GrowingBody", () => {
     expect(failures).toEqual([]);
   });
 
-  it("loses nothing on the way from one to the other, in the file or in a backup", async () => {
+  it("loses nothing when the thread takes over, in the file or in a backup", async () => {
     const path = `${scratchDirectory()}/db`;
     const store = mustOpen({ path, storeThread: true }, buildPorts({ clock: realClock }));
     const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);

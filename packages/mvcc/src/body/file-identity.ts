@@ -1,0 +1,34 @@
+import { identifyFile } from "./files.js";
+
+/** What the names of the database and of its SQLite log led to when they were opened. */
+export type FileIdentities = readonly Readonly<{ path: string; identity: string }>[];
+
+/** To be called while a connection has the database open, which keeps the inode numbers from being reused. */
+export function identifyDatabase(path: string): FileIdentities {
+  return [path, `${path}-wal`].flatMap((file) => {
+    const identity = identifyFile(file);
+    return identity === undefined ? [] : [{ path: file, identity }];
+  });
+}
+
+/**
+ * Writes to a file that has lost its name succeed, but the next start does not find them.
+ * @throws when a name no longer leads to its file.
+ */
+export function checkIdentities(files: FileIdentities): void {
+  for (const { path, identity } of files) {
+    if (!isGone(path, identity)) continue;
+    throw new Error(
+      `${path} or its directory was removed, renamed, replaced or unmounted while it was in use; ` +
+        "put it back before the next start, or else replace the member or restore a snapshot",
+    );
+  }
+}
+
+function isGone(path: string, identity: string): boolean {
+  try {
+    return identifyFile(path) !== identity;
+  } catch {
+    return false; // A lookup that is denied or fails does not show that the file is gone.
+  }
+}

@@ -1,0 +1,72 @@
+import type { Clock, Timer } from "@quorate/common";
+
+type Parts = Readonly<{
+  clock: Clock;
+  /** Whether a backup is reading an older state of the database. */
+  isCopying: () => boolean;
+  wake: () => void;
+}>;
+
+/**
+ * Asks for a flush and a checkpoint soon after changes, at most once in an interval. A flush only
+ * reaches SQLite's log; a checkpoint brings the database file itself up to date, which is what
+ * somebody gets who copies that file alone.
+ */
+export class PeriodicCheckpoint {
+  readonly #intervalMs: number | undefined;
+  readonly #parts: Parts;
+  #next: "flush" | "checkpoint" | undefined;
+  #lastMs = Number.NEGATIVE_INFINITY;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  /** @param intervalMs undefined: it never asks. */
+  constructor(intervalMs: number | undefined, parts: Parts) {
+    this.#intervalMs = intervalMs;
+    this.#parts = parts;
+  }
+
+  /** The step that is due. */
+  get next(): "flush" | "checkpoint" | undefined {
+    return this.#next;
+  }
+
+  /** A flush has ended, or there is nothing to flush. */
+  flushed(): void {
+    if (this.#next === undefined) this.schedule();
+    else this.#next = "checkpoint";
+  }
+
+  /** A checkpoint begins, for whatever reason. */
+  checkpointing(): void {
+    this.#cancel();
+    this.#lastMs = this.#parts.clock.monotonicMs();
+  }
+
+  /** The database file lacks something that was flushed. */
+  schedule(): void {
+    if (this.#intervalMs === undefined || this.#timer !== undefined || this.#isStopped) return;
+    const { clock, isCopying, wake } = this.#parts;
+    this.#timer = clock.after(Math.max(0, this.#lastMs + this.#intervalMs - clock.monotonicMs()), () => {
+      this.#timer = undefined;
+      if (isCopying()) {
+        // A checkpoint would stop at the backup's state, and leave the file with pages of two states.
+        this.#lastMs = clock.monotonicMs();
+        return this.schedule();
+      }
+      this.#next = "flush";
+      wake();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  #cancel(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#next = undefined;
+  }
+}

@@ -1,10 +1,10 @@
 // Runs the README's quick start and what else depends on names and address families, on machines with different hosts files and IPv6
 // settings. Each machine is a mount and network namespace of its own, so the default ports are free and nothing leaves it.
 // Ends with "N passed, N failed, N skipped".
-import { execFile, execFileSync, spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { checks } from "./hosts-files/checks.mjs";
 
@@ -31,22 +31,24 @@ const machines = {
   },
 };
 
-const namespaces = ["--map-root-user", "--mount", "--net"];
+/** Arguments of `unshare` that make a machine and run a command in it. */
+function machineWords({ hostsFile, settings }, command) {
+  const steps = [
+    'mount --bind "$0" /etc/hosts',
+    "ip link set lo up",
+    ...settings.map((setting) => `echo 1 >/proc/sys/net/ipv6/${setting}`),
+    'exec "$@"',
+  ];
+  return ["--map-root-user", "--mount", "--net", "sh", "-c", steps.join(" && "), hostsFile, ...command];
+}
 
-/** Runs inside the namespaces, and prints a line for each check. */
-async function runMachine(name) {
-  const { hosts, settings, checks: names } = machines[name];
-  const directory = mkdtempSync(join(tmpdir(), "hosts-files-"));
-  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
-  const hostsFile = join(directory, "hosts");
-  writeFileSync(hostsFile, hosts);
-  execFileSync("mount", ["--bind", hostsFile, "/etc/hosts"]);
-  execFileSync("ip", ["link", "set", "lo", "up"]);
-  for (const setting of settings) writeFileSync(`/proc/sys/net/ipv6/${setting}`, "1");
+/** Runs inside a machine, and prints a line for each check. */
+async function runChecks(name, hostsFile) {
+  const { settings, checks: names } = machines[name];
+  const hasIpv6 = !settings.includes("conf/all/disable_ipv6");
   for (const check of names) {
-    const hasIpv6 = !settings.includes("conf/all/disable_ipv6");
     try {
-      await checks[check]({ directory: mkdtempSync(join(directory, "check-")), hostsFile, hasIpv6 });
+      await checks[check]({ directory: mkdtempSync(join(dirname(hostsFile), "check-")), hostsFile, hasIpv6 });
       console.log(`ok      ${name}: ${check}`);
     } catch (error) {
       console.log(`FAILED  ${name}: ${check}: ${error.message}${error.stdout ?? ""}`.replaceAll("\n", "\n    | "));
@@ -54,9 +56,25 @@ async function runMachine(name) {
   }
 }
 
+/** @returns what the machine has printed. */
+async function runMachine(name) {
+  const { hosts, settings } = machines[name];
+  const directory = mkdtempSync(join(tmpdir(), "hosts-files-"));
+  const hostsFile = join(directory, "hosts");
+  writeFileSync(hostsFile, hosts);
+  const words = machineWords({ hostsFile, settings }, [process.execPath, import.meta.filename, name, hostsFile]);
+  try {
+    return (await promisify(execFile)("unshare", words, { timeout: machineMs })).stdout;
+  } catch (error) {
+    return `${error.stdout}FAILED  ${name}: ${error.message}\n`;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
 function findObstacle() {
-  const probe = "mount --bind /etc/hosts /etc/hosts && ip link set lo up && echo 1 >/proc/sys/net/ipv6/bindv6only";
-  const { status, stderr, error } = spawnSync("unshare", [...namespaces, "sh", "-c", probe], { encoding: "utf8" });
+  const words = machineWords({ hostsFile: "/etc/hosts", settings: ["bindv6only"] }, ["true"]);
+  const { status, stderr, error } = spawnSync("unshare", words, { encoding: "utf8" });
   return status === 0 ? undefined : (error?.message ?? stderr.trim());
 }
 
@@ -68,24 +86,11 @@ async function runAll() {
     console.log(`0 passed, 0 failed, ${total} skipped`);
     return;
   }
-  const runs = Object.keys(machines).map((name) =>
-    promisify(execFile)("unshare", [...namespaces, process.execPath, import.meta.filename, name], {
-      timeout: machineMs,
-    }).then(
-      ({ stdout }) => stdout,
-      (error) => `${error.stdout}FAILED  ${name}: ${error.message}\n`,
-    ),
-  );
-  const output = (await Promise.all(runs)).join("");
+  const output = (await Promise.all(Object.keys(machines).map(runMachine))).join("");
   const passed = output.match(/^ok /gm)?.length ?? 0;
   console.log(`${output}${passed} passed, ${total - passed} failed, 0 skipped`);
   process.exitCode = passed === total ? 0 : 1;
 }
 
-const [, , machine] = process.argv;
-// The name of a machine changes /etc/hosts, so it is taken only in namespaces that this program has made.
-if (machine !== undefined && process.env.HOSTS_FILES_PARENT === String(process.ppid)) await runMachine(machine);
-else {
-  process.env.HOSTS_FILES_PARENT = String(process.pid);
-  await runAll();
-}
+const [, , machine, hostsFile] = process.argv;
+await (hostsFile === undefined ? runAll() : runChecks(machine, hostsFile));

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { formatGoBytes, type Logger, type MemberId } from "@quorate/common";
+import { formatGoBytes, type Logger, lookUpAddresses, type MemberId } from "@quorate/common";
 import {
   checkIntegrity,
   checkTarget,
@@ -170,13 +170,12 @@ async function identify(
   if (missing !== undefined) throw new CommandFailure(ExitCode.Error, missing);
   const listed = cluster.get(name) ?? [];
   const texts = (urls: typeof listed): string[] => urls.map(({ text }) => text);
-  const { lookup } = await import("node:dns/promises");
   const difference = await whyDifferent(texts(advertised.urls), texts(listed), async (host) => {
     if (host === "localhost") return host; // left as it is, as etcd does
-    const { address } = await lookup(host);
+    const addresses = await lookUpAddresses(host);
     const url = [...advertised.urls, ...listed].find((one) => one.host === host)?.text;
-    log.info("resolved URL Host", { url, host, "resolved-addr": address });
-    return address;
+    log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });
+    return addresses;
   });
   const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? sharedUrl(cluster);
   if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);

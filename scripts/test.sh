@@ -1,14 +1,28 @@
 #!/bin/sh
-# Sets up, builds and runs every test that needs nothing but Node: house rules, types, and each package's tests.
+# Sets up, builds and runs the checks that need nothing but Node, and ends with a count.
+# Without an argument: house rules, types and the quick tests. With "long": the tests that those leave out.
 set -eu
 cd "$(dirname "$0")/.."
-export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
+export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1 QUORATE_TESTS="${1:-quick}"
+case $QUORATE_TESTS in
+  quick) steps="test:scripts tidy unused check:scripts check test:packages" ;;
+  long) steps="test:packages" ;;
+  *) echo "usage: npm test, or npm run test:long" >&2; exit 2 ;;
+esac
 sh scripts/setup.sh
-status=0 # a failing step does not hide what the next ones say
-pnpm="npx --yes pnpm@12.21.0"
-for step in test:scripts tidy unused; do
-  $pnpm run "$step" || status=1
-done
-# The recorded cases take as long as all the rest. They run beside it, and come first for the processors: some have deadlines.
-$pnpm run --no-bail --reporter=append-only "/^test:(recorded|others)$/" || status=1
-exit "$status"
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+export PATH="$PWD/node_modules/.bin:$PATH"
+# A failing step does not hide what the next ones say.
+for step in $steps; do
+  echo "=== $step"
+  pnpm run "$step" || echo "FAILED: pnpm run $step"
+done 2>&1 | tee "$log"
+set -- $(node scripts/ci/count-results.mjs "$log")
+# A step such as the linter fails without counting any test.
+failed=$(grep -c '^FAILED: pnpm run ' "$log" || true)
+[ "$2" -le "$failed" ] || failed=$2
+[ "$failed" -eq 0 ] || node scripts/ci/quote-failures.mjs "$log"
+[ "$QUORATE_TESTS" = long ] || printf '\nThe long suites were not run: npm run test:long\n'
+echo "total: $1 passed, $failed failed, $3 skipped"
+[ "$failed" -eq 0 ]

@@ -16,7 +16,8 @@ import {
 import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
-import { discoveryFailed, fatal, panic, type StartFailure } from "./failure/start-failure.js";
+import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
+import { discoveryFailed, fatal, panic, type StartFailure, withAdvice } from "./failure/start-failure.js";
 import { codeOf, reasonOf } from "./failure/system-error.js";
 import type { Readiness } from "./front/health-service.js";
 import { strayCallPage } from "./gateway/gateway.js";
@@ -31,6 +32,7 @@ import { type ConnectionRooms, connectionRooms } from "./listen/connection-rooms
 import { ensureOwnCertificate } from "./listen/certificates/self-signed.js";
 import { type OpenListener, openListeners, tlsOptionsOf } from "./listen/open-listeners.js";
 import { peerTlsOf } from "./listen/peer-tls.js";
+import { hasPeerUrls } from "./member/force-new-cluster.js";
 import type { MemberSettings } from "./member/member-options.js";
 import { type Member, startMember } from "./member/member.js";
 import { openTokens } from "./member/open-tokens.js";
@@ -142,6 +144,7 @@ class ServingMember implements RunningMember {
       fatal: this.#context.crash,
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
+      confirmForce: prepared.confirmForce,
       connect: (self) => this.#connect(self),
       hasRoom: () => prepared.room.hasRoom(),
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
@@ -199,12 +202,21 @@ class ServingMember implements RunningMember {
     this.#threads.open(readiness);
     if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
     this.#isReady = true;
+    this.#checkPeerUrls(member);
     for (const plan of config.clientListeners) life.servingClients(plan);
     this.#spareMemory = new SpareMemory(
       this.#ports,
       ownMemory(() => member.state.mvcc.releasePages()),
     );
     this.#tellReady();
+  }
+
+  /** The settings do not move a member: the others go on dialing the URLs in the member list. */
+  #checkPeerUrls({ id, state }: Member): void {
+    const listed = state.membership.get(id);
+    const advertised = this.#context.config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+    if (listed === undefined || hasPeerUrls(listed, advertised)) return;
+    this.#context.life.listedElsewhere(listed);
   }
 
   /** @see etcd 3.7.1, where the database cannot be opened when it cannot be locked. */
@@ -221,10 +233,12 @@ class ServingMember implements RunningMember {
   }
 
   #dataDiffers(member: Member, from: readonly MemberId[]): StartFailure {
-    return fatal("checkInitialHashKV failed", {
+    const failure = fatal("checkInitialHashKV failed", {
       error: `${member.id.toString(16)} found data inconsistency with peers`,
       "different-member-ids": from.map((id) => id.toString(16)),
     });
+    const compare = 'Compare the running members with "quoratectl endpoint hashkv"';
+    return withAdvice(failure, `${compare}. If they agree, ${replaceMember(this.#context.config)}.`);
   }
 
   #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>): GrpcPeerNetwork {
@@ -248,9 +262,11 @@ class ServingMember implements RunningMember {
 
   /** This member is not part of its cluster any more: it ends, and does not start again. */
   #removed(): void {
-    const { logger } = this.#context;
+    const { config, logger } = this.#context;
     logger.warn("server error", { error: "the member has been permanently removed from the cluster" });
-    logger.warn("data-dir used by this member must be removed");
+    logger.warn("data-dir used by this member must be removed", {
+      advice: `To join the cluster again, ${emptyDirectories(config)}, ${addMember(config)} (if the member has been added again already, only start it).`,
+    });
     this.#isEnding = true;
     this.#tellEnded(undefined);
   }
@@ -290,7 +306,8 @@ class ServingMember implements RunningMember {
         await ensureOwnCertificate(tls.ownCertificate, { ...this.#ports, logger });
       }
     } catch (error) {
-      return discoveryFailed(`could not get certs: ${reasonOf(error)}`);
+      const reason = reasonOf(error);
+      return withAdvice(discoveryFailed(`could not get certs: ${reason}`), repairPath(config.dataDir, reason));
     }
     return undefined;
   }
@@ -383,6 +400,8 @@ function shownQuota(config: Config): number {
   return quotaBytes ?? quotaGiven;
 }
 
+const defaultPeerUrl = "http://localhost:2380";
+
 /** A log that exists says itself whose it is. */
 const saidByLog = { member: 0n as MemberId, cluster: 0n as ClusterId, members: [] };
 
@@ -400,8 +419,11 @@ function memberSettings(
 ): MemberSettings {
   const { name, raft, store, limits, bootstrap, maintenance } = config;
   const roomFor = (bytes: number) => (heapBytesMax === undefined ? undefined : Math.floor(heapBytesMax / bytes));
+  const peerURLs = bootstrap.advertisedPeerUrls.map(({ text }) => text);
   return {
     name,
+    // The default must not replace an address at which other machines can reach the member.
+    peerURLs: peerURLs.join() === defaultPeerUrl ? undefined : peerURLs,
     identity,
     isJoining,
     knownMembers: known,

@@ -195,6 +195,7 @@ export const publicErrors = {
   "raft/invalid-conf-change": inner("raft: invalid configuration change"),
   "raft/invalid-options": inner("raft: invalid options"),
   "raft/malformed": inner("raft: malformed data"),
+  "raft/log-lost": inner("raft: log is corrupted, truncated, or lost"),
   "raft/compacted": inner("requested index is unavailable due to compaction"),
   "raft/unavailable": inner("requested entry at index is unavailable"),
   "raft/snapshot-out-of-date": inner("requested index is older than the existing snapshot"),

@@ -2,6 +2,7 @@ import { assert, type LogIndex, type MemberId } from "@quorate/common";
 import { isVoter, type Snapshot } from "./conf-change.js";
 import type { Entry, EntryId } from "./entry.js";
 import { installRestoredConfiguration } from "./install-configuration.js";
+import { RaftError } from "./raft-error.js";
 import type { RaftState } from "./raft-state.js";
 
 /** Entries of the leader. Every append gets an answer, which goes out when the entries are stored. @see Raft paper, figure 2. */
@@ -56,13 +57,19 @@ function commitTo(raft: RaftState, index: LogIndex): void {
   raft.outbox.events.push({ kind: "commit-advanced", term: raft.term, commit: index, by: undefined });
 }
 
-/** A sign of life. It carries no more than we are known to have, so its commit index is ours too. */
+/**
+ * A sign of life. It carries no more than we are known to have, so its commit index is ours too.
+ * @throws RaftError "raft/log-lost" when storage has lost entries that were acknowledged.
+ */
 export function receiveHeartbeat(
   raft: RaftState,
   from: MemberId,
   heartbeat: Readonly<{ commit: LogIndex; read: number | undefined }>,
 ): void {
-  commitTo(raft, heartbeat.commit);
+  const { commit: acknowledged } = heartbeat;
+  const { lastIndex } = raft.log;
+  if (acknowledged > lastIndex) throw new RaftError({ code: "raft/log-lost", acknowledged, lastIndex });
+  commitTo(raft, acknowledged);
   raft.outbox.send(raft.id, from, { kind: "heartbeat-response", term: raft.term, read: heartbeat.read });
 }
 

@@ -53,6 +53,8 @@ export type RaftFault =
   | { code: "raft/invalid-options"; problem: string }
   /** Bytes that are not what the codec writes. `offset` is where it noticed. */
   | { code: "raft/malformed"; subject: string; offset: number; problem: string }
+  /** The leader holds this member's acknowledgement of an entry that its log no longer has. It must not go on under its id. */
+  | { code: "raft/log-lost"; acknowledged: LogIndex; lastIndex: LogIndex }
   /** The log source was asked for what it has dropped, or never had. */
   | { code: "raft/compacted"; index: LogIndex; firstIndex: LogIndex }
   | { code: "raft/unavailable"; index: LogIndex; lastIndex: LogIndex }

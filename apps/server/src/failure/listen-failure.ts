@@ -1,6 +1,6 @@
 import type { ListenerPlan } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
-import { discoveryFailed, type StartFailure } from "./start-failure.js";
+import { discoveryFailed, type StartFailure, withAdvice } from "./start-failure.js";
 import { codeOf, reasonOf } from "./system-error.js";
 
 /** What a listener that cannot be bound means for the start. Peers are told of twice, as in etcd. */
@@ -13,8 +13,16 @@ export function listenFailed(
   const step = codeOf(cause) === "ENOTFOUND" ? "lookup" : "bind";
   const error = `listen ${place}: ${step}: ${reasonOf(cause)}`;
   const lines: readonly LogLine[] = [{ level: "error", message: "creating peer listener failed", fields: { error } }];
-  return discoveryFailed(error, kind === "peer" ? lines : []);
+  const advice = `${repairs[codeOf(cause) ?? ""] ?? "Check that this machine can listen there"}, or choose another address in --listen-${kind}-urls.`;
+  return withAdvice(discoveryFailed(error, kind === "peer" ? lines : []), advice);
 }
+
+const repairs: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'Stop the program that listens there ("ss -lxtp" shows it)',
+  EADDRNOTAVAIL: "Give this machine that address",
+  EACCES: "Permit the member's user to listen there (a port below 1024 needs CAP_NET_BIND_SERVICE)",
+  ENOTFOUND: "Add the host name to DNS or to /etc/hosts",
+};
 
 function withBrackets(host: string): string {
   return host.includes(":") ? `[${host}]` : host;

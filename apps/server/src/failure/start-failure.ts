@@ -13,6 +13,13 @@ export const exitCodes = {
   panic: 2,
 } as const;
 
+/** Adds the next step to the last line of a failure. Its message and its error stay etcd's. */
+export function withAdvice(failure: StartFailure, advice: string): StartFailure {
+  const last = failure.lines.length - 1;
+  const lines = failure.lines.map((line, at) => (at === last ? { ...line, fields: { ...line.fields, advice } } : line));
+  return { ...failure, lines };
+}
+
 /** A failure that ends with a fatal line. Whatever the cause, etcd's message is the same, and programs look for it. */
 export function discoveryFailed(error: string, before: readonly LogLine[] = []): StartFailure {
   const last: LogLine = { level: "fatal", message: "discovery failed", fields: { error } };
@@ -31,7 +38,9 @@ export function registryFailed(error: string, where: LogLine["fields"]): StartFa
     { level: "warn", message: "failed to bootstrap; discovery token was already used", fields: { ...where, error } },
     { level: "warn", message: "do not reuse discovery token; generate a new one to bootstrap a cluster" },
   ];
-  return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines };
+  const advice =
+    "Check that --discovery-endpoints are reachable, and that the token has its size key and a free place. A token bootstraps one cluster, once.";
+  return withAdvice({ kind: "failure", exitCode: exitCodes.start, stderr: "", lines }, advice);
 }
 
 /** A failure that is fatal under a message of its own. */

@@ -1,7 +1,6 @@
-import type { LogIndex, Logger, MemberId } from "@quorate/common";
-import type { LogMark } from "@quorate/datadir";
+import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
+import type { LogMark, MemberRecord } from "@quorate/datadir";
 import type { Mvcc } from "@quorate/mvcc";
-import { Metadata } from "@quorate/proto";
 import {
   decodeConfChange,
   decodeEntry,
@@ -14,73 +13,124 @@ import {
   type HardState,
 } from "@quorate/raft";
 import type { Recovered, Wal } from "@quorate/wal";
-import { loadConfState } from "../core/state/conf-state-json.js";
-import { encodeMemberChange, type MemberChange } from "../core/state/member-change.js";
+import { applyToTable } from "../core/apply/apply-conf-change.js";
+import {
+  decodeMemberChanges,
+  encodeMemberChange,
+  findMemberFault,
+  type MemberChange,
+} from "../core/state/member-change.js";
+import { Membership } from "../core/state/membership.js";
+import type { MemberPorts } from "./member-options.js";
+import { RecoverError } from "./recover-error.js";
 
 /** What the disk of a member has. */
 type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
+type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
+
+/** The log after a forced start, and the members that it removes. */
+export type Forced = Readonly<{ recovered: Recovered; expelled: readonly MemberId[] }>;
 
 /**
  * Makes a cluster of one from what one member of a lost cluster has: its whole log, and behind it the
- * removal of all others, committed. Each entry is applied as any other, so that a later start needs
- * nothing special.
+ * removal of all others and its own new peer URLs, committed. Each entry is applied as any other, so
+ * that a later start needs nothing special.
  *
  * Nobody can tell any more which of the last entries were committed. Those that clients were told of
  * may be among them, so all stay, as they would if this member had been elected. etcd drops what it
  * does not know to be committed.
- * @returns what the disk has then.
+ * @throws RecoverError "recover/not-a-member", before anything is written.
  */
-export async function forceNewCluster(remains: Remains, ports: { logger: Logger }): Promise<Recovered> {
+export async function forceNewCluster(
+  remains: Remains,
+  survivor: Survivor,
+  ports: Pick<MemberPorts, "logger" | "confirmForce">,
+): Promise<Forced> {
   const { wal, mvcc, recovered, mark } = remains;
-  if (recovered.state === undefined && mark === undefined) return recovered; // it has promised nobody anything: it founds its cluster as any other
-  const metadata = Metadata.decode(recovered.metadata);
-  const self = (metadata.NodeID ?? 0n) as MemberId;
+  const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
-  const kept = recovered.entries.map(({ data }) => decodeEntry(data));
-  const last = kept.at(-1);
-  const commit = Math.max(last?.index ?? 0, mvcc.applied.index, mark?.index ?? 0) as LogIndex;
-  const term = state?.term ?? last?.term ?? mark?.term;
-  if (term === undefined) return recovered;
-  const changes = changesToBeAlone(self, rolesOf(remains, kept));
-  const added = changes.map((change, at): Entry => {
+  const term = state?.term ?? mark?.term;
+  if (term === undefined) {
+    ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
+    return { recovered, expelled: [] };
+  }
+  const stored = recovered.entries.map(({ data }) => decodeEntry(data));
+  const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
+  const members = membersAfter(kept, mvcc, cluster);
+  const self = members.find(({ id }) => id === member);
+  if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
+  const others = members.filter(({ id }) => id !== member);
+  if ((await ports.confirmForce?.({ cluster, others })) === false) return { recovered, expelled: [] };
+
+  const last = kept.at(-1) ?? mark ?? mvcc.applied;
+  const forcedTerm = Math.max(last.term, term) as Term;
+  const added = changesToBeAlone(self, others, survivor.peerURLs).map((change, at): Entry => {
     const encoded = encodeMemberChange(change);
-    const index = (commit + 1 + at) as LogIndex;
-    return { index, term, kind: entryKindOf(encoded), data: encodeConfChange(encoded) };
+    const index = (last.index + 1 + at) as LogIndex;
+    return { index, term: forcedTerm, kind: entryKindOf(encoded), data: encodeConfChange(encoded) };
   });
-  const hardState: HardState = { term, vote: state?.vote, commit: (commit + added.length) as LogIndex };
-  const entries = added.map((entry) => ({ index: entry.index, data: encodeEntry(entry) }));
+  const vote = forcedTerm === term ? state?.vote : undefined;
+  const hardState: HardState = { term: forcedTerm, vote, commit: (last.index + added.length) as LogIndex };
+  const firstChanged = kept.findIndex((entry, at) => entry !== stored[at]);
+  const unchanged = firstChanged === -1 ? kept.length : firstChanged;
+  const entries = [...kept.slice(unchanged), ...added].map((entry) => ({
+    index: entry.index,
+    data: encodeEntry(entry),
+  }));
   const encodedState = encodeHardState(hardState);
   await new Promise<void>((resolve) => {
     wal.append({ entries, state: encodedState, mustSync: true }, () => resolve());
   });
+  const expelled = others.map(({ id }) => id);
   ports.logger.info("forcing restart member", {
-    "cluster-id": (metadata.ClusterID ?? 0n).toString(16),
-    "local-member-id": self.toString(16),
+    "cluster-id": cluster.toString(16),
+    "local-member-id": member.toString(16),
     "commit-index": hardState.commit,
+    "removed-member-ids": expelled.map((id) => id.toString(16)),
   });
-  return { ...recovered, entries: [...recovered.entries, ...entries], state: encodedState };
+  const all = [...recovered.entries.slice(0, unchanged), ...entries];
+  return { recovered: { ...recovered, entries: all, state: encodedState }, expelled };
 }
 
-/** Everybody that is in the configuration at the end of these entries. */
-function rolesOf({ mvcc, mark }: Remains, entries: readonly Entry[]): ReadonlyMap<MemberId, "voter" | "learner"> {
-  const confState = loadConfState({ bucket: (name) => mvcc.bucket(name) }) ?? mark?.confState;
-  const roles = new Map<MemberId, "voter" | "learner">();
-  for (const id of confState?.learners ?? []) roles.set(id, "learner");
-  for (const id of confState?.voters ?? []) roles.set(id, "voter");
+function changesOf(entry: Entry): readonly MemberChange[] {
+  return entry.kind === "normal" ? [] : decodeMemberChanges(decodeConfChange(entry.kind, entry.data));
+}
+
+/** A pending removal of the survivor would leave no member: it becomes an empty entry. */
+function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
+  const isRemoval = changesOf(entry).some((change) => change.kind === "remove" && change.id === member);
+  return isRemoval ? { index: entry.index, term: entry.term, kind: "normal", data: new Uint8Array(0) } : entry;
+}
+
+/** The members once these entries are applied. Changes that apply will refuse do not count. */
+function membersAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): readonly MemberRecord[] {
+  const membership = new Membership(cluster, mvcc);
   for (const entry of entries) {
-    if (entry.kind === "normal" || entry.index <= mvcc.applied.index) continue;
-    const change = decodeConfChange(entry.kind, entry.data);
-    for (const { kind, member } of change.version === 1 ? [change.change] : change.changes) {
-      if (kind === "remove") roles.delete(member);
-      else if (kind !== "update") roles.set(member, kind === "add-learner" ? "learner" : "voter");
-    }
+    if (entry.index <= mvcc.applied.index) continue;
+    const changes = changesOf(entry);
+    if (changes.some((change) => findMemberFault(membership, change) !== undefined)) continue;
+    for (const change of changes) applyToTable(membership, { setBucket: () => {} }, change);
   }
-  return roles;
+  return membership.list();
 }
 
-function changesToBeAlone(self: MemberId, roles: ReadonlyMap<MemberId, "voter" | "learner">): readonly MemberChange[] {
-  const others = [...roles.keys()].filter((id) => id !== self).sort((a, b) => (a < b ? -1 : 1));
-  const removals = others.map((id): MemberChange => ({ kind: "remove", id }));
+function changesToBeAlone(
+  self: MemberRecord,
+  others: readonly MemberRecord[],
+  peerURLs: readonly string[] | undefined,
+): readonly MemberChange[] {
+  const changes: MemberChange[] = [];
   // There has to be a voter at each step.
-  return roles.get(self) === "learner" ? [{ kind: "promote", id: self }, ...removals] : removals;
+  if (self.isLearner) changes.push({ kind: "promote", id: self.id });
+  for (const { id } of others) changes.push({ kind: "remove", id });
+  // Last, because the new URL may be that of a removed member.
+  if (peerURLs !== undefined && !hasPeerUrls(self, peerURLs)) {
+    changes.push({ kind: "update", record: { ...self, peerURLs: peerURLs.toSorted() } });
+  }
+  return changes;
+}
+
+/** Whether the cluster lists a member at exactly these URLs, in any order. */
+export function hasPeerUrls(member: MemberRecord, urls: readonly string[]): boolean {
+  return member.peerURLs.toSorted().join() === urls.toSorted().join();
 }

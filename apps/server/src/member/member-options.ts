@@ -18,6 +18,8 @@ export type MemberSettings = CoreOptions &
     isJoining?: boolean | undefined;
     /** The members as far as they are known before the log tells. */
     knownMembers?: readonly MemberRecord[] | undefined;
+    /** Where this member says that it is reached. A forced new cluster lists it there. Absent: where it is listed. */
+    peerURLs?: readonly string[] | undefined;
     walDirectory: string;
     /** Log and store have threads of their own, or work in this one (simulation, embedding). */
     hasLogThread: boolean;
@@ -30,6 +32,11 @@ export type MemberSettings = CoreOptions &
       forcesNewCluster?: boolean | undefined;
     }>;
   }>;
+
+/** Asked before a forced start removes the other members. False: the member starts as usual. */
+export type ConfirmForce = (
+  found: Readonly<{ cluster: ClusterId; others: readonly MemberRecord[] }>,
+) => Promise<boolean>;
 
 /** The world of a member. */
 export type MemberPorts = Readonly<{
@@ -48,6 +55,8 @@ export type MemberPorts = Readonly<{
   network?: PeerNetwork | undefined;
   /** Makes that way when it is known who this member is. */
   connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>) => PeerNetwork) | undefined;
+  /** Absent: every forced start is carried out. */
+  confirmForce?: ConfirmForce | undefined;
   /** Needed when the log has no thread of its own. */
   disk?: Disk | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */

@@ -140,13 +140,15 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   loadLessor(lessor, mvcc);
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
   auth.restore(loadAuth(mvcc));
+  const membership = new Membership(identity.cluster, mvcc, settings.knownMembers);
+  membership.expel(recovered.expelled);
   return {
     ...identity,
     mvcc,
     lessor,
     auth,
     alarms: new AlarmTable(mvcc),
-    membership: new Membership(identity.cluster, mvcc, settings.knownMembers),
+    membership,
     headers: new HeaderWriter(identity.cluster, identity.member),
   };
 }

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { assert, CodedError, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
+import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { decodeMark, type LogMark, memberToJson } from "@quorate/datadir";
 import { type Mvcc, openMvcc } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
@@ -22,21 +22,7 @@ import { adoptReceived } from "./adopt-received.js";
 import { checkSuspect, isUnusable, setAside } from "./damaged-database.js";
 import { forceNewCluster } from "./force-new-cluster.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
-
-/** Why a data directory cannot be used. */
-export type RecoverFault =
-  /**
-   * The log has dropped what the database has not seen, and there is no received snapshot at
-   * `snapshot` to begin from.
-   */
-  | { code: "recover/database-behind-log"; applied: number; firstKept: number; snapshot: string; reason: string }
-  | { code: "recover/log-behind-database"; applied: number; lastKept: number }
-  /** The database is damaged, and the log does not begin early enough to build it again. */
-  | { code: "recover/database-damaged"; path: string; reason: string; advice: string }
-  /** The log was made for another member than the settings found, and has nothing in it yet. */
-  | { code: "recover/not-a-founder"; member: MemberId };
-/** The log and the database of a data directory do not belong together. */
-export class RecoverError extends CodedError<RecoverFault> {}
+import { RecoverError } from "./recover-error.js";
 
 /** A member's parts as its disk left them. */
 export type RecoveredMember = Readonly<{
@@ -47,6 +33,8 @@ export type RecoveredMember = Readonly<{
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
   /** The last snapshot that the log knows of; 0 when there is none. */
   markedIndex: LogIndex;
+  /** Members that a forced start has removed, in entries that are not applied yet. */
+  expelled: readonly MemberId[];
 }>;
 
 /**
@@ -77,20 +65,12 @@ export async function recoverMember(settings: MemberSettings, ports: MemberPorts
     if (recovered.entries.length === 0 && recovered.snapshot === undefined) throw error;
     if (recovered.snapshot !== undefined) {
       const reason = error.message;
-      throw new RecoverError(
-        { code: "recover/database-damaged", path: databasePath, reason, advice },
-        { cause: error },
-      );
+      throw new RecoverError({ code: "recover/database-damaged", path: databasePath, reason }, { cause: error });
     }
     setAside(databasePath, error, ports);
   }
   return openMember(settings, ports);
 }
-
-const advice =
-  "the log begins later than the database, so it cannot be built again from it; " +
-  "if the cluster has other members, remove this one, and add it again with an empty data directory; " +
-  "otherwise restore the last snapshot into a new data directory";
 
 function openLog(settings: MemberSettings, ports: MemberPorts, { isWhole }: { isWhole: boolean }) {
   const { member, cluster } = settings.identity;
@@ -132,9 +112,12 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
-      const parts = { wal, mvcc, recovered, mark };
+      const parts = { wal, mvcc, recovered, mark, expelled: [] };
       if (settings.bootstrap.forcesNewCluster !== true) return assemble(settings, ports, parts);
-      return assemble(settings, ports, { ...parts, recovered: await forceNewCluster(parts, ports) });
+      // Nothing is appended to a log that does not fit its database.
+      checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
+      const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
+      return assemble(settings, ports, { ...parts, ...(await forceNewCluster(parts, survivor, ports)) });
     } catch (error) {
       await mvcc.close();
       throw error;
@@ -145,18 +128,33 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
   }
 }
 
+type FoundLog = Readonly<{ recovered: Recovered; mark: LogMark | undefined }>;
+
+function identityOf(recovered: Recovered): RecoveredMember["identity"] {
+  const metadata = Metadata.decode(recovered.metadata);
+  return { member: (metadata.NodeID ?? 0n) as MemberId, cluster: (metadata.ClusterID ?? 0n) as ClusterId };
+}
+
+/**
+ * A log without a state and a snapshot is of a member that promised nobody anything yet, whatever
+ * founding entries it holds: it begins again.
+ */
+function isUnborn({ recovered, mark }: FoundLog): boolean {
+  return recovered.state === undefined && mark === undefined;
+}
+
+function entriesOf(found: FoundLog): readonly Entry[] {
+  return isUnborn(found) ? [] : found.recovered.entries.map((entry) => decodeEntry(entry.data));
+}
+
 function assemble(
   settings: MemberSettings,
   ports: MemberPorts,
-  parts: { wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined },
+  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "expelled">,
 ): RecoveredMember {
-  const { wal, mvcc, recovered, mark } = parts;
-  const metadata = Metadata.decode(recovered.metadata);
-  const identity = { member: (metadata.NodeID ?? 0n) as MemberId, cluster: (metadata.ClusterID ?? 0n) as ClusterId };
-  // A log without a state and a snapshot is of a member that promised nobody anything yet, whatever
-  // founding entries it holds: it begins again.
-  const isUnborn = recovered.state === undefined && mark === undefined;
-  const entries = isUnborn ? [] : recovered.entries.map((entry) => decodeEntry(entry.data));
+  const { wal, mvcc, recovered, mark, expelled } = parts;
+  const identity = identityOf(recovered);
+  const entries = entriesOf(parts);
   // Raft only needs to know which entry a snapshot would cover. The copy itself is made when it is
   // sent.
   const snapshot = (): Snapshot | undefined => snapshotOf(mvcc, raft);
@@ -164,7 +162,7 @@ function assemble(
   checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
   const hardState =
     recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
-  const start = isUnborn ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
+  const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
   const raft = new RaftNode(
     {
       id: identity.member,
@@ -178,7 +176,7 @@ function assemble(
     },
     { random: ports.random, log },
   );
-  return { wal, mvcc, raft, log, identity, markedIndex: mark?.index ?? (0 as LogIndex) };
+  return { wal, mvcc, raft, log, identity, expelled, markedIndex: mark?.index ?? (0 as LogIndex) };
 }
 
 /**
@@ -237,5 +235,10 @@ function checkTogether(
   }
   const last = entries.at(-1)?.index ?? base;
   if (applied > last) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: last });
+  const appliedTerm = mvcc.applied.term;
+  const logTerm = entries[applied - (entries[0]?.index ?? 0)]?.term ?? appliedTerm;
+  if (logTerm !== appliedTerm) {
+    throw new RecoverError({ code: "recover/log-of-other-database", applied, appliedTerm, logTerm });
+  }
   assert(entries.length === 0 || (entries[0] as Entry).index <= base + 1, "the log begins where its snapshot ends");
 }

@@ -1,5 +1,4 @@
-import { WalError } from "@quorate/wal";
-import type { Clock } from "@quorate/common";
+import { type Clock, CodedError } from "@quorate/common";
 import type { Resolve } from "@quorate/datadir";
 import {
   type AppLogger,
@@ -19,14 +18,15 @@ import { type ConfigExit, type ConfigInput, readConfig } from "../config/read-co
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "./data-directory.js";
+import { explainFailure } from "./explain-failure.js";
 import type { AskPeer } from "./ask-peer.js";
 import { type NotifyInit, noticeReady, noticeStopping } from "./init-notice.js";
 import { LifeLog, writeLines } from "./life-log.js";
 import type { OpenRegistry } from "./discover-cluster.js";
 import { type Prepared, prepareStart } from "./prepare-start.js";
 import type { ResolveService } from "./srv-discovery.js";
-import { type SignalPort, stopOnSignals } from "./signals.js";
-import { bootstrapFailed, exitCodes, type StartFailure } from "../failure/start-failure.js";
+import { endOnSignalsAsFirstProcess, type SignalPort, stopOnSignals } from "./signals.js";
+import { bootstrapFailed, exitCodes, fatal, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { reasonOf } from "../failure/system-error.js";
 
 /** The process around a member, as real or as simulated as a test wants it. */
@@ -91,7 +91,7 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
   if (logger === undefined) return;
   writeLines(logger, result.lines);
   logger.info("Running: ", { args: withoutSecrets(world.argv) });
-  world.onUncaught((error) => crash(world, logger, error));
+  world.onUncaught((error) => crash(world, { logger, config }, error));
   const directory = identifyDataDirectory(config.dataDir);
   writeLines(logger, directory.lines);
   if (directory.kind === "failure") return fail(world, logger, { ...directory, lines: [] });
@@ -106,9 +106,11 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
     metricsExport: sent && (await startMetricsExport({ ...sent, metrics, wallMs: () => world.clock.wallMs() })),
     life: new LifeLog(config, { runtime: world.runtime, logger }),
     prepare: () => prepareStart(config, { ...world, logger, peerTls: peerTlsOf(config, { logger }) }),
-    crash: (error) => crash(world, logger, error),
+    crash: (error) => crash(world, { logger, config }, error),
   };
+  const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
   const member = await startSafely(start, context);
+  restoreSignals();
   if ("kind" in member) {
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
     return fail(world, logger, member);
@@ -160,18 +162,18 @@ async function startSafely(start: StartMember, context: StartContext): Promise<R
   try {
     return await start(context);
   } catch (error) {
-    return bootstrapFailed(startReason(error));
+    const explanation = explainFailure(error, context.config);
+    return withAdvice(bootstrapFailed(explanation.error), explanation.advice);
   }
 }
 
-function startReason(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
-  if (!(error instanceof WalError) || error.fault.code !== "wal/foreign") return message;
-  return `${message}: if this is the data directory of an etcd, "quorateutl import" makes one of Quorate's from it`;
-}
-
-function crash(world: ProcessWorld, logger: AppLogger, error: Error): void {
-  logger.panic("member cannot go on", { error: error.message, cause: String(error.cause ?? ""), stack: error.stack });
+function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logger" | "config">, error: Error): void {
+  const explanation = explainFailure(error, config);
+  // Lost data is no defect of the program: a stack would only hide the advice. The status is etcd's.
+  if (error instanceof CodedError && error.fault.code === "raft/log-lost") {
+    return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
+  }
+  logger.panic("member cannot go on", { ...explanation, cause: String(error.cause ?? ""), stack: error.stack });
   logger.close();
   world.writeError(`panic: ${error.message}\n`);
   world.end(exitCodes.panic);
@@ -204,6 +206,6 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
     fail(world, logger, failure);
   };
-  ended().catch((error: unknown) => crash(world, logger, error instanceof Error ? error : new Error(String(error))));
+  ended().catch((error: unknown) => crash(world, context, error instanceof Error ? error : new Error(String(error))));
   return () => stopped !== undefined || isFailed;
 }

@@ -1,7 +1,8 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { LogLine } from "../config/log-line.js";
-import { bootstrapFailed, fatal, panic, type StartFailure } from "../failure/start-failure.js";
+import { repairPath } from "../failure/advice.js";
+import { bootstrapFailed, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 
 const privateMode = 0o700;
@@ -28,7 +29,8 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
   } catch (error) {
     if (codeOf(error) === "ENOENT") return begin(path, true, []);
     const operation = codeOf(error) === "ENOTDIR" ? "readdirent" : "open";
-    return fatal("failed to list data directory", { dir: path, error: `${operation} ${path}: ${reasonOf(error)}` });
+    const fields = { dir: path, error: `${operation} ${path}: ${reasonOf(error)}` };
+    return withAdvice(fatal("failed to list data directory", fields), repairPath(path, reasonOf(error)));
   }
   const lines: LogLine[] = names
     .filter((name) => name !== "member" && name !== "proxy")
@@ -38,8 +40,13 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
     });
   const isMember = names.includes("member");
   if (!names.includes("proxy")) return begin(path, !isMember, lines);
-  if (isMember) return fatal("invalid datadir; both member and proxy directories exist", undefined, lines);
-  return panic("v2 http proxy has already been deprecated in 3.6", { "dir-type": "proxy" }, lines);
+  const failure = isMember
+    ? fatal("invalid datadir; both member and proxy directories exist", undefined, lines)
+    : panic("v2 http proxy has already been deprecated in 3.6", { "dir-type": "proxy" }, lines);
+  return withAdvice(
+    failure,
+    `${join(path, "proxy")} is left from etcd's v2 proxy. Move it away, then start the member again.`,
+  );
 }
 
 function begin(path: string, isEmpty: boolean, before: readonly LogLine[]): DataDirectory {
@@ -63,7 +70,9 @@ export function prepareDirectories(directories: Directories): readonly LogLine[]
   for (const [path, what] of wanted) {
     const result = touchDirectory(path);
     lines.push(...result.lines);
-    if (result.error !== undefined) return bootstrapFailed(`${what}: ${result.error}`, lines);
+    if (result.error !== undefined) {
+      return withAdvice(bootstrapFailed(`${what}: ${result.error}`, lines), repairPath(path, result.error));
+    }
   }
   const log = touchDirectory(directories.log);
   lines.push(...log.lines);
@@ -73,7 +82,7 @@ export function prepareDirectories(directories: Directories): readonly LogLine[]
 function logDirectoryFailed(path: string, error: string, before: readonly LogLine[]): StartFailure {
   const fields = { "tmp-dir-path": `${path}.tmp`, "dir-path": path, error };
   const line: LogLine = { level: "warn", message: "failed to create a temporary WAL directory", fields };
-  return panic("failed to create WAL", { error }, [...before, line]);
+  return withAdvice(panic("failed to create WAL", { error }, [...before, line]), repairPath(path, error));
 }
 
 /** True when the directory holds a log: then the settings that found a cluster no longer count. */

@@ -2,7 +2,13 @@ import type { Clock } from "@quorate/common";
 import { memberIdOf } from "@quorate/datadir";
 import type { AppLogger } from "@quorate/telemetry";
 import type { Config, RegistrySettings } from "../config/config.js";
-import { bootstrapFailed, discoveryFailed, registryFailed, type StartFailure } from "../failure/start-failure.js";
+import {
+  bootstrapFailed,
+  discoveryFailed,
+  registryFailed,
+  type StartFailure,
+  withAdvice,
+} from "../failure/start-failure.js";
 import { directoriesOf } from "./data-directory.js";
 import { type FoundPorts, type Founding, foundCluster } from "./found-cluster.js";
 import { writeLines } from "./life-log.js";
@@ -47,7 +53,10 @@ async function foundByService(config: Config, srv: ServiceDomain, ports: Discove
   const { bootstrap, name, peerTls } = config;
   const found = await discoverByService(srv, { name, advertised: bootstrap.advertisedPeerUrls }, ports);
   writeLines(ports.logger, found.lines);
-  if ("error" in found) return { founding: discoveryFailed(`error setting up initial cluster: ${found.error}`) };
+  if ("error" in found) {
+    const advice = `Check that the SRV records of ${srv.domain} list every initial member, member ${name} at its --initial-advertise-peer-urls.`;
+    return { founding: withAdvice(discoveryFailed(`error setting up initial cluster: ${found.error}`), advice) };
+  }
   const { cluster: initialCluster } = found;
   // Whoever answers for the domain could name any host, and any host can have a certificate of a public authority.
   const isPublic = initialCluster.includes("https://") && peerTls?.trustedCaFile === undefined;
@@ -65,7 +74,8 @@ async function foundByRegistry(
 ): Promise<Founding | StartFailure> {
   const { bootstrap, name } = config;
   if (!bootstrap.isNewCluster) {
-    return bootstrapFailed("discovery URL should not be set when joining existing initial cluster");
+    const advice = `Remove the --discovery-* settings of member ${name}, and give it the --initial-cluster that "quoratectl member add" printed.`;
+    return withAdvice(bootstrapFailed("discovery URL should not be set when joining existing initial cluster"), advice);
   }
   const { token } = settings;
   const where = { "discovery-token": token, "discovery-endpoints": settings.endpoints.join(",") };

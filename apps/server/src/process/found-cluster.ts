@@ -16,7 +16,8 @@ import {
 import type { Config } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
 import { type AskUrl, describeRemote, fetchCluster, isCompatible, type RemoteCluster } from "./remote-cluster.js";
-import { bootstrapFailed, discoveryFailed, type StartFailure } from "../failure/start-failure.js";
+import { addMember, replaceMember } from "../failure/advice.js";
+import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
 
 /** What finding a cluster needs of the world. */
 export type FoundPorts = Readonly<{ resolve: Resolve; ask: AskUrl }>;
@@ -40,9 +41,11 @@ export type Founding = Readonly<{
  */
 export async function foundCluster(config: Config, ports: FoundPorts): Promise<Founding | StartFailure> {
   const cluster = parseInitialCluster(config.bootstrap.initialCluster);
-  if (typeof cluster === "string") return discoveryFailed(`error setting up initial cluster: ${cluster}`);
+  if (typeof cluster === "string") {
+    return withAdvice(discoveryFailed(`error setting up initial cluster: ${cluster}`), listMembers(config));
+  }
   const missing = missingLocal(cluster, config.name);
-  if (missing !== undefined) return bootstrapFailed(missing);
+  if (missing !== undefined) return refuse(missing, listMembers(config));
   return config.bootstrap.isNewCluster ? found(config, cluster, ports) : join(config, cluster, ports);
 }
 
@@ -51,41 +54,57 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
   const listed = cluster.get(config.name) ?? [];
   const difference = await whyDifferent(advertised.map(textOf), listed.map(textOf), ports.resolve);
   const wrong = describeMismatch({ name: config.name, listed, advertised }, difference) ?? sharedUrl(cluster);
-  if (wrong !== undefined) return bootstrapFailed(wrong);
+  if (wrong !== undefined) return refuse(wrong, listMembers(config));
   const identity = identityOf(cluster, token, config.name);
-  if (identity === undefined) return bootstrapFailed(missingLocal(cluster, config.name) ?? "");
+  if (identity === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config));
   // Who cannot be asked has not been founded either: nothing is said of it.
   const remote = await fetchCluster(remoteUrls(cluster, config.name), ports.ask, []);
   const self = remote?.members.find(({ id }) => id === identity.member);
   if (self !== undefined && self.clientURLs.length > 0) {
-    return bootstrapFailed(`member ${identity.member.toString(16)} has already been bootstrapped`);
+    return refuse(`member ${identity.member.toString(16)} has already been bootstrapped`, findLostData(config));
   }
+  const lines: LogLine[] = [];
+  const listedAs =
+    remote?.cluster === identity.cluster ? undefined : await findInRunning(remote, listed, ports.resolve);
+  if (listedAs?.name === "") {
+    const error = `member ${listedAs.id.toString(16)} was added to a running cluster, but --initial-cluster-state is "new"`;
+    return refuse(error, `Start member ${config.name} with --initial-cluster-state=existing.`);
+  }
+  // Not refused: the other members may be about to be bootstrapped again, too.
+  if (listedAs !== undefined) lines.push(lostDataLine("a running cluster with another ID lists this member", config));
   const known = identity.members.map(({ id, peerUrls }) => recordOf(id, peerUrls));
-  return { kind: "founding", identity, isJoining: false, known, lines: [] };
+  return { kind: "founding", identity, isJoining: false, known, lines };
 }
 
 async function join(config: Config, cluster: InitialCluster, ports: FoundPorts): Promise<Founding | StartFailure> {
   const shared = sharedUrl(cluster);
-  if (shared !== undefined) return bootstrapFailed(shared);
+  if (shared !== undefined) return refuse(shared, listMembers(config));
   const lines: LogLine[] = [];
   const remote = await fetchCluster(remoteUrls(cluster, config.name), ports.ask, lines);
   if (remote === undefined) {
     const reason = "could not retrieve cluster information from the given URLs";
-    return bootstrapFailed(`cannot fetch cluster info from peer urls: ${reason}`, lines);
+    const advice = `Check that another member in --initial-cluster is running, and that member ${config.name} reaches its peer URL with its peer TLS settings. To bootstrap a new cluster, use --initial-cluster-state=new.`;
+    return refuse(`cannot fetch cluster info from peer urls: ${reason}`, advice, lines);
   }
   const assigned = await assignIds(cluster, remote, ports.resolve);
   if (typeof assigned === "string") {
-    return bootstrapFailed(`error validating peerURLs ${describeRemote(remote)}: ${assigned}`, lines);
+    const advice = `--initial-cluster must list exactly the members and peer URLs that "quoratectl member list" shows. If member ${config.name} is not among them, ${addMember(config)}.`;
+    return refuse(`error validating peerURLs ${describeRemote(remote)}: ${assigned}`, advice, lines);
   }
   const member = assigned.get(config.name);
-  if (member === undefined) return bootstrapFailed(missingLocal(cluster, config.name) ?? "", lines);
+  if (member === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config), lines);
   const others = remote.members.filter(({ id }) => id !== member);
   if (!(await isCompatible(others, ports.ask, lines))) {
-    return bootstrapFailed("incompatible with current running cluster", lines);
+    const advice = `Member ${config.name} found no running member with a cluster version that it supports. If the cluster has never had a quorum, start this member with --initial-cluster-state=new. Otherwise use the release that the other members run.`;
+    return refuse("incompatible with current running cluster", advice, lines);
   }
   const { learnersMax } = config.bootstrap;
   if (remote.members.filter(({ isLearner }) => isLearner).length > learnersMax) {
-    return bootstrapFailed("membership: too many learner members in cluster", lines);
+    const advice = `Start member ${config.name} with the --max-learners of the other members, or promote or remove a learner.`;
+    return refuse("membership: too many learner members in cluster", advice, lines);
+  }
+  if (remote.members.some(({ id, name }) => id === member && name !== "")) {
+    lines.push(lostDataLine("this member has run before, but its data directory is empty", config));
   }
   const identity: Identity = { member, cluster: remote.cluster, members: [] };
   return { kind: "founding", identity, isJoining: true, known: remote.members, lines };
@@ -120,6 +139,36 @@ async function assignIds(
     return `PeerURLs: no match found for existing member ${member}, last resolver error (${difference})`;
   }
   return ids;
+}
+
+/** The member at these peer URLs, in a cluster that has had a quorum. */
+async function findInRunning(
+  remote: RemoteCluster | undefined,
+  urls: readonly MemberUrl[],
+  resolve: Resolve,
+): Promise<MemberRecord | undefined> {
+  if (remote === undefined || remote.members.every(({ name }) => name === "")) return undefined;
+  for (const member of remote.members) {
+    if ((await whyDifferent(member.peerURLs.toSorted(), urls.map(textOf), resolve)) === undefined) return member;
+  }
+  return undefined;
+}
+
+function refuse(error: string, advice: string, before: readonly LogLine[] = []): StartFailure {
+  return withAdvice(bootstrapFailed(error, before), advice);
+}
+
+function listMembers({ name, bootstrap }: Config): string {
+  const own = bootstrap.advertisedPeerUrls.map((url) => `${name}=${url.text}`).join(",");
+  return `Set --initial-cluster to name=URL pairs, separated by commas, in which no URL appears twice. By --name and --initial-advertise-peer-urls, this member's part is ${own}.`;
+}
+
+function findLostData(config: Config): string {
+  return `The cluster has seen this member run, but ${config.dataDir} holds no data. Check --data-dir, and that its volume is mounted. If the data is lost, ${replaceMember(config)}.`;
+}
+
+function lostDataLine(message: string, config: Config): LogLine {
+  return { level: "warn", message, fields: { advice: findLostData(config) } };
 }
 
 function remoteUrls(cluster: InitialCluster, local: string): readonly string[] {

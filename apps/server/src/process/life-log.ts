@@ -1,4 +1,5 @@
 import type { Logger, MemberId } from "@quorate/common";
+import type { MemberRecord } from "@quorate/datadir";
 import type { Config, ListenerPlan } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
 import { goArchitecture, productVersion, type Runtime, serverVersion } from "../config/usage.js";
@@ -60,6 +61,15 @@ export class LifeLog {
       "local-member-id": member.toString(16),
       advice:
         'Start the other members. If they are lost for good, save a snapshot with "quoratectl snapshot save", then restart this member once with --force-new-cluster.',
+    });
+  }
+
+  listedElsewhere({ id, peerURLs }: MemberRecord): void {
+    const advertised = this.#config.bootstrap.advertisedPeerUrls.map((url) => url.text);
+    this.#logger.warn("the cluster lists this member at other peer URLs than --initial-advertise-peer-urls", {
+      "listed-peer-urls": peerURLs,
+      "initial-advertise-peer-urls": advertised,
+      advice: `Other members dial the listed URLs. If this member has moved, run "quoratectl member update ${id.toString(16)} --peer-urls=${advertised.join(",")}".`,
     });
   }
 

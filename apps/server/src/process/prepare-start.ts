@@ -1,4 +1,6 @@
+import { existsSync, statSync } from "node:fs";
 import type { Identity, MemberRecord } from "@quorate/datadir";
+import { inspectDatabase } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory } from "@quorate/wal";
 import type { Config } from "../config/config.js";
 import { type Directories, directoriesOf, hasLog, prepareDirectories } from "./data-directory.js";
@@ -8,6 +10,9 @@ import { DiskRoom } from "./disk-room.js";
 import { type DiscoverPorts, discoverCluster } from "./discover-cluster.js";
 import type { AskUrl } from "./remote-cluster.js";
 import { writeLines } from "./life-log.js";
+import { guardRepeatedForce } from "./repeated-force.js";
+import type { ConfirmForce } from "../member/member-options.js";
+import { RecoverError } from "../member/recover-error.js";
 import type { StartFailure } from "../failure/start-failure.js";
 
 /** The ground on which a member starts. */
@@ -23,6 +28,7 @@ export type Prepared = Readonly<{
   /** A member of a cluster that exists: it begins with nothing, and waits for the leader. */
   isJoining: boolean;
   room: DiskRoom;
+  confirmForce: ConfirmForce;
   /** The members as far as they are known before the log tells. */
   known: readonly MemberRecord[];
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
@@ -50,14 +56,35 @@ export async function prepareStart(config: Config, ports: PreparePorts): Promise
   if (!isLines(made)) return made;
   writeLines(ports.logger, made);
   const lock = await lockDirectory(directories.member, ports, { reportedPath: directories.database });
+  try {
+    const prepared = await prepareLocked(config, { directories, lock }, ports);
+    if (prepared.kind === "failure") lock.release();
+    return prepared;
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+}
+
+async function prepareLocked(
+  config: Config,
+  { directories, lock }: Pick<Prepared, "directories" | "lock">,
+  ports: PreparePorts,
+): Promise<Prepared | StartFailure> {
   const isInitialised = hasLog(directories.log);
+  if (!isInitialised) refuseDatabaseWithoutLog(directories.database);
+  const timeoutMs = askBaseMs + config.raft.electionMs;
+  const confirmForce = guardRepeatedForce(
+    directories.member,
+    { isForced: config.bootstrap.forcesNewCluster },
+    { logger: ports.logger, ask: (url) => ports.askPeer(url, { timeoutMs, tls: ports.peerTls }) },
+  );
   const room = new DiskRoom([directories.member, directories.log], ports);
-  const ready = { kind: "prepared", directories, lock, room, isInitialised } as const;
+  const ready = { kind: "prepared", directories, lock, room, isInitialised, confirmForce } as const;
   const isJoining = !config.bootstrap.isNewCluster;
   // Whose log it is, and with whom, is in the log; others need not be asked, and may be down.
   const saidByLog = { ...ready, identity: undefined, isJoining, known: [] };
   if (isInitialised && isJoining) return saidByLog;
-  const timeoutMs = askBaseMs + config.raft.electionMs;
   const askAs = (serverName: string | undefined): AskUrl => {
     if (isInitialised) return neverAsk;
     const tls = ports.peerTls === undefined ? undefined : { ...ports.peerTls, serverName };
@@ -68,9 +95,17 @@ export async function prepareStart(config: Config, ports: PreparePorts): Promise
     writeLines(ports.logger, founding.lines);
     return { ...ready, identity: founding.identity, isJoining, known: founding.known, peerServerName };
   }
-  if (isInitialised) return saidByLog;
-  lock.release();
-  return founding;
+  return isInitialised ? saidByLog : founding;
+}
+
+/**
+ * Looks before a log is created: a new, empty one would stand in the way of the real one.
+ * @throws RecoverError; MvccError for a file that is no usable database.
+ */
+function refuseDatabaseWithoutLog(path: string): void {
+  if (!existsSync(path) || statSync(path).size === 0) return;
+  const applied = inspectDatabase(path).applied.index;
+  if (applied > 0) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: 0 });
 }
 
 const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));

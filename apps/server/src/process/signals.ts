@@ -64,3 +64,17 @@ export function stopOnSignals(
   };
   for (const { signal, run } of handlers) process.on(signal, run);
 }
+
+/**
+ * A start may wait for long: for a directory's lock, or for a discovery service. Signals end it by their default action, except in the first process of a
+ * container, which needs a handler for that.
+ * @returns a function that removes the handlers.
+ */
+export function endOnSignalsAsFirstProcess(process: SignalPort): () => void {
+  const handled = process.pid === 1 ? signals.filter((signal) => signal !== "SIGHUP" || !process.outlivesTerminal) : [];
+  const end = (): void => process.end(0);
+  for (const signal of handled) process.on(signal, end);
+  return () => {
+    for (const signal of handled) process.off(signal, end);
+  };
+}

@@ -51,7 +51,13 @@ describe("identifyDataDirectory", () => {
       kind: "failure",
       exitCode: 1,
       stderr: "",
-      lines: [{ level: "fatal", message: "invalid datadir; both member and proxy directories exist" }],
+      lines: [
+        {
+          level: "fatal",
+          message: "invalid datadir; both member and proxy directories exist",
+          fields: { advice: expect.stringContaining(join(path, "proxy")) },
+        },
+      ],
     });
   });
 
@@ -100,7 +106,11 @@ describe("prepareDirectories", () => {
       stderr: "",
       lines: [
         { level: "error", message: "bootstrap failed", fields: { error } },
-        { level: "fatal", message: "discovery failed", fields: { error } },
+        {
+          level: "fatal",
+          message: "discovery failed",
+          fields: { error, advice: expect.stringContaining("/proc/no/such") },
+        },
       ],
     });
   });
@@ -117,7 +127,11 @@ describe("prepareDirectories", () => {
           message: "failed to create a temporary WAL directory",
           fields: { "tmp-dir-path": "/proc/no/such.tmp", "dir-path": "/proc/no/such", error },
         },
-        { level: "panic", message: "failed to create WAL", fields: { error } },
+        {
+          level: "panic",
+          message: "failed to create WAL",
+          fields: { error, advice: expect.stringContaining("/proc/no/such") },
+        },
       ],
     });
   });

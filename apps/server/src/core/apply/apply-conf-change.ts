@@ -35,7 +35,8 @@ export function applyConfChange(
   return { kind: "done", reply: encodeMembersReply(header, membership, changes[0]), committed };
 }
 
-function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
+/** Makes a change for which `findMemberFault` has found no fault. */
+export function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
   if (change.kind === "add") return membership.put(writer, change.record);
   if (change.kind === "remove") return membership.remove(writer, change.id);
   const known = membership.get("record" in change ? change.record.id : change.id);

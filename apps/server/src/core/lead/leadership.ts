@@ -152,14 +152,14 @@ export class Leadership {
   }
 
   /** Hands leadership over. @param tell runs once, with the refusal if there is one. */
-  move(to: MemberId, tell: (fault?: Fault) => void): void {
+  move(to: MemberId, tell: (fault?: Fault) => void, timeoutMs = this.#options.limits.requestTimeoutMs): void {
     const { member, raft } = this.#parts;
     if (!this.isLeader) return tell({ code: "server/not-leader" });
     if (!raft.confState.voters.includes(to)) return tell({ code: "server/bad-leader-transferee" });
     if (to === member) return tell();
     const fields = { "local-member-id": hex(member), "current-leader-member-id": hex(member) };
     this.#logger.info("leadership transfer starting", { ...fields, "transferee-member-id": hex(to) });
-    const timer = this.#clock.after(this.#options.limits.requestTimeoutMs, () => {
+    const timer = this.#clock.after(timeoutMs, () => {
       this.#moves = this.#moves.filter((move) => move.timer !== timer);
       tell({ code: "server/timed-out-transfer" });
     });
@@ -191,9 +191,24 @@ export class Leadership {
     const to = this.#longestConnected();
     const fault = await new Promise<Fault | undefined>((resolve) => {
       if (to === undefined) resolve({ code: "server/unhealthy" });
-      else this.move(to, resolve);
+      else this.move(to, resolve, this.#handOverTimeoutMs());
     });
-    if (fault !== undefined) this.#logger.warn("leadership transfer failed", { ...fields, error: fault.code });
+    // A removed member cannot tell: the new leader does not write to it.
+    if (fault === undefined || (fault.code === "server/timed-out-transfer" && this.#isRemoved())) return;
+    this.#logger.warn("leadership transfer failed", { ...fields, error: fault.code });
+  }
+
+  /**
+   * Raft abandons a transfer after an election timeout, so waiting longer only delays the stop. A
+   * removed member has no vote to give: it stays only until its request has left.
+   */
+  #handOverTimeoutMs(): number {
+    const { raft } = this.#options;
+    return this.#isRemoved() ? 2 * raft.heartbeatMs : electionTimeoutMs(raft);
+  }
+
+  #isRemoved(): boolean {
+    return !this.#parts.raft.confState.voters.includes(this.#parts.member);
   }
 
   stop(): void {

@@ -30,6 +30,7 @@ export class Membership {
   readonly #removed = new Set<MemberId>();
   #assumed: readonly MemberRecord[];
   #parting: readonly MemberId[] = [];
+  #expelled: readonly MemberId[] = [];
   #clusterVersion: string | undefined;
   #downgrade: DowngradeJob | undefined;
 
@@ -80,7 +81,7 @@ export class Membership {
    */
   known(): readonly MemberRecord[] {
     const assumed = this.#assumed.filter(({ id }) => !this.#members.has(id) && !this.#removed.has(id));
-    return [...this.list(), ...assumed];
+    return [...this.list(), ...assumed].filter(({ id }) => !this.#expelled.includes(id));
   }
 
   /** The log has told of all members: the assumed ones are forgotten. */
@@ -103,9 +104,17 @@ export class Membership {
     this.#parting = members;
   }
 
+  /**
+   * Names the members that a forced start removes. They are gone at once, before their removal is
+   * applied: if they still have a leader, its entries would mix with those of the new cluster.
+   */
+  expel(members: readonly MemberId[]): void {
+    this.#expelled = members;
+  }
+
   /** True for a removed member that this one does not stay connected to. */
   isGone(id: MemberId): boolean {
-    return this.#removed.has(id) && !this.#parting.includes(id);
+    return this.#expelled.includes(id) || (this.#removed.has(id) && !this.#parting.includes(id));
   }
 
   put(writer: MembershipWriter, member: MemberRecord): void {

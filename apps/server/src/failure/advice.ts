@@ -1,0 +1,58 @@
+import type { Config } from "../config/config.js";
+
+/** What advice names of a member's settings. */
+export type AdvisedMember = Pick<Config, "name" | "dataDir" | "walDir"> &
+  Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls"> }>;
+
+/** A log that is left in its own directory would bring the old member back. */
+export function emptyDirectories({ dataDir, walDir }: AdvisedMember): string {
+  return `move the contents of ${dataDir}${walDir === undefined ? "" : ` and ${walDir}`} away`;
+}
+
+/** How a member with empty directories becomes part of a running cluster. */
+export function addMember({ name, bootstrap }: AdvisedMember): string {
+  const urls = bootstrap.advertisedPeerUrls.map(({ text }) => text).join(",");
+  return `run "quoratectl member add ${name} --peer-urls=${urls}", and start it with the settings that this prints`;
+}
+
+/** How a member whose data is lost gets a new identity and a new copy from the others. */
+export function replaceMember(member: AdvisedMember): string {
+  const remove = 'run "quoratectl member remove" with its ID from "quoratectl member list"';
+  return `replace member ${member.name}: ${remove}, ${emptyDirectories(member)}, ${addMember(member)}`;
+}
+
+/** Both ways out of lost data. @param condition when they apply, if something else is to be tried first. */
+export function replaceOrRestore(member: AdvisedMember, condition?: string): string {
+  return `${replaceWithQuorum(member, condition)} Without such a quorum, restore the latest snapshot into a new data directory with "quorateutl snapshot restore".`;
+}
+
+/** The same for a database that is sound while its log is not. */
+export function replaceOrSalvage(member: AdvisedMember, database: string, condition?: string): string {
+  return `${replaceWithQuorum(member, condition)} Without such a quorum, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir; the latest writes may be missing from it.`;
+}
+
+function replaceWithQuorum(member: AdvisedMember, condition: string | undefined): string {
+  return `If ${condition === undefined ? "" : `${condition} and `}the other members have a quorum, ${replaceMember(member)}.`;
+}
+
+/** What to do about a path on which a system call failed. @param reason the error's text, with its code or in Go's words. */
+export function repairPath(path: string, reason: string): string {
+  const [, step] = pathRepairs.find(([pattern]) => pattern.test(reason)) ?? [];
+  return `${step?.(path) ?? `Check that the volume of ${path} is mounted and healthy (see dmesg), and that the member's user can write to it`}, then start the member again.`;
+}
+
+const pathRepairs: readonly (readonly [RegExp, (path: string) => string])[] = [
+  [/EROFS|read-only file system/, (path) => `Mount the file system of ${path} read-write`],
+  [
+    /EACCES|EPERM|permission denied|not permitted|readonly database/,
+    (path) =>
+      `Make the member's user the owner of ${path} and of everything in it (chown -R), with read and write permission`,
+  ],
+  [/ENOSPC|EDQUOT|no space left|disk is full/, (path) => `Free space on the file system of ${path}, or enlarge it`],
+  [
+    /ENOTDIR|EEXIST|not a directory|file exists/,
+    (path) => `Move away the file or broken link that stands where ${path} needs a directory`,
+  ],
+  [/EISDIR|is a directory/, (path) => `Move away the directory that stands where a file of ${path} belongs`],
+  [/EMFILE|ENFILE|too many open files/, () => "Raise the limit of open files (LimitNOFILE= of the unit, or ulimit -n)"],
+];

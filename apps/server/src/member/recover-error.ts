@@ -1,0 +1,22 @@
+import { CodedError, type MemberId } from "@quorate/common";
+
+/** Why a data directory cannot be used. */
+export type RecoverFault =
+  /**
+   * The log has dropped what the database has not seen, and there is no received snapshot at
+   * `snapshot` to begin from.
+   */
+  | { code: "recover/database-behind-log"; applied: number; firstKept: number; snapshot: string; reason: string }
+  /** `lastKept` is 0 when there is no log at all. */
+  | { code: "recover/log-behind-database"; applied: number; lastKept: number }
+  /** The entry that the database applied last has another term in the log. */
+  | { code: "recover/log-of-other-database"; applied: number; appliedTerm: number; logTerm: number }
+  /** The database is damaged, and the log does not begin early enough to build it again. */
+  | { code: "recover/database-damaged"; path: string; reason: string }
+  /** The log was made for another member than the settings found, and has nothing in it yet. */
+  | { code: "recover/not-a-founder"; member: MemberId }
+  /** A new cluster cannot be forced from a member that was removed, or has not finished joining. */
+  | { code: "recover/not-a-member"; member: MemberId };
+
+/** The log and the database of a data directory do not belong together. */
+export class RecoverError extends CodedError<RecoverFault> {}

@@ -21,6 +21,7 @@ import { type CoreLoad, coreLoad } from "./insight/core-load.js";
 import { ChangeAnswers } from "./insight/change-answers.js";
 import { ChangeNotes } from "./insight/change-notes.js";
 import { Insight } from "./insight/insight.js";
+import { ChangeWitness } from "./insight/change-witness.js";
 import { KeepNotes } from "./insight/keep-notes.js";
 import { LeaveSlowDisk } from "./insight/leave-slow-disk.js";
 import { MemberConditions } from "./insight/member-condition.js";
@@ -114,6 +115,7 @@ export class MemberCore implements CoreLink {
   readonly #insight: Insight;
   readonly #changeNotes: ChangeNotes;
   readonly #keepNotes: KeepNotes;
+  readonly #witness: ChangeWitness;
   readonly #peers: Peers;
   readonly #logCompaction: LogCompaction;
   readonly #installSnapshot: InstallSnapshot;
@@ -213,7 +215,8 @@ export class MemberCore implements CoreLink {
     const leaveSlowDisk = new LeaveSlowDisk({ state, leadership, conditions }, options, ports);
     const notes = new ChangeNotes();
     const keepNotes = new KeepNotes(notes, ports);
-    const changes = new ChangeAnswers({ notes, keepNotes, others, questions });
+    const witness = new ChangeWitness({ raft, gate }, ports);
+    const changes = new ChangeAnswers({ state, notes, keepNotes, witness, others, questions }, ports);
     const insight = new Insight({ state, requests, headers, leadership, traces, changes, conditions }, options, ports);
 
     const milestones = new Milestones(
@@ -248,6 +251,7 @@ export class MemberCore implements CoreLink {
         spans,
         stages,
         notes,
+        witness,
         watches,
         spaceAlarm,
         logins,
@@ -303,6 +307,7 @@ export class MemberCore implements CoreLink {
     this.#insight = insight;
     this.#changeNotes = notes;
     this.#keepNotes = keepNotes;
+    this.#witness = witness;
     this.#peers = peers;
     this.#logCompaction = logCompaction;
     this.#installSnapshot = installSnapshot;
@@ -310,6 +315,7 @@ export class MemberCore implements CoreLink {
       leaseExpiry,
       watches,
       leadership,
+      witness,
       gate,
       reads,
       maintenance,
@@ -372,6 +378,7 @@ export class MemberCore implements CoreLink {
     this.#autoCompaction.start();
     this.#leaveSlowDisk.start();
     this.#keepNotes.start();
+    this.#witness.start();
     this.corruptionCheck.start();
   }
 

@@ -5,6 +5,7 @@ import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import { type ChangeNotes, endOfLease } from "../insight/change-notes.js";
+import type { ChangeWitness } from "../insight/change-witness.js";
 import type { FirstElection } from "../lead/first-election.js";
 import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
@@ -43,6 +44,7 @@ type ApplierParts = Readonly<{
   spans: ProposalSpans;
   stages: Stages;
   notes: ChangeNotes;
+  witness: ChangeWitness;
   watches: WatchStreams;
   spaceAlarm: SpaceAlarm;
   logins: Logins;
@@ -134,7 +136,7 @@ export class Applier {
   }
 
   #applyRequest(entry: Entry): void {
-    const { state, watches, ids, spans, stages, notes, spaceAlarm } = this.#parts;
+    const { state, watches, ids, spans, stages, notes, witness, spaceAlarm } = this.#parts;
     const { index, term } = entry;
     const { observe, clock } = this.#ports;
     const nowMs = clock.monotonicMs();
@@ -146,6 +148,7 @@ export class Applier {
     const isReplay = index <= this.#lastOfStart;
     const trace = span?.context;
     const context = { index, term, nowMs, isAwaited, identity, isReplay, trace };
+    const revisionBefore = state.mvcc.revision;
     const outcome = applyRequest(state, entry.data, view, context);
     const tookMs = clock.monotonicMs() - nowMs;
     observe.applied(view.field, tookMs / 1000, outcome.kind === "done");
@@ -165,10 +168,16 @@ export class Applier {
     if (ttlSeconds !== undefined) observe.leaseGranted?.(ttlSeconds);
     if (committed !== undefined && committed.changes.length > 0) {
       observe.changed(committed);
-      // What is applied again after a start was made at another time, which nobody has written down.
-      if (!isReplay) {
-        const client = isAwaited ? notes.clientOf(view.serial) : view.field === EntryField.leaseWork ? endOfLease : "";
-        notes.changed(committed.revision, clock.wallMs(), { user: identity?.user ?? "", client });
+      // What is applied after a start or while catching up was made at another time.
+      const wallMs = clock.wallMs();
+      if (!isReplay && witness.isTimely(term, nowMs + tookMs, wallMs)) {
+        const client = view.field === EntryField.leaseWork ? endOfLease : isAwaited ? notes.clientOf(view.serial) : "";
+        const by = { user: identity?.user ?? "", client };
+        notes.clockRead(nowMs + tookMs, wallMs);
+        // An entry that ends several leases makes a revision for each.
+        for (let revision = revisionBefore + 1; revision <= committed.revision; revision++) {
+          notes.changed(revision, wallMs, by);
+        }
       }
       if (span === undefined || watches.streamCount === 0) watches.publish(committed);
       else span.watch((delivered) => watches.publish(committed, delivered));

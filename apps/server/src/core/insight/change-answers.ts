@@ -1,75 +1,99 @@
+import type { Clock, MemberId } from "@quorate/common";
 import { ChangeNote as WireNote, ChangesRequest, ChangesResponse } from "@quorate/proto";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import type { MemberState } from "../state/replicated-state.js";
+import { agreedNotes } from "./change-agreement.js";
 import type { ChangeNotes } from "./change-notes.js";
+import type { ChangeWitness } from "./change-witness.js";
 import type { KeepNotes } from "./keep-notes.js";
 import type { Told } from "./trace-answers.js";
 
 const revisionsMax = 10_000;
 
 type ChangeAnswerParts = Readonly<{
+  state: Pick<MemberState, "mvcc">;
   notes: ChangeNotes;
   keepNotes: KeepNotes;
+  witness: ChangeWitness;
   others: OtherMembers;
   questions: PeerQuestions;
 }>;
 
+/** The answers of this member and of others, and which of the others gave one. */
+type Gathered = Readonly<{ answers: readonly ChangesResponse[]; heard: readonly MemberId[] }>;
+
 /** Tells when revisions were made, and by whom, from what all members have noted. */
 export class ChangeAnswers {
   readonly #parts: ChangeAnswerParts;
+  readonly #clock: Clock;
 
-  constructor(parts: ChangeAnswerParts) {
+  constructor(parts: ChangeAnswerParts, ports: { clock: Clock }) {
     this.#parts = parts;
+    this.#clock = ports.clock;
     parts.questions.register(PeerQuestion.changes, async (body) =>
       ChangesResponse.encode(this.#own(ChangesRequest.decode(body))),
     );
   }
 
   async tell(request: ChangesRequest): Promise<Told<ChangesResponse>> {
-    const { others } = this.#parts;
+    const { state, others, witness } = this.#parts;
+    const newest = request.atUs > 0n && (await witness.catchUp()) ? BigInt(state.mvcc.revision) : undefined;
     const asked = request.local ? [] : others.ids;
-    const told = await others.ask(PeerQuestion.changes, ChangesRequest.encode(request), ChangesResponse, {
-      members: asked,
-    });
-    const answers = [this.#own(request), ...told.map(({ answer }) => answer)];
-    const notes = new Map<bigint, WireNote>();
-    for (const note of answers.flatMap(({ changes }) => changes)) {
-      const known = notes.get(note.revision);
-      notes.set(note.revision, known === undefined ? note : merged(known, note));
-    }
-    const heard = new Set(told.map(({ member }) => member));
+    const gathered = await this.#gather(request, asked);
     return {
       answer: ChangesResponse.create({
-        changes: [...notes.values()],
-        revisionAt: BigInt(Math.max(...answers.map(({ revisionAt }) => Number(revisionAt)))),
-        silentMembers: asked.filter((id) => !heard.has(id)),
+        changes: [...agreedNotes(gathered.answers).values()],
+        revisionAt: await this.#verifiedRevision(request.atUs, gathered, newest),
+        silentMembers: asked.filter((id) => !gathered.heard.includes(id)),
+        nowUs: BigInt(Math.floor(this.#clock.wallMs())) * 1000n,
       }),
+    };
+  }
+
+  /**
+   * Each member names the last revision that it saw before the time, but it may have missed later
+   * ones. A revision was the newest only if the next one is known to be later, or does not exist.
+   * @param newest the newest revision of the cluster before the members were asked, if known.
+   * @returns 0n when that cannot be shown of any.
+   */
+  async #verifiedRevision(atUs: bigint, { answers, heard }: Gathered, newest: bigint | undefined): Promise<bigint> {
+    const candidates = [...new Set(answers.map(({ revisionAt }) => revisionAt))].filter((revision) => revision > 0n);
+    if (candidates.length === 0) return 0n;
+    const revisions = candidates.flatMap((revision) => [revision, revision + 1n]);
+    const notes = agreedNotes((await this.#gather(ChangesRequest.create({ revisions }), heard)).answers);
+    const wasNewest = (revision: bigint): boolean => {
+      const made = notes.get(revision);
+      if (made === undefined || made.timeUs > atUs) return false;
+      if (newest !== undefined && revision >= newest) return true;
+      return (notes.get(revision + 1n)?.timeUs ?? 0n) > atUs;
+    };
+    return candidates.find(wasNewest) ?? 0n;
+  }
+
+  async #gather(request: ChangesRequest, members: readonly MemberId[]): Promise<Gathered> {
+    const body = ChangesRequest.encode(request);
+    const told = await this.#parts.others.ask(PeerQuestion.changes, body, ChangesResponse, { members });
+    return {
+      answers: [this.#own(request), ...told.map(({ answer }) => answer)],
+      heard: told.map(({ member }) => member),
     };
   }
 
   #own({ revisions, atUs }: ChangesRequest): ChangesResponse {
     const { notes, keepNotes } = this.#parts;
-    let read: ChangeNotes | undefined;
-    const older = (): ChangeNotes => (read ??= keepNotes.read());
     const known = revisions
       .slice(0, revisionsMax)
       .map(Number)
-      .map((revision) => notes.find(revision) ?? older().find(revision));
+      .map((revision) => (revision >= notes.first ? notes : keepNotes.read()).find(revision));
     const changes = known
       .filter((note) => note !== undefined)
       .map(({ revision, timeMs, ...by }) =>
         WireNote.create({ ...by, revision: BigInt(revision), timeUs: BigInt(timeMs) * 1000n }),
       );
-    const atMs = Number(atUs / 1000n);
-    const revisionAt = atMs > 0 ? (notes.revisionAt(atMs) ?? older().revisionAt(atMs)) : undefined;
+    if (atUs <= 0n) return ChangesResponse.create({ changes });
+    notes.clockRead(this.#clock.monotonicMs(), this.#clock.wallMs());
+    const revisionAt = notes.revisionAt(Number(atUs / 1000n), keepNotes.read());
     return ChangesResponse.create({ changes, revisionAt: BigInt(revisionAt ?? 0) });
   }
-}
-
-/** Only the member that a client has asked knows the client. One that was away has seen the change later than the others. */
-function merged(one: WireNote, other: WireNote): WireNote {
-  const author = one.address === "" && one.program === "" ? other : one;
-  const { address, program } = author;
-  const timeUs = BigInt(Math.min(Number(one.timeUs), Number(other.timeUs)));
-  return { ...one, user: one.user || other.user, address, program, timeUs };
 }

@@ -27,6 +27,8 @@ const proposalsMax = 16_384;
 const runsMax = 131_072;
 const authorsMax = 4_096;
 const runMs = 1_000;
+/** The wall clock has jumped when it gains or loses this much against the monotonic one. */
+const jumpMinMs = 2_000;
 const nobody = 0;
 
 /**
@@ -37,7 +39,10 @@ const nobody = 0;
 export class ChangeNotes {
   readonly #serials = new Float64Array(proposalsMax);
   readonly #clients = new Array<string>(proposalsMax).fill("");
-  /** Where each run begins, when, and whose it is. A time of 0 stands for revisions about which nothing is known. */
+  /**
+   * Where each run begins, when, and whose it is. A time of 0 stands for revisions about which
+   * nothing is known, and a run without revisions for a jump of the clock.
+   */
   #revisions: number[] = [];
   #times: number[] = [];
   #authors: number[] = [];
@@ -49,6 +54,8 @@ export class ChangeNotes {
   readonly #names: string[] = ["\n\n"];
   /** Numbers of authors, by client and user. Putting both into one text would cost more than all the rest. */
   readonly #numbers = new Map<string, Map<string, number>>();
+  /** The wall clock minus the monotonic one, when they were last read. */
+  #offsetMs = Number.NaN;
   #lastUser = "";
   #lastClient = "";
   #lastNumber = nobody;
@@ -66,17 +73,30 @@ export class ChangeNotes {
     return this.#serials[at] === serial ? (this.#clients[at] as string) : "";
   }
 
+  /** The first revision that these notes cover; Infinity while there is none. */
+  get first(): number {
+    return this.#revisions[0] ?? Number.POSITIVE_INFINITY;
+  }
+
   /** A revision was made, now. Revisions that are left out stay unknown. */
   changed(revision: number, nowMs: number, by: { readonly user: string; readonly client: string }): void {
     if (this.#next !== 0 && revision !== this.#next) this.#begin(this.#next, 0, nobody);
     const timeMs = Math.floor(nowMs); // clocks tell parts of a millisecond
     const author = this.#numberOf(by.user, by.client);
     const last = this.#times.length - 1;
-    const sinceMs = timeMs - (this.#times[last] ?? 0);
-    const isSameTime = sinceMs >= 0 && sinceMs < runMs && last >= this.#unwritten;
-    const goesOn = isSameTime && revision === this.#next && this.#authors[last] === author;
+    const startMs = this.#times[last] ?? 0;
+    // A run ends with its second on the clock: that second is shown for all of its changes.
+    const isSameTime = timeMs >= startMs && Math.floor(timeMs / runMs) === Math.floor(startMs / runMs);
+    const goesOn = isSameTime && last >= this.#unwritten && revision === this.#next && this.#authors[last] === author;
     if (!goesOn) this.#begin(revision, timeMs, author);
     this.#next = revision + 1;
+  }
+
+  /** Takes both clocks at one moment, and marks the place when the wall clock has jumped. */
+  clockRead(monotonicMs: number, wallMs: number): void {
+    const offsetMs = wallMs - monotonicMs;
+    if (this.#next !== 0 && Math.abs(offsetMs - this.#offsetMs) > jumpMinMs) this.#begin(this.#next, 0, nobody);
+    this.#offsetMs = offsetMs;
   }
 
   find(revision: number): ChangeNote | undefined {
@@ -94,13 +114,36 @@ export class ChangeNotes {
     return { revision: revision as Revision, timeMs, user, address, program };
   }
 
-  /** The newest revision at a moment, to the second; undefined when the moment is older than what is known. */
-  revisionAt(timeMs: number): number | undefined {
-    for (let run = this.#times.length - 1; run >= 0; run--) {
-      const startMs = this.#times[run] as number;
-      if (startMs !== 0 && startMs <= timeMs) return (this.#revisions[run + 1] ?? this.#next) - 1;
+  /**
+   * The last revision that is known to have been made by a moment, to the second. Later ones that
+   * this member has missed may have been made by then, too.
+   * @param older the notes from before these.
+   * @returns undefined when the moment is older than what is known, or when a jump of the clock has
+   *   skipped or repeated it.
+   */
+  revisionAt(timeMs: number, older?: ChangeNotes): number | undefined {
+    const runs = [...(older === undefined ? [] : older.#runsBefore(this.first)), ...this.#runsBefore(Infinity)];
+    const found: number[] = [];
+    let reached: number | undefined;
+    for (const { first, end, startMs } of runs) {
+      if (first === end) reached = undefined;
+      else if (startMs === 0) continue;
+      else if (startMs <= timeMs) reached = end - 1;
+      else if (reached !== undefined) {
+        found.push(reached);
+        reached = undefined;
+      }
     }
-    return undefined;
+    if (reached !== undefined) found.push(reached);
+    return found.length === 1 ? found[0] : undefined;
+  }
+
+  *#runsBefore(limit: number): Generator<{ first: number; end: number; startMs: number }, void> {
+    for (const [run, first] of this.#revisions.entries()) {
+      if (first >= limit) return;
+      const end = Math.min(limit, this.#revisions[run + 1] ?? this.#next);
+      yield { first, end, startMs: this.#times[run] as number };
+    }
   }
 
   /** What was noted since the last call, for a file; undefined when that is nothing. */
@@ -122,6 +165,8 @@ export class ChangeNotes {
     const [first] = runs;
     // Between two lives of a member there may be changes that it has not seen happen.
     if (first !== undefined && this.#next !== 0 && first[0] > this.#next) this.#begin(this.#next, 0, nobody);
+    // Revisions that are made a second time belong to other data, put in the place of the former.
+    if (first !== undefined && first[0] < this.#next) this.#forgetFrom(first[0]);
     for (const [revision, timeMs, author] of runs) {
       const [user = "", ...client] = (names[author] ?? "").split("\n");
       this.#begin(revision, timeMs, this.#numberOf(user, client.join("\n")));
@@ -134,6 +179,13 @@ export class ChangeNotes {
     this.#revisions.push(revision);
     this.#times.push(timeMs);
     this.#authors.push(author);
+  }
+
+  #forgetFrom(revision: number): void {
+    const count = this.#revisions.findLastIndex((first) => first < revision) + 1;
+    this.#revisions.length = count;
+    this.#times.length = count;
+    this.#authors.length = count;
   }
 
   #forgetHalf(): void {
@@ -156,7 +208,7 @@ export class ChangeNotes {
   /** Thousands of programs on thousands of machines: those that come later are not told apart any more. */
   #add(user: string, client: string): number {
     if (this.#names.length >= authorsMax) return nobody;
-    const number = this.#names.push(`${user}\n${client === "" ? "\n" : client}`) - 1;
+    const number = this.#names.push(`${user.replaceAll("\n", "\\n")}\n${client === "" ? "\n" : client}`) - 1;
     const users = this.#numbers.get(client) ?? new Map<string, number>();
     this.#numbers.set(client, users.set(user, number));
     return number;

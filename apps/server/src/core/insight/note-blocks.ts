@@ -25,22 +25,35 @@ export function encodeBlock({ next, runs, names }: NoteBlock): Uint8Array {
   return out;
 }
 
-/** The blocks of a file, up to the first one that is cut off or damaged. */
+/** The blocks of a file. One that a crash or a full disk has cut off is skipped: more may follow it. */
 export function* decodeBlocks(file: Uint8Array): Generator<NoteBlock, void> {
-  for (let at = 0; at + headBytes <= file.length; ) {
-    const [found, next = 0, count = 0, textBytes = 0] = doublesOf(file, at, 4);
-    const textEnd = at + headBytes + Math.ceil(textBytes / 8) * 8;
-    const end = textEnd + count * runBytes;
-    if (found !== magic || !(end <= file.length)) return;
-    const numbers = doublesOf(file, textEnd, count * 3);
-    const names = readNames(file.subarray(at + headBytes, at + headBytes + textBytes));
-    if (names === undefined) return;
-    const runs = Array.from({ length: count }, (_one, run): Run => {
-      return [numbers[run * 3] ?? 0, numbers[run * 3 + 1] ?? 0, numbers[run * 3 + 2] ?? 0];
-    });
-    yield { next, runs, names };
-    at = end;
+  const bytes = Buffer.from(file.buffer, file.byteOffset, file.length);
+  const mark = new Uint8Array(Float64Array.of(magic).buffer);
+  for (let at = bytes.indexOf(mark); at >= 0 && at + headBytes <= file.length; ) {
+    const read = decodeBlock(file, at);
+    if (read !== undefined) yield read.block;
+    at = bytes.indexOf(mark, read?.end ?? at + 1);
   }
+}
+
+function decodeBlock(file: Uint8Array, at: number): { block: NoteBlock; end: number } | undefined {
+  const [, next = 0, count = 0, textBytes = 0] = doublesOf(file, at, 4);
+  const textEnd = at + headBytes + Math.ceil(textBytes / 8) * 8;
+  const end = textEnd + count * runBytes;
+  if (![next, count, textBytes].every(isCount) || end > file.length) return undefined;
+  const numbers = doublesOf(file, textEnd, count * 3);
+  const names = readNames(file.subarray(at + headBytes, at + headBytes + textBytes));
+  if (names === undefined) return undefined;
+  const runs = Array.from({ length: count }, (_one, run): Run => {
+    return [numbers[run * 3] ?? 0, numbers[run * 3 + 1] ?? 0, numbers[run * 3 + 2] ?? 0];
+  });
+  const isSound = (run: Run, index: number): boolean =>
+    run.every(isCount) && run[0] >= (runs[index - 1]?.[0] ?? 1) && run[0] <= next && names[run[2]] !== undefined;
+  return runs.every(isSound) ? { block: { next, runs, names }, end } : undefined;
+}
+
+function isCount(value: number): boolean {
+  return Number.isSafeInteger(value) && value >= 0;
 }
 
 function doublesOf(bytes: Uint8Array, at: number, count: number): Float64Array {
@@ -51,6 +64,6 @@ function readNames(text: Uint8Array): NoteBlock["names"] | undefined {
   try {
     return JSON.parse(Buffer.from(text).toString());
   } catch {
-    return undefined; // damaged: what stands behind it cannot be trusted either
+    return undefined; // damaged
   }
 }

@@ -18,6 +18,8 @@ const lifeBytes = 8;
 export interface WaitingRead {
   /** Of the client's request, by which `find` knows it. */
   readonly serial?: number;
+  /** No request depends on it, so its failure is not counted. */
+  readonly isBackground?: boolean;
   /** All that was committed when the read came is applied. */
   serve(): void;
   refuse(fault: Fault): void;
@@ -132,7 +134,7 @@ export class ReadGate {
   leaderChanged(): void {
     const unanswered = this.#waiting.filter(({ index }) => index === undefined).flatMap(({ reads }) => reads);
     this.#waiting = this.#waiting.filter(({ index }) => index !== undefined);
-    if (unanswered.length > 0) this.#observe.readIndexFailed();
+    if (unanswered.some((read) => read.isBackground !== true)) this.#observe.readIndexFailed();
     for (const read of unanswered) read.refuse({ code: "server/leader-changed" });
   }
 

@@ -35,6 +35,27 @@ describe("ChangeNotes", () => {
     expect([999, 1_000, 4_999, 6_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([undefined, 2, 2, 4]);
   });
 
+  it("does not count a change to the second before it", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_900, ann);
+    notes.changed(3, 2_100, ann);
+    expect([notes.revisionAt(2_000), notes.find(3)?.timeMs]).toEqual([2, 2_100]);
+  });
+
+  it("finds no revision at a time that the clock has shown twice", () => {
+    const notes = new ChangeNotes();
+    for (const [index, timeMs] of [10_000, 20_000, 30_000, 21_000, 40_000].entries()) {
+      notes.changed(2 + index, timeMs, ann);
+    }
+    expect([15_000, 25_000, 35_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([2, undefined, 5]);
+  });
+
+  it("does not take a line of a user's name for an address", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000, { ...ann, user: "ann\n10.0.0.8" });
+    expect(notes.find(2)).toMatchObject({ user: "ann\\n10.0.0.8", address: "10.0.0.7" });
+  });
+
   it("forgets the oldest when there are too many", () => {
     const notes = new ChangeNotes();
     for (let revision = 2; revision < 150_000; revision++) notes.changed(revision, revision * 1_000, ann);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { ChangeNotes, clientText } from "../../../src/core/insight/change-notes.js";
 import { KeepNotes } from "../../../src/core/insight/keep-notes.js";
+import { decodeBlocks } from "../../../src/core/insight/note-blocks.js";
 import { openNoteFile } from "../../../src/ports/note-file.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));
@@ -48,6 +49,30 @@ describe("KeepNotes", () => {
     keep(notes, path).stop();
     openNoteFile(path).appendNow(Uint8Array.of(1, 2, 3));
     expect(keep(notes, path).read().find(2)?.timeMs).toBe(1_000);
+  });
+
+  it("skips a block that is cut off anywhere, and reads what follows it", () => {
+    const notes = new ChangeNotes();
+    const [first, cut, last] = [2, 3, 4].map((revision) => {
+      notes.changed(revision, revision * 1_000, ann);
+      return notes.takeUnwritten() as Uint8Array;
+    }) as [Uint8Array, Uint8Array, Uint8Array];
+    for (let length = 0; length < cut.length - 8; length++) {
+      const blocks = [...decodeBlocks(Buffer.concat([first, cut.subarray(0, length), last]))];
+      expect(blocks.map(({ runs }) => runs)).toEqual([[[2, 2_000, 1]], [[4, 4_000, 1]]]);
+    }
+  });
+
+  it("forgets revisions that were made again", () => {
+    const path = join(directory, "again");
+    const former = new ChangeNotes();
+    for (const revision of [2, 3, 4]) former.changed(revision, revision * 1_000, ann);
+    keep(former, path).stop();
+    const later = new ChangeNotes();
+    later.changed(3, 9_000, bob);
+    keep(later, path).stop();
+    const read = keep(new ChangeNotes(), path).read();
+    expect([2, 3, 4].map((revision) => read.find(revision)?.timeMs)).toEqual([2_000, 9_000, undefined]);
   });
 
   it("keeps two files of 4 MiB at most", async () => {

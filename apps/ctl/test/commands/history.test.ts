@@ -12,7 +12,7 @@ import {
 import { describe, expect, it } from "vitest";
 import { authorText, timeText } from "../../src/commands/history/authors.js";
 import { diffValues } from "../../src/commands/history/text-diff.js";
-import { runFake } from "../fake-world.js";
+import { type FakeRun, runFake } from "../fake-world.js";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const pair = (key: string, value: string, modRevision: bigint, lease = 0n) =>
@@ -32,6 +32,10 @@ function range(message: Uint8Array): Uint8Array {
 /** Carries out what is asked for, but for the key `b`, which somebody else has changed. */
 function txn(message: Uint8Array): Uint8Array {
   const responses = TxnRequest.decode(message).success.map(({ request }) => {
+    if (request?.kind === "requestRange") {
+      const value = RangeResponse.decode(range(RangeRequest.encode(request.value)));
+      return { response: { kind: "responseRange" as const, value } };
+    }
     const inner = request?.kind === "requestTxn" ? request.value : TxnRequest.create({});
     const succeeded = Buffer.from(inner.compare[0]?.key ?? []).toString() !== "b";
     return { response: { kind: "responseTxn" as const, value: TxnResponse.create({ succeeded }) } };
@@ -45,6 +49,13 @@ const answers = {
   "/etcdserverpb.Lease/LeaseTimeToLive": () => LeaseTimeToLiveResponse.encode({ ID: 77n, TTL: -1n }),
 };
 
+function writesOf({ requests }: FakeRun): TxnRequest[] {
+  return requests
+    .filter(({ path }) => path.endsWith("/Txn"))
+    .map(({ message }) => TxnRequest.decode(message))
+    .filter(({ success }) => success[0]?.request?.kind === "requestTxn");
+}
+
 describe("restore", () => {
   it("guards each key by its last change, and names what it leaves alone", async () => {
     const run = await runFake(["restore", "--prefix", "", "--rev=5"], { answers });
@@ -57,10 +68,7 @@ describe("restore", () => {
       "",
     ]);
     expect(run.exitCode).toBe(1);
-    const sent = run.requests
-      .filter(({ path }) => path.endsWith("/Txn"))
-      .map(({ message }) => TxnRequest.decode(message));
-    const guards = sent[0]?.success.map(({ request }) =>
+    const guards = writesOf(run)[0]?.success.map(({ request }) =>
       request?.kind === "requestTxn" ? request.value.compare[0]?.targetUnion : undefined,
     );
     expect(guards).toEqual([7n, 8n, 9n].map((value) => ({ kind: "modRevision", value })));
@@ -68,13 +76,13 @@ describe("restore", () => {
 
   it("takes as many transactions as --max-txn-ops asks for", async () => {
     const run = await runFake(["restore", "--prefix", "", "--rev=5", "--max-txn-ops=2"], { answers });
-    expect(run.requests.filter(({ path }) => path.endsWith("/Txn"))).toHaveLength(3);
+    expect(writesOf(run)).toHaveLength(3);
     expect(run.stdout).toContain("1 restored, 1 deleted, 2 left as they are, in 3 transactions\n");
   });
 
   it("changes nothing with --dry-run", async () => {
     const run = await runFake(["restore", "--prefix", "", "--rev=5", "--dry-run"], { answers });
-    expect(run.requests.filter(({ path }) => path.endsWith("/Txn"))).toEqual([]);
+    expect(writesOf(run)).toEqual([]);
     expect(run.stdout).toContain("Nothing was changed. It would be: 2 restored, 1 deleted, 1 left as they are\n");
   });
 
@@ -103,6 +111,23 @@ describe("times", () => {
       expect(run.stdout).toContain("--- a  revision 5\n");
     });
   }
+
+  it("are refused when the member's clock is another one", async () => {
+    const changes = () => ChangesResponse.encode({ revisionAt: 5n, nowUs: 600_000_000n });
+    const run = await runFake(["restore", "--rev=5m ago", "a"], {
+      answers: { ...answers, "/quoratepb.Insight/Changes": changes },
+    });
+    expect(run.stderr).toBe("Error: the clocks of this machine and of the member differ by 600s: give a revision\n");
+    expect(writesOf(run)).toEqual([]);
+  });
+
+  it("may have no change between them", async () => {
+    const changes = () => ChangesResponse.encode({ revisionAt: 5n });
+    const run = await runFake(["log", "--rev=2h ago..1h ago", "a"], {
+      answers: { ...answers, "/quoratepb.Insight/Changes": changes },
+    });
+    expect(run).toMatchObject({ exitCode: 0, stdout: "", stderr: "" });
+  });
 
   it("are unknown to other servers", async () => {
     const run = await runFake(["diff", "--from=2h ago", "a"], { answers });
@@ -138,6 +163,8 @@ describe("arguments about the past", () => {
     ["log a --limit=0", "bad --limit 0, expecting a number from 1 to 100000"],
     ["diff a", "diff command needs --from, the revision to begin with"],
     ["restore a", "restore command needs --rev, the revision to go back to"],
+    ["diff a --from=2026-02-30", 'bad --from "2026-02-30", expecting a revision, "2h ago" or 2026-12-18T10:00'],
+    ["restore a --rev=2026-12-18", "bad --rev 2026-12-18: it is in the future (without a zone, a time is local time)"],
     ["restore a --rev=5 --max-txn-ops=1", "bad --max-txn-ops 1, expecting 2 or more"],
   ];
   for (const [line, message] of refused) {

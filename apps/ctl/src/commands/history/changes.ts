@@ -1,7 +1,9 @@
 import { ClientError, rpcs, type WatchEvent } from "@quorate/client";
-import type { KeyValue } from "@quorate/proto";
+import type { KeyValue, RangeResponse } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
 import type { World } from "../../world.js";
+import { PairReader } from "./pair-reader.js";
+import { isTooLarge } from "./request-size.js";
 import type { Subject } from "./subject.js";
 
 const pageKeys = 1_000n;
@@ -68,7 +70,7 @@ async function saysItTooEarly(session: Session): Promise<boolean> {
   return major === 3 && (minor < 4 || (minor === 4 && patch < 25) || (minor === 5 && patch < 8));
 }
 
-/** A key that was not written at the same revision last, seen from two revisions. Neither side has its value. */
+/** A key that was not written at the same revision last, seen from two revisions. */
 export type Difference = {
   readonly key: Uint8Array;
   readonly from: KeyValue | undefined;
@@ -78,8 +80,39 @@ export type Difference = {
 /** The revisions that are compared. */
 export type Sides = { readonly from: bigint; readonly to: bigint };
 
-/** What differs between two revisions, in the order of the keys. Values are not read, and keys a page at a time. @throws ClientError */
+/** What differs between two revisions, with values and leases, in the order of the keys. @throws ClientError */
 export async function* readDifferences(
+  session: Session,
+  subject: Subject,
+  sides: Sides,
+  timeoutMs: number,
+): AsyncGenerator<Difference, void> {
+  const reader = new PairReader(session, timeoutMs);
+  const page: Difference[] = [];
+  for await (const difference of readDifferentKeys(session, subject, sides, timeoutMs)) {
+    if (page.push(difference) >= pageKeys) yield* withValues(reader, page.splice(0), sides);
+  }
+  yield* withValues(reader, page, sides);
+}
+
+async function* withValues(
+  reader: PairReader,
+  differences: readonly Difference[],
+  sides: Sides,
+): AsyncGenerator<Difference, void> {
+  const pairs = reader.read(
+    differences.flatMap(({ key, from, to }) => [
+      ...(from === undefined ? [] : [{ key, revision: sides.from }]),
+      ...(to === undefined ? [] : [{ key, revision: sides.to }]),
+    ]),
+  );
+  for (const { key, from, to } of differences) {
+    yield { key, from: from && (await pairs.next()).value, to: to && (await pairs.next()).value };
+  }
+}
+
+/** The same without values, and with some servers without leases. */
+async function* readDifferentKeys(
   session: Session,
   subject: Subject,
   sides: Sides,
@@ -107,19 +140,17 @@ async function* keysAt(
 ): AsyncGenerator<KeyValue, undefined> {
   const request = { ...range, revision, limit: pageKeys, keysOnly: true };
   for (;;) {
-    const answer = await session.call(rpcs.range, request, { timeoutMs });
+    let answer: RangeResponse;
+    try {
+      answer = await session.client.call(rpcs.range, request, { timeoutMs });
+    } catch (error) {
+      if (request.limit === 1n || !isTooLarge(error)) throw error;
+      request.limit /= 2n;
+      continue;
+    }
     yield* answer.kvs;
     const last = answer.kvs.at(-1);
     if (!answer.more || last === undefined) return undefined;
     request.key = Buffer.concat([last.key, Buffer.of(0)]);
   }
-}
-
-/** A key with its value, as it was at a revision. @throws ClientError */
-export async function readPair(
-  session: Session,
-  key: Uint8Array,
-  { revision, timeoutMs }: { readonly revision: bigint; readonly timeoutMs: number },
-): Promise<KeyValue | undefined> {
-  return (await session.call(rpcs.range, { key, revision }, { timeoutMs })).kvs[0];
 }

@@ -2,9 +2,10 @@ import { KeyValue } from "@quorate/proto";
 import { defineCommand } from "../../frame/command.js";
 import type { FlagTable } from "../../frame/flag-table.js";
 import { type JsonValue, messageJson } from "../../output/json.js";
+import { hexId } from "../../output/pairs.js";
 import { readable } from "../../output/readable.js";
 import { badArguments } from "../message-forms.js";
-import { readDifferences, readPair } from "./changes.js";
+import { readDifferences } from "./changes.js";
 import { parseMoment, revisionOf } from "./moment.js";
 import { newestRevision } from "./revisions.js";
 import { readSubject } from "./subject.js";
@@ -31,21 +32,21 @@ came and went. With -w json there is one object for each key, with both values.`
     const end = context.flags.to === "" ? undefined : parseMoment("to", context.flags.to, context.world);
     const { timeoutMs } = context;
     const session = await context.connect();
-    const from = await revisionOf(session, start, timeoutMs);
-    const wanted = end && (await revisionOf(session, end, timeoutMs));
+    const from = await revisionOf(session, start, context);
+    const wanted = end && (await revisionOf(session, end, context));
     const newest = await newestRevision(session, subject, { revision: from, timeoutMs });
     if (wanted !== undefined) await newestRevision(session, subject, { revision: wanted, timeoutMs });
     const to = wanted ?? newest;
-    for await (const { key, ...sides } of readDifferences(session, subject, { from, to }, timeoutMs)) {
-      const left = sides.from && (await readPair(session, key, { revision: from, timeoutMs }));
-      const right = sides.to && (await readPair(session, key, { revision: to, timeoutMs }));
+    for await (const { key, from: left, to: right } of readDifferences(session, subject, { from, to }, timeoutMs)) {
       context.print({
         simple(page) {
           page.line(`--- ${left ? readable(key) : "(no key)"}  revision ${from}`);
           page.line(`+++ ${right ? readable(key) : "(no key)"}  revision ${to}`);
           const lines = diffValues(left?.value, right?.value);
           for (const line of lines) page.line(line);
-          if (lines.length === 0 && left && right) page.line("(written again with the same value)");
+          if (!left || !right) return;
+          if (left.lease !== right.lease) page.line(`(lease ${leaseText(left)} became ${leaseText(right)})`);
+          else if (lines.length === 0) page.line("(written again with the same value)");
         },
         json: () => ({ key: Buffer.from(key).toString("base64"), from: pairJson(left), to: pairJson(right) }),
       });
@@ -53,6 +54,10 @@ came and went. With -w json there is one object for each key, with both values.`
     return undefined;
   },
 });
+
+function leaseText({ lease }: KeyValue): string {
+  return lease === 0n ? "none" : hexId(lease);
+}
 
 function pairJson(pair: KeyValue | undefined): JsonValue {
   return pair === undefined ? null : messageJson(KeyValue.name, pair);

@@ -16,6 +16,8 @@ export type Step = {
   readonly key: Uint8Array;
   /** Its last change so far; 0n: it is not there. */
   readonly modRevision: bigint;
+  /** Its lease so far; 0n: it has none. */
+  readonly lease: bigint;
   /** undefined: the key is deleted. */
   readonly put: KeyValue | undefined;
 };
@@ -27,7 +29,7 @@ export type Step = {
  */
 export async function carryOut(session: Session, steps: readonly Step[], timeoutMs: number): Promise<boolean[]> {
   const success = steps.map((step): RequestOp => ({ request: { kind: "requestTxn", value: guarded(step) } }));
-  const { responses } = await session.call(rpcs.txn, { success }, { timeoutMs });
+  const { responses } = await session.client.call(rpcs.txn, { success }, { timeoutMs });
   return responses.map(({ response }) => response?.kind === "responseTxn" && response.value.succeeded);
 }
 

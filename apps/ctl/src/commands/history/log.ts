@@ -12,9 +12,10 @@ import type { JsonValue } from "../../output/json.js";
 import { readable, shortened } from "../../output/readable.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
-import { readChanges, readPair } from "./changes.js";
+import { readChanges } from "./changes.js";
 import { authorText, readAuthors, timeText } from "./authors.js";
 import { type Moment, parseMoment, revisionOf } from "./moment.js";
+import { PairReader } from "./pair-reader.js";
 import { compactedFailure, newestRevision } from "./revisions.js";
 import { readSubject, type Subject } from "./subject.js";
 
@@ -47,8 +48,8 @@ The whole value at a revision: get <key> --rev=<revision>`,
       throw badArguments(`bad --limit ${limit}, expecting a number from 1 to ${limitMax}`);
     const { timeoutMs } = context;
     const session = await context.connect();
-    const wanted = await resolve(session, moments, timeoutMs);
-    if (wanted.first !== undefined && wanted.last !== undefined && wanted.first > wanted.last) {
+    const wanted = await resolve(session, moments, context);
+    if (isReversed(moments, wanted)) {
       throw badArguments(`bad --rev ${context.flags.rev}: it ends before it begins`);
     }
     // Nothing may have happened since a time; a revision that is yet to come is a mistake.
@@ -120,11 +121,21 @@ function readMoments(text: string, world: World): Wanted {
 }
 
 /** The revisions between two moments. What was the newest at a time was made before it, so it does not belong to what came after. */
-async function resolve(session: Session, { first, last }: Wanted, timeoutMs: number) {
-  const from = first && (await revisionOf(session, first, timeoutMs));
-  const to = last && (await revisionOf(session, last, timeoutMs));
+async function resolve(session: Session, { first, last }: Wanted, context: CommandContext<typeof flags>) {
+  const from = first && (await revisionOf(session, first, context));
+  const to = last && (await revisionOf(session, last, context));
   const isSpan = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
   return { first: from !== undefined && isSpan ? from + 1n : from, last: to };
+}
+
+/** Between two times nothing may have happened: then there are no revisions, and that is no mistake. */
+function isReversed(
+  moments: Wanted,
+  { first, last }: { first: bigint | undefined; last: bigint | undefined },
+): boolean {
+  if (moments.first?.kind === "time" && moments.last?.kind === "time") return moments.first.atMs > moments.last.atMs;
+  if (first === undefined || last === undefined) return false;
+  return first > (moments.first?.kind === "time" ? last + 1n : last);
 }
 
 /** Reads the history. @returns the revision up to which it was compacted; 0n if it is whole or begins where it was asked to. */
@@ -143,7 +154,8 @@ async function gather(
   for (let first = options.first ?? 1n; first <= last; first = compacted + 1n) {
     try {
       for await (const event of readChanges(session, subject, { first, last }, context.world)) {
-        const { key, revision } = event;
+        const { revision } = event;
+        const key = Uint8Array.from(event.key); // a view would keep the whole response in memory
         if (event.type === "delete") history.add({ revision, what: "deleted", key, size: 0, start: new Uint8Array() });
         else history.add(rowOfPut(key, event.entry));
       }
@@ -179,11 +191,10 @@ async function lastChanges(
   if (limit === 0) return [];
   const sort = { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD };
   const request = { ...subject.range, ...sort, revision, limit: BigInt(limit), keysOnly: true };
+  const { kvs } = await session.call(rpcs.range, request, { timeoutMs });
   const rows: Row[] = [];
-  for (const { key } of (await session.call(rpcs.range, request, { timeoutMs })).kvs) {
-    // One by one: together the values could be of any size.
-    const pair = await readPair(session, key, { revision, timeoutMs });
-    if (pair !== undefined) rows.push(rowOfPut(key, pair));
+  for await (const pair of new PairReader(session, timeoutMs).read(kvs.map(({ key }) => ({ key, revision })))) {
+    rows.push(rowOfPut(Uint8Array.from(pair.key), pair));
   }
   return rows;
 }

@@ -1,4 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
+import type { ChangesResponse } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
@@ -10,6 +11,10 @@ import { badArguments } from "../message-forms.js";
 export type Moment =
   | { readonly kind: "revision"; readonly revision: bigint }
   | { readonly kind: "time"; readonly text: string; readonly atMs: number };
+
+/** A time is refused when the clocks differ by more than this, and by more than this share of its age. */
+const skewMinMs = 2_000;
+const skewShare = 0.01;
 
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -26,7 +31,7 @@ export function parseMoment(flag: string, text: string, world: Pick<World, "now"
   if (/^\d{4}-\d\d-\d\d(T\d|$)/.test(text)) {
     // A date alone would be read as the beginning of that day in Greenwich.
     const atMs = Date.parse(text.includes("T") ? text : `${text}T00:00`);
-    if (!Number.isNaN(atMs)) return { kind: "time", text, atMs };
+    if (!Number.isNaN(atMs) && isCalendarDay(text.slice(0, 10))) return { kind: "time", text, atMs };
   }
   try {
     const revision = parseInt64(text, 10);
@@ -37,20 +42,45 @@ export function parseMoment(flag: string, text: string, world: Pick<World, "now"
   throw badArguments(`bad --${flag} ${JSON.stringify(text)}, expecting a revision, "2h ago" or 2026-12-18T10:00`);
 }
 
-/** The revision of a moment. Times are known to Quorate only. @throws CommandFailure when nobody remembers; ClientError */
-export async function revisionOf(session: Session, moment: Moment, timeoutMs: number): Promise<bigint> {
+/** `Date` reads February 30 as a day in March. */
+function isCalendarDay(day: string): boolean {
+  return new Date(day).toISOString().startsWith(day);
+}
+
+/**
+ * The revision of a moment. Times are known to Quorate only.
+ * @throws CommandFailure when it is not known for certain; ClientError
+ */
+export async function revisionOf(
+  session: Session,
+  moment: Moment,
+  { timeoutMs, world }: { readonly timeoutMs: number; readonly world: Pick<World, "now"> },
+): Promise<bigint> {
   if (moment.kind === "revision") return moment.revision;
   const { text, atMs } = moment;
-  try {
-    const atUs = BigInt(Math.max(1, atMs)) * 1000n;
-    const { revisionAt } = await session.client.call(rpcs.changes, { atUs }, { timeoutMs });
-    if (revisionAt > 0n) return revisionAt;
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== "etcd/unimplemented") throw error;
-    throw new CommandFailure(ExitCode.Error, "this server does not know when revisions were made: give a revision");
+  const askedMs = world.now().getTime();
+  const { revisionAt, nowUs } = await askRevisionAt(session, atMs, timeoutMs);
+  const memberMs = Number(nowUs / 1000n);
+  // Earlier releases do not send their clock.
+  const skewMs = nowUs === 0n ? 0 : Math.max(askedMs - memberMs, memberMs - world.now().getTime());
+  if (skewMs > Math.max(skewMinMs, (askedMs - atMs) * skewShare)) {
+    throw refusal(`the clocks of this machine and of the member differ by ${Math.round(skewMs / 1000)}s`);
   }
-  throw new CommandFailure(
-    ExitCode.Error,
-    `no member remembers which revision was the newest at ${text}: give a revision`,
-  );
+  if (revisionAt > 0n) return revisionAt;
+  throw refusal(`no member remembers which revision was the newest at ${text}`);
+}
+
+async function askRevisionAt(session: Session, atMs: number, timeoutMs: number): Promise<ChangesResponse> {
+  try {
+    return await session.client.call(rpcs.changes, { atUs: BigInt(Math.max(1, atMs)) * 1000n }, { timeoutMs });
+  } catch (error) {
+    const code = error instanceof ClientError ? error.code : undefined;
+    if (code === "etcd/unimplemented") throw refusal("this server does not know when revisions were made");
+    if (code === "etcd/permission-denied") throw refusal("permission denied: looking up a time needs the root role");
+    throw error;
+  }
+}
+
+function refusal(why: string): CommandFailure {
+  return new CommandFailure(ExitCode.Error, `${why}: give a revision`);
 }

@@ -1,0 +1,51 @@
+import { ClientError, rpcs } from "@quorate/client";
+import type { Session } from "../../connection/session.js";
+
+/** With more leases than this, one list of all leases replaces a request for each. */
+const singleRequestsMax = 8;
+
+/** Which leases are alive. */
+export class LiveLeases {
+  readonly #session: Session;
+  readonly #timeoutMs: number;
+  readonly #known = new Map<bigint, boolean>();
+  #listed: ReadonlySet<bigint> | "denied" | undefined;
+
+  constructor(session: Session, timeoutMs: number) {
+    this.#session = session;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Of a lease that was looked up. */
+  isAlive(lease: bigint): boolean {
+    return this.#known.get(lease) ?? (typeof this.#listed === "object" && this.#listed.has(lease));
+  }
+
+  /** Looks up the leases that are not known yet. @throws ClientError */
+  async lookUp(leases: readonly bigint[]): Promise<void> {
+    const unknown = new Set(leases.filter((lease) => lease !== 0n && !this.#known.has(lease)));
+    if (this.#known.size + unknown.size > singleRequestsMax) this.#listed ??= await this.#list();
+    if (typeof this.#listed !== "object") await this.refresh([...unknown]);
+  }
+
+  /** Asks for each lease, all at once, whatever is known of it. @throws ClientError */
+  async refresh(leases: readonly bigint[]): Promise<void> {
+    const asked = [...new Set(leases)].filter((lease) => lease !== 0n);
+    await Promise.all(
+      asked.map(async (ID) => {
+        const { TTL } = await this.#session.call(rpcs.leaseTimeToLive, { ID }, { timeoutMs: this.#timeoutMs });
+        this.#known.set(ID, TTL >= 0n); // 0 is a lease in its last second
+      }),
+    );
+  }
+
+  async #list(): Promise<ReadonlySet<bigint> | "denied"> {
+    try {
+      const { leases } = await this.#session.client.call(rpcs.leaseLeases, {}, { timeoutMs: this.#timeoutMs });
+      return new Set(leases.map(({ ID }) => ID));
+    } catch (error) {
+      if (error instanceof ClientError && error.code === "etcd/permission-denied") return "denied";
+      throw error;
+    }
+  }
+}

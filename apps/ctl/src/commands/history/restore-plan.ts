@@ -1,0 +1,33 @@
+import type { KeyValue } from "@quorate/proto";
+import { hexId } from "../../output/pairs.js";
+import type { Difference } from "./changes.js";
+import type { Step } from "./guarded-steps.js";
+
+/** The write that undoes a difference; undefined when the key was only written again as it was. */
+export function stepFor({ key, from, to }: Difference): Step | undefined {
+  if (from !== undefined && to !== undefined && isSame(from, to)) return undefined;
+  return { key, modRevision: from?.modRevision ?? 0n, lease: from?.lease ?? 0n, put: to };
+}
+
+function isSame(one: KeyValue, other: KeyValue): boolean {
+  return one.lease === other.lease && Buffer.compare(one.value, other.value) === 0;
+}
+
+/**
+ * Why a step must not be carried out, if so. The existence of a key with a lease says that a client
+ * holds a lock, leads or is registered. Deleting the key gives the lock to a second client, and
+ * creating it again blocks all others in the name of a client that has released it.
+ */
+export function objectionTo(
+  { lease, put }: Step,
+  options: { readonly includesLeased: boolean; isAlive(lease: bigint): boolean },
+): string | undefined {
+  const wanted = put?.lease ?? 0n;
+  if (lease === wanted) return undefined;
+  if (lease !== 0n && !options.includesLeased) return `it is held by lease ${hexId(lease)} (see --include-leased)`;
+  if (wanted === 0n) return undefined;
+  if (!options.isAlive(wanted)) return leaseEnded;
+  return options.includesLeased ? undefined : `it would be attached to lease ${hexId(wanted)} (see --include-leased)`;
+}
+
+export const leaseEnded = "its lease has ended";

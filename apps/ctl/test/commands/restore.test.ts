@@ -1,0 +1,205 @@
+import type { CallFailure } from "@quorate/client";
+import {
+  KeyValue,
+  LeaseLeasesResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import { runFake } from "../fake-world.js";
+
+const pair = (key: string, modRevision: bigint, lease = 0n, value = `at ${modRevision}`) =>
+  KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision, lease });
+const many = (count: number, make: (key: string, index: number) => KeyValue) =>
+  Array.from({ length: count }, (_one, index) => make(`k${String(index).padStart(5, "0")}`, index));
+const refusal = (status: number, message: string): CallFailure => ({ status, message, wasSent: true });
+
+type Scene = {
+  /** The keys at revision 5, and now, at 9; sorted. */
+  readonly past: readonly KeyValue[];
+  readonly present?: readonly KeyValue[];
+  readonly isAlive?: (lease: bigint) => boolean;
+  /** Sees each transaction with the number of writing ones that were applied before it. */
+  readonly refuse?: (txn: {
+    operations: number;
+    bytes: number;
+    isWrite: boolean;
+    applied: number;
+  }) => CallFailure | false;
+};
+
+/** Runs a command against a member that, like etcd's index, leaves leases out of ranges without values. */
+async function runOn({ past, present = [], isAlive = () => true, refuse }: Scene, line = "restore --rev=5") {
+  const written: string[] = [];
+  let applied = 0;
+  const range = ({ key, rangeEnd, revision, limit, keysOnly }: RangeRequest) => {
+    const all = (revision === 5n ? past : present).filter((one) =>
+      rangeEnd.length > 0 ? Buffer.compare(one.key, key) >= 0 : Buffer.compare(one.key, key) === 0,
+    );
+    const page = limit > 0n ? all.slice(0, Number(limit)) : all;
+    const kvs = keysOnly ? page.map(({ key, modRevision }) => KeyValue.create({ key, modRevision })) : page;
+    const header = { clusterId: 1n, memberId: 1n, revision: 9n, raftTerm: 1n };
+    return RangeResponse.create({ header, kvs, more: page.length < all.length });
+  };
+  const txn = (message: Uint8Array) => {
+    const { success } = TxnRequest.decode(message);
+    const isWrite = success[0]?.request?.kind === "requestTxn";
+    const refused = refuse?.({ operations: success.length + Number(isWrite), bytes: message.length, isWrite, applied });
+    if (refused) return refused;
+    if (isWrite) applied += 1;
+    const responses = success.map(({ request }) => {
+      if (request?.kind === "requestRange") {
+        return { response: { kind: "responseRange" as const, value: range(request.value) } };
+      }
+      if (request?.kind === "requestTxn") written.push(Buffer.from(request.value.compare[0]?.key ?? []).toString());
+      return { response: { kind: "responseTxn" as const, value: TxnResponse.create({ succeeded: true }) } };
+    });
+    return TxnResponse.encode({ succeeded: true, responses });
+  };
+  const run = await runFake([...line.split(" "), "--prefix", ""], {
+    answers: {
+      "/etcdserverpb.KV/Range": (message) => RangeResponse.encode(range(RangeRequest.decode(message))),
+      "/etcdserverpb.KV/Txn": txn,
+      "/etcdserverpb.Lease/LeaseTimeToLive": (message) =>
+        LeaseTimeToLiveResponse.encode({ TTL: isAlive(LeaseTimeToLiveRequest.decode(message).ID) ? 0n : -1n }),
+      "/etcdserverpb.Lease/LeaseLeases": () =>
+        LeaseLeasesResponse.encode({
+          leases: past.map(({ lease }) => ({ ID: lease })).filter(({ ID }) => isAlive(ID)),
+        }),
+    },
+  });
+  return { ...run, written, totals: run.stdout.trimEnd().split("\n").at(-1) };
+}
+
+describe("restore and leases", () => {
+  const scene: Scene = {
+    past: [
+      pair("attach", 3n, 1n),
+      pair("detach", 3n),
+      pair("ended", 3n, 7n),
+      pair("move", 3n, 1n),
+      pair("released", 3n, 1n),
+      pair("value", 3n, 2n),
+    ],
+    present: [
+      pair("attach", 8n),
+      pair("detach", 8n, 2n),
+      pair("lock", 8n, 2n),
+      pair("move", 8n, 2n),
+      pair("value", 8n, 2n),
+    ],
+    isAlive: (lease) => lease !== 7n,
+  };
+
+  it("changes no key's lease or existence while that lease lives", async () => {
+    const run = await runOn(scene);
+    expect(run.stdout.replaceAll(" (see --include-leased)", "").split("\n")).toEqual([
+      "left      attach: it would be attached to lease 0000000000000001",
+      "left      detach: it is held by lease 0000000000000002",
+      "left      ended: its lease has ended",
+      "left      lock: it is held by lease 0000000000000002",
+      "left      move: it is held by lease 0000000000000002",
+      "left      released: it would be attached to lease 0000000000000001",
+      "restored  value",
+      "1 restored, 0 deleted, 6 left as they are",
+      "",
+    ]);
+    expect([run.written, run.exitCode]).toEqual([["value"], 1]);
+  });
+
+  it("does so with --include-leased", async () => {
+    const run = await runOn(scene, "restore --rev=5 --include-leased");
+    expect(run.written).toEqual(["attach", "detach", "lock", "move", "released", "value"]);
+  });
+
+  it("goes on without a key whose lease ends before the write", async () => {
+    let hasEnded = false;
+    const run = await runOn({
+      past: [pair("a", 3n, 1n), pair("b", 3n)],
+      present: [pair("a", 8n, 1n)],
+      isAlive: () => !hasEnded,
+      refuse({ isWrite }) {
+        if (!isWrite || hasEnded) return false;
+        hasEnded = true;
+        return refusal(5, "etcdserver: requested lease not found");
+      },
+    });
+    expect([run.written, run.totals]).toEqual([["b"], "1 restored, 0 deleted, 1 left as they are"]);
+  });
+
+  it("is shown by diff when only the lease differs", async () => {
+    const run = await runOn({ past: [pair("a", 3n, 0n, "v")], present: [pair("a", 8n, 2n, "v")] }, "diff --from=5");
+    expect(run.totals).toBe("(lease none became 0000000000000002)");
+  });
+});
+
+describe("many keys", () => {
+  const past = many(1_200, (key, index) => pair(key, 3n, BigInt(index + 1)));
+
+  for (const line of ["restore --rev=5 --include-leased", "diff --from=5"]) {
+    it(`take few requests, also with a lease each: ${line}`, async () => {
+      const run = await runOn({ past }, line);
+      expect(run.stdout.match(/^(restored|---) /gm)).toHaveLength(1_200);
+      expect(run.requests.length).toBeLessThan(35);
+    });
+  }
+
+  it("are restored when the member allows fewer operations or bytes than by default", async () => {
+    const run = await runOn({
+      past: [pair("huge", 3n, 0n, "v".repeat(5_000)), ...many(300, (key) => pair(key, 3n, 0n, "v".repeat(600)))],
+      refuse: ({ operations, bytes }) =>
+        (operations > 10 && refusal(3, "etcdserver: too many operations in txn request")) ||
+        (bytes > 4_000 && refusal(3, "etcdserver: request is too large")),
+    });
+    expect(new Set(run.written).size).toBe(300);
+    expect(run.stdout).toContain(
+      "left      huge: it does not fit into a transaction: etcdserver: request is too large\n",
+    );
+  });
+});
+
+describe("a restore that fails", () => {
+  const past = many(1_100, (key) => pair(key, 3n));
+  const again = "the restore is incomplete: continue with --rev=5, or undo it with --rev=9";
+  const cases: [string, NonNullable<Scene["refuse"]>, string, string][] = [
+    [
+      "at once",
+      ({ isWrite }) => isWrite && refusal(7, "etcdserver: permission denied"),
+      "0 restored, 0 deleted, 0 left as they are",
+      "etcdserver: permission denied; nothing was changed",
+    ],
+    [
+      "for a permission",
+      ({ isWrite, applied }) => isWrite && applied === 1 && refusal(7, "etcdserver: permission denied"),
+      "127 restored, 0 deleted, 0 left as they are",
+      `etcdserver: permission denied; ${again}`,
+    ],
+    [
+      "without a response",
+      ({ isWrite, applied }) => isWrite && applied === 1 && refusal(14, "etcdserver: request timed out"),
+      "127 restored, 0 deleted, 0 left as they are, 127 unknown",
+      `etcdserver: request timed out; ${again}`,
+    ],
+    [
+      "for a compaction",
+      ({ isWrite, applied }) =>
+        !isWrite && applied > 0 && refusal(11, "etcdserver: mvcc: required revision has been compacted"),
+      "127 restored, 0 deleted, 0 left as they are",
+      "revision 5 was compacted during the restore; the restore is incomplete",
+    ],
+  ];
+  for (const [name, refuse, totals, error] of cases) {
+    it(`says what was done: ${name}`, async () => {
+      const run = await runOn({ past, refuse });
+      expect(run).toMatchObject({
+        exitCode: 1,
+        totals: `Stopped before the end. ${totals}`,
+        stderr: `Error: ${error}\n`,
+      });
+    });
+  }
+});

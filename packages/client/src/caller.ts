@@ -49,6 +49,13 @@ type Attempts = {
 };
 
 const apiVersion = "3.7";
+/** A token that is refused although it is new will be refused again. */
+const tokenRenewalsMax = 2;
+/** Any change of users or roles overtakes the requests in flight, however often it happens. */
+const oldRevisionRepeatsMax = 100;
+const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
+/** With less time left than this, a member's "deadline exceeded" is about the call's own deadline. */
+const ownDeadlineMs = 1_000;
 
 /** Carries out calls with one answer: picks endpoints, repeats what may be repeated, keeps the token fresh. */
 export class Caller {
@@ -129,9 +136,25 @@ export class Caller {
     return metadata;
   }
 
+  /**
+   * Whether a request that was refused for its authentication, and so has done nothing, is worth
+   * sending again: with a new token, or as it is when a certificate names the user.
+   * @param repeats how often it has been sent again for this reason.
+   */
+  mayAuthenticateAgain(error: ClientError, repeats: number, options: Pick<CallOptions, "metadata">): boolean {
+    const { tokens } = this.ports;
+    if (error.code !== "etcd/auth-revision-old") {
+      return isTokenRefusal(error) && tokens.canRenew && repeats < tokenRenewalsMax;
+    }
+    // The old revision of a JWT is part of it. A proxy passes the tokens of its clients as metadata.
+    const token = tokens.current ?? options.metadata?.token ?? options.metadata?.authorization;
+    return (tokens.canRenew || token === undefined) && repeats < oldRevisionRepeatsMax;
+  }
+
   async #attempt(attempts: Attempts, message: Uint8Array, withToken: boolean): Promise<Uint8Array> {
     const { endpoints, tokens } = this.ports;
     let renewals = 0;
+    let overtaken = 0;
     let unknowing = 0;
     let last: Connection | undefined;
     for (let attempt = 1; ; attempt += 1) {
@@ -146,16 +169,18 @@ export class Caller {
         return outcome.message;
       }
       const error = this.#errorOf(attempts, outcome, connection);
-      if (withToken && tokens.canRenew && isTokenRefusal(error) && renewals < 2) {
-        renewals += 1;
+      const isOvertaken = error.code === "etcd/auth-revision-old";
+      if (withToken && this.mayAuthenticateAgain(error, isOvertaken ? overtaken : renewals, attempts.options)) {
         tokens.refused(token);
+        if (!isOvertaken) renewals += 1;
+        else await this.#backOff(attempts, { attempt: ++overtaken, backoff: oldRevisionBackoff }, error);
         continue;
       }
       if (mayPass(error, true)) endpoints.failed(connection, error.message);
       const others = attempts.options.endpoint === undefined ? endpoints.size : 1;
       if (error.code === "etcd/unimplemented") unknowing += 1;
       if (mayKnowElsewhere(error, unknowing, others) && !attempts.mayHaveRun) continue;
-      await this.#waitOrThrow(attempts, attempt, error);
+      await this.#waitOrThrow(attempts, attempt - overtaken, error);
     }
   }
 
@@ -212,9 +237,18 @@ export class Caller {
 
   /** Returns when the call may be tried once more. */
   async #waitOrThrow(attempts: Attempts, attempt: number, error: ClientError): Promise<void> {
-    const { clock, random } = this.ports;
     if (!this.#mayRepeat(attempts, error) || attempt >= this.#options.attemptsMax) throw error;
-    const waitMs = backoffMs(this.#options.retryBackoff, attempt, random());
+    await this.#backOff(attempts, { attempt, backoff: this.#options.retryBackoff }, error);
+  }
+
+  /** Waits before the next attempt. @throws ClientError when the call ends before that. */
+  async #backOff(
+    attempts: Attempts,
+    { attempt, backoff }: { readonly attempt: number; readonly backoff: Backoff },
+    error: ClientError,
+  ): Promise<void> {
+    const { clock, random } = this.ports;
+    const waitMs = backoffMs(backoff, attempt, random());
     if (clock.nowMs() + waitMs >= attempts.deadlineMs) {
       throw new ClientError({
         ...partsOf(error),
@@ -232,6 +266,7 @@ export class Caller {
 
   #mayRepeat(attempts: Attempts, error: ClientError): boolean {
     const others = attempts.options.endpoint === undefined && this.ports.endpoints.size > 1;
+    if (attempts.effect === "read" && this.#wasEndedRemotely(attempts, error)) return true;
     if (!mayPass(error, others)) return false;
     if (attempts.effect === "read") return true;
     switch (attempts.options.retryWrites ?? this.#options.retryWrites) {
@@ -242,6 +277,12 @@ export class Caller {
       case "unsent":
         return !attempts.mayHaveRun;
     }
+  }
+
+  /** A member that stops, or a proxy on the way, has cancelled the call or run out of its own time. */
+  #wasEndedRemotely({ deadlineMs }: Attempts, error: ClientError): boolean {
+    if (error.code === "etcd/canceled") return true;
+    return error.code === "client/deadline" && deadlineMs - this.ports.clock.nowMs() > ownDeadlineMs;
   }
 }
 

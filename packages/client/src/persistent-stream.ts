@@ -1,7 +1,7 @@
 import type { Span } from "@opentelemetry/api";
 import type { StreamOptions } from "./call-options.js";
 import type { Caller } from "./caller.js";
-import { ClientError, errorOfFailure, isTokenRefusal, mayKnowElsewhere, mayPass } from "./client-error.js";
+import { ClientError, errorOfFailure, mayKnowElsewhere, mayPass } from "./client-error.js";
 import { backoffMs } from "./clock.js";
 import type { Connection } from "./endpoint-set.js";
 import { StatusCode } from "./status-code.js";
@@ -17,7 +17,6 @@ export interface PersistentStreamHooks {
   onBroken(error: ClientError, isFinal: boolean): void;
 }
 
-const renewalsMax = 2;
 /** A stream on which nothing has come for so long after it was opened is given up. */
 const firstAnswerMs = 10_000;
 
@@ -155,7 +154,7 @@ export class PersistentStream {
         !mayPass(error, size > 1) &&
         !mayKnowElsewhere(error, this.#failures + 1, size)) ||
       error.code === "client/bad-endpoint";
-    if (isTokenRefusal(error) && tokens.canRenew && this.#renewals < renewalsMax) {
+    if (this.#caller.mayAuthenticateAgain(error, this.#renewals, this.#options)) {
       this.#renewals += 1;
       tokens.refused(live?.token);
       isFinal = false;

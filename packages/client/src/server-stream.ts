@@ -8,9 +8,9 @@ import {
   errorOfFailure,
   isTokenRefusal,
   mayKnowElsewhere,
+  mayPass,
 } from "./client-error.js";
 import { boundedMs, pause } from "./clock.js";
-import { StatusCode } from "./status-code.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
@@ -32,6 +32,7 @@ export async function* readStream(
   options: StreamOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const { clock, endpoints, random, tokens } = caller.ports;
+  let renewals = 0;
   for (let attempt = 1; ; attempt += 1) {
     if (caller.isClosed) throw closedError();
     if (!tokens.isReady) await tokens.fetch();
@@ -43,10 +44,15 @@ export async function* readStream(
       }
       return;
     } catch (error) {
-      if (isBegun || !(error instanceof ClientError) || attempt >= attemptsMax) throw error;
-      if (isTokenRefusal(error) && tokens.canRenew) continue;
-      if (mayKnowElsewhere(error, attempt, options.endpoint === undefined ? endpoints.size : 1)) continue;
-      if (error.status !== StatusCode.Unavailable) throw error;
+      if (isBegun || !(error instanceof ClientError)) throw error;
+      if (caller.mayAuthenticateAgain(error, renewals, options)) {
+        renewals += 1;
+        continue;
+      }
+      const size = options.endpoint === undefined ? endpoints.size : 1;
+      if (attempt - renewals >= Math.max(attemptsMax, size)) throw error;
+      if (mayKnowElsewhere(error, attempt, size)) continue;
+      if (!mayPass(error, size > 1)) throw error;
       await pause(clock, 50 * attempt * (1 - random() / 2), options.signal);
       if (options.signal?.aborted === true) throw abortedError(options.signal, { method: request.path }, false);
     }
@@ -86,7 +92,7 @@ function openOnce(
       const place = { method: request.path, endpoint: connection.endpoint.url };
       const error = streamError(caller, failure, options, place);
       if (error === undefined) endpoints.succeeded(connection);
-      else if (error.status === StatusCode.Unavailable) endpoints.failed(connection, error.message);
+      else if (mayPass(error, true)) endpoints.failed(connection, error.message);
       if (error !== undefined && isTokenRefusal(error)) tokens.refused(token);
       endCall(span, queue.isOver ? undefined : error);
       queue.finish(error);

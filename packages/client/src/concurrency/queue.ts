@@ -1,9 +1,13 @@
-import { abortedError, ClientError } from "../client-error.js";
+import { abortedError, ClientError, type ErrorCode } from "../client-error.js";
+import { pause } from "../clock.js";
 import { bytes, type Bytes, prefixed, text, toBytes } from "../codec.js";
 import type { Leases } from "../lease/leases.js";
 import { Keyspace, type KeyspacePorts } from "../kv/keyspace.js";
 import { commitTxn } from "../kv/txn.js";
 import { prefix } from "../span.js";
+
+const guardAgainMs = 1_000;
+const endsGuard: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
 
 /** What lines of waiters need of their client. */
 export type LinePorts = KeyspacePorts & { readonly leases: Leases };
@@ -87,11 +91,16 @@ export class WaitingLine {
 
   async #waitUntilGone(place: Place, since: bigint, signal: AbortSignal): Promise<void> {
     for (let revision = since; ; ) {
-      await this.#waitForDeletion(place.key, revision + 1n, signal);
-      // The watch also ends when what happened since was compacted away.
-      const { entries, header } = await this.space.read(place.key, { signal, keysOnly: true });
-      if (entries[0]?.createRevision !== place.createRevision) return;
-      revision = header.revision;
+      try {
+        if (await this.#waitForDeletion(place.key, revision + 1n, signal)) return;
+        const { entries, header } = await this.space.read(place.key, { signal, keysOnly: true });
+        if (entries[0]?.createRevision !== place.createRevision) return;
+        revision = header.revision;
+      } catch (error) {
+        if (!(error instanceof ClientError) || signal.aborted || endsGuard.has(error.code)) throw error;
+        // The lease may outlive this failure, and the key must be watched for as long.
+        await pause(this.#ports.caller.ports.clock, guardAgainMs, signal);
+      }
     }
   }
 
@@ -102,10 +111,12 @@ export class WaitingLine {
     await commitTxn(this.#ports.caller, { if: [isMine], success: [op.delete(place.key)] }, { retryWrites: "always" });
   }
 
-  async #waitForDeletion(key: string, startRevision: bigint, signal: AbortSignal): Promise<void> {
-    const watch = this.space.watch(key, { startRevision, only: "delete", signal });
+  /** @returns false when the history that would tell has been compacted. */
+  async #waitForDeletion(key: string, startRevision: bigint, signal: AbortSignal): Promise<boolean> {
+    // A member that is cut off from the leader would stay silent about the deletion.
+    const watch = this.space.watch(key, { startRevision, only: "delete", signal, hasLeader: true });
     try {
-      for await (const _deletion of watch) return;
+      for await (const _deletion of watch) return true;
     } catch (error) {
       // What happened since was compacted away: look at the line again.
       if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
@@ -113,6 +124,7 @@ export class WaitingLine {
       watch.cancel();
     }
     if (signal.aborted) throw abortedError(signal, {}, false);
+    return false;
   }
 }
 
@@ -122,5 +134,8 @@ export function keyOf(lease: bigint): string {
 }
 
 function sessionOver(key: string): ClientError {
-  return new ClientError({ code: "client/lock-lost", message: `the key "${key}" is gone: its lease has ended` });
+  return new ClientError({
+    code: "client/lock-lost",
+    message: `the key "${key}" is gone: it was deleted, or its lease has ended`,
+  });
 }

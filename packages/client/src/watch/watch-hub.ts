@@ -1,7 +1,7 @@
 import { type Event, ProtoError, WatchRequest, WatchResponse } from "@quorate/proto";
 import type { StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
-import { ClientError, errorOfReason, isTokenRefusal } from "../client-error.js";
+import { ClientError, errorOfReason } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { PersistentStream } from "../persistent-stream.js";
 import { streamPaths } from "../rpc.js";
@@ -15,6 +15,7 @@ const compactedText = "etcdserver: mvcc: required revision has been compacted";
  */
 export class WatchHub {
   readonly #caller: Caller;
+  readonly #options: StreamOptions;
   readonly #stream: PersistentStream;
   readonly #watchers = new Set<Watcher>();
   /** Created on this stream and not answered yet. Members answer in order. */
@@ -24,6 +25,7 @@ export class WatchHub {
 
   constructor(caller: Caller, options: StreamOptions) {
     this.#caller = caller;
+    this.#options = options;
     this.#stream = new PersistentStream(caller, streamPaths.watch, options, {
       onOpen: () => this.#createAll(),
       onMessage: (message) => this.#receive(message),
@@ -184,7 +186,7 @@ export class WatchHub {
     const header = headerOf(response);
     const place = { method: streamPaths.watch, endpoint: this.#stream.endpoint, header };
     const error = errorOfReason(reason === "" ? "etcdserver: watch canceled" : reason, place);
-    if (isTokenRefusal(error) && this.#caller.ports.tokens.canRenew && watcher.renewals < 2) {
+    if (this.#caller.mayAuthenticateAgain(error, watcher.renewals, this.#options)) {
       watcher.renewals += 1;
       this.#stream.restart(error); // the token travels with the stream
       return;

@@ -14,8 +14,11 @@ export interface InputStream {
   readonly isTerminal: boolean;
   /** Everything up to the end. */
   all(): Promise<Uint8Array>;
-  /** Line by line, each with its line end; the last one has none if the input ends without. */
-  lines(): AsyncIterable<string>;
+  /**
+   * Line by line, each with its line end; the last one has none if the input ends without.
+   * @param options `isUnbuffered`: nothing behind a line is consumed, so another reader can go on there.
+   */
+  lines(options?: { readonly isUnbuffered: boolean }): AsyncIterable<string>;
 }
 
 /** A file that is being written. Writes are finished when they return. @throws Error as node:fs does */
@@ -32,6 +35,14 @@ export type ChildEnd =
   | { readonly kind: "signalled"; readonly signal: string }
   /** It could not be started. The message is the system's. */
   | { readonly kind: "failed"; readonly message: string };
+
+/** How a program is run. */
+export type ProgramOptions = {
+  readonly env: Readonly<Record<string, string>>;
+  readonly stdin: "inherit" | "none";
+  /** Is given a function that sends the program a signal. */
+  readonly onStart?: (kill: (signal: "SIGINT" | "SIGTERM" | "SIGKILL") => void) => void;
+};
 
 /** Everything a command may touch. The real one is made in `main.ts`, tests pass one of their own. */
 export interface World {
@@ -60,14 +71,11 @@ export interface World {
   /** The text of a member's /metrics; `undefined` when it cannot be had. */
   fetchMetrics(endpoint: string, tls: TlsSettings | undefined): Promise<string | undefined>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
-  runProgram(
-    argv: readonly string[],
-    options: { readonly env: Readonly<Record<string, string>>; readonly stdin: "inherit" | "none" },
-  ): Promise<ChildEnd>;
+  runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
   /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */
   runOffline?(argv: readonly string[]): Promise<number | undefined>;
   /** Calls `run` for SIGINT and SIGTERM instead of ending, until it is taken back. Without this, signals end the program. */
-  onInterrupt(run: () => void): () => void;
+  onInterrupt(run: (signal?: "SIGINT" | "SIGTERM") => void): () => void;
   /** Asks on the terminal, without echo if it is a secret. Without a terminal, a line of standard input is the answer. */
   ask(question: string, options: { readonly isSecret: boolean }): Promise<string>;
 }

@@ -9,6 +9,7 @@ import { type CommandContext, defineCommand } from "../frame/command.js";
 import type { FlagTable, FlagValues } from "../frame/flag-table.js";
 import type { GlobalValues } from "../frame/global-flags.js";
 import { Progress } from "../output/progress.js";
+import type { World } from "../world.js";
 import { badArguments } from "./message-forms.js";
 
 const pageKeys = 1_000n;
@@ -17,7 +18,7 @@ const tellEveryMs = 30_000;
 const mirrorFlags = {
   prefix: { kind: "string", help: "mirror keys that begin with this only" },
   rev: { kind: "int", help: "mirror changes from this revision on only" },
-  "max-txn-ops": { kind: "int", default: 128n, help: "most changes in one transaction" },
+  "max-txn-ops": { kind: "uint", default: 128n, help: "most changes in one transaction (0: no limit)" },
   "dest-prefix": { kind: "string", help: "prefix in the place of --prefix at the destination" },
   "no-dest-prefix": { kind: "bool", help: "take --prefix off at the destination" },
   "dest-cert": { kind: "string", help: "file with this client's certificate for the destination" },
@@ -42,8 +43,9 @@ export const makeMirror = defineCommand({
     const { flags, args } = context;
     const [destination = ""] = args;
     if (args.length !== 1) throw badArguments("make-mirror takes one destination argument");
+    const login = await readDestinationLogin(flags, context.world);
     const from = await context.connect();
-    const to = await context.connectTo(destinationOf(destination, flags));
+    const to = await context.connectTo({ ...destinationOf(destination, flags), ...login });
     if (flags["no-dest-prefix"] && flags["dest-prefix"] !== "") {
       throw badArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
     }
@@ -64,9 +66,17 @@ function destinationOf(endpoint: string, flags: MirrorValues): Partial<GlobalVal
     endpoints: splitEndpoints(endpoint),
     "insecure-transport": flags["dest-insecure-transport"],
     "auth-jwt-token": "",
-    user: flags["dest-user"],
-    password: flags["dest-password"],
   };
+}
+
+/** Asked for before the password of the source, and in other words, as etcdctl does. */
+async function readDestinationLogin(
+  flags: MirrorValues,
+  world: World,
+): Promise<Pick<GlobalValues, "user" | "password">> {
+  const { "dest-user": user, "dest-password": password } = flags;
+  if (user === "" || password !== "" || user.includes(":")) return { user, password };
+  return { user: `${user}:${await world.ask("Destination Password: ", { isSecret: true })}`, password };
 }
 
 function tellCount(mirror: Mirror, context: CommandContext<FlagTable>): void {
@@ -94,7 +104,7 @@ class Mirror {
     this.#prefix = argumentBytes(flags.prefix);
     const isSame = flags["dest-prefix"] === "" && !flags["no-dest-prefix"];
     this.#newPrefix = isSame ? this.#prefix : argumentBytes(flags["dest-prefix"]);
-    this.#operationsMax = Math.max(1, Number(flags["max-txn-ops"]));
+    this.#operationsMax = flags["max-txn-ops"] === 0n ? Number.POSITIVE_INFINITY : Number(flags["max-txn-ops"]);
     this.#startRevision = flags.rev;
   }
 

@@ -2,7 +2,8 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { argumentText } from "../frame/argument-bytes.js";
 
-const wordPattern = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g;
+/** Only ASCII white space separates words, as in Go: a no-break space is part of a key or a value. */
+const wordPattern = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*/g;
 
 /**
  * The words of a line that is typed into a command: apart by blanks, or in single quotes, or in double quotes with Go's escapes.

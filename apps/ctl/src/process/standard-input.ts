@@ -1,5 +1,11 @@
+import { isUtf8 } from "node:buffer";
+import { readSync } from "node:fs";
 import { isatty } from "node:tty";
+import { argumentText } from "../frame/argument-bytes.js";
 import type { InputStream } from "../world.js";
+
+/** How often an input in non-blocking mode is tried while it has nothing. */
+const pollMs = 10;
 
 /** Standard input. Nothing is read before it is asked for. */
 export function standardInput(): InputStream {
@@ -12,17 +18,47 @@ export function standardInput(): InputStream {
       for await (const chunk of pieces()) chunks.push(chunk);
       return Buffer.concat(chunks);
     },
-    async *lines() {
-      let rest = "";
-      const decoder = new TextDecoder();
-      for await (const chunk of pieces()) {
-        const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-        rest = lines.pop() ?? "";
-        for (const line of lines) yield `${line}\n`;
-      }
-      if (rest !== "") yield rest;
-    },
+    lines: (options) => linesOf(options?.isUnbuffered === true ? singleBytes() : pieces()),
   };
+}
+
+async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void> {
+  const parts: Buffer[] = [];
+  for await (const chunk of chunks) {
+    let start = 0;
+    for (let end = chunk.indexOf("\n"); end >= 0; end = chunk.indexOf("\n", start)) {
+      yield textOf([...parts.splice(0), chunk.subarray(start, end + 1)]);
+      start = end + 1;
+    }
+    if (start < chunk.length) parts.push(chunk.subarray(start));
+  }
+  if (parts.length > 0) yield textOf(parts);
+}
+
+/** Bytes that are not UTF-8 are kept, as in arguments: they may be part of a key or a value. */
+function textOf(parts: readonly Buffer[]): string {
+  const bytes = Buffer.concat(parts);
+  return isUtf8(bytes) ? bytes.toString() : argumentText(bytes);
+}
+
+/**
+ * Standard input a byte at a time. What follows a password belongs to the next reader, which may be
+ * this command or the next one of a script.
+ */
+export async function* singleBytes(): AsyncGenerator<Buffer, void> {
+  for (;;) {
+    const byte = Buffer.alloc(1);
+    try {
+      if (readSync(0, byte, 0, 1, null) === 0) return;
+    } catch (error) {
+      const code = error instanceof Error && "code" in error ? error.code : undefined;
+      if (code === "EISDIR") return;
+      if (code !== "EAGAIN" && code !== "EINTR") throw error;
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
+      continue;
+    }
+    yield byte;
+  }
 }
 
 /** A directory has nothing to read: Node ends there, as Go's programs do, and Bun throws. */

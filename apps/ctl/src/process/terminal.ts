@@ -1,5 +1,6 @@
 import { ReadStream } from "node:tty";
 import type { InputStream } from "../world.js";
+import { singleBytes } from "./standard-input.js";
 
 /**
  * Asks a question on standard output. A secret is read without echo; without a terminal, the next line of standard input is the
@@ -13,46 +14,14 @@ export async function ask(
   const isHidden = options.isSecret && stdin.isTerminal && process.stdin instanceof ReadStream;
   if (isHidden) return readHidden(question, process.stdin as ReadStream);
   process.stdout.write(question);
-  const answer = await readLine();
+  const answer = await readLine(stdin);
   if (options.isSecret) process.stdout.write("\n"); // as after an answer that nobody saw
   return answer;
 }
 
-/** What has come and belongs to the next question. */
-let waiting = "";
-
-/** One line, byte by byte as far as needed: what comes after it belongs to the next question. */
-function readLine(): Promise<string> {
-  return new Promise((resolve) => {
-    const finish = (line: string) => {
-      process.stdin.off("data", onData);
-      process.stdin.off("end", onEnd);
-      process.stdin.pause();
-      resolve(line.replace(/\r$/, ""));
-    };
-    const look = () => {
-      const at = waiting.indexOf("\n");
-      if (at < 0) return false;
-      const line = waiting.slice(0, at);
-      waiting = waiting.slice(at + 1);
-      finish(line);
-      return true;
-    };
-    const onData = (chunk: Buffer) => {
-      waiting += chunk.toString("utf8");
-      look();
-    };
-    const onEnd = () => {
-      const line = waiting;
-      waiting = "";
-      finish(line);
-    };
-    if (look()) return;
-    if (process.stdin.readableEnded) return onEnd();
-    process.stdin.on("data", onData);
-    process.stdin.on("end", onEnd);
-    process.stdin.resume();
-  });
+async function readLine(stdin: InputStream): Promise<string> {
+  for await (const line of stdin.lines({ isUnbuffered: true })) return line.replace(/\r?\n?$/, "");
+  return "";
 }
 
 const end = new Set(["\r", "\n", "\u0004"]);
@@ -60,38 +29,31 @@ const interrupt = "\u0003";
 const eraseLetter = new Set(["\u007f", "\b"]);
 const eraseLine = "\u0015";
 
-function readHidden(question: string, input: ReadStream): Promise<string> {
-  return new Promise((resolve) => {
-    const letters: string[] = [];
-    const release = () => {
-      input.off("data", onData);
-      input.setRawMode(false);
-      input.pause();
-    };
-    const onData = (chunk: Buffer | string) => {
-      const typed = [...waiting, ...chunk.toString("utf8")];
-      waiting = "";
-      for (const [at, letter] of typed.entries()) {
-        if (end.has(letter)) {
-          waiting = typed.slice(at + 1).join("");
-          release();
-          process.stdout.write("\n");
-          return resolve(letters.join(""));
-        }
-        if (letter === interrupt) {
-          release();
-          return void process.kill(process.pid, "SIGINT");
-        }
-        if (eraseLetter.has(letter)) letters.pop();
-        else if (letter === eraseLine) letters.length = 0;
-        else letters.push(letter);
-      }
-    };
-    // The echo is off before the question is there: an answer may come at once.
-    input.setRawMode(true);
-    process.stdout.write(question);
-    input.on("data", onData);
-    input.resume();
-    if (waiting !== "") onData("");
-  });
+async function readHidden(question: string, terminal: ReadStream): Promise<string> {
+  // The echo is off before the question is there: an answer may come at once.
+  terminal.setRawMode(true);
+  process.stdout.write(question);
+  const answer = await readTyped().finally(() => terminal.setRawMode(false));
+  if (answer === undefined) {
+    process.kill(process.pid, "SIGINT");
+    return new Promise(() => {}); // the signal ends the program
+  }
+  process.stdout.write("\n");
+  return answer;
+}
+
+/** A line of a terminal in raw mode. @returns undefined for the interrupt key. */
+async function readTyped(): Promise<string | undefined> {
+  const letters: string[] = [];
+  const decoder = new TextDecoder();
+  for await (const byte of singleBytes()) {
+    for (const letter of decoder.decode(byte, { stream: true })) {
+      if (end.has(letter)) return letters.join("");
+      if (letter === interrupt) return undefined;
+      if (eraseLetter.has(letter)) letters.pop();
+      else if (letter === eraseLine) letters.length = 0;
+      else letters.push(letter);
+    }
+  }
+  return letters.join("");
 }

@@ -4,7 +4,16 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { AuthUserAddResponse, PutRequest, PutResponse, RangeResponse, TxnRequest, TxnResponse } from "@quorate/proto";
+import {
+  AuthenticateResponse,
+  AuthUserAddRequest,
+  AuthUserAddResponse,
+  PutRequest,
+  PutResponse,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from "@quorate/proto";
 import { afterAll, describe, expect, it } from "vitest";
 import { FakeServer, type ServerCall } from "../fake-server.js";
 
@@ -242,6 +251,33 @@ describe("trust from the command line", () => {
     expect(await shell(put)).toMatchObject({ code: 1 });
     expect(await shell(put, { SSL_CERT_FILE: authority })).toMatchObject({ code: 0, stderr: "" });
     expect(await shell(`${put} --cacert=${certificate}`)).toMatchObject({ code: 0, stderr: "" });
+  });
+});
+
+describe("standard input", () => {
+  const accept = (call: ServerCall) => {
+    if (call.path.endsWith("/Authenticate")) call.send(AuthenticateResponse.encode({ header, token: "t" }));
+    else call.send(TxnResponse.encode({ header }));
+    call.end();
+  };
+  const sent = (server: FakeServer, method: string) =>
+    server.calls.filter(({ path }) => path.endsWith(method)).map(({ messages }) => messages[0] ?? Buffer.alloc(0));
+
+  it("gives each password one line, while it stays open", async () => {
+    await using server = await FakeServer.start(accept);
+    const script = `mkfifo open; exec 3<>open; printf 'one more\\r\\ntwo\\r\\ntwo\\r\\nthree\\n' >&3
+      "$CTL" user add a --interactive=false <&3 && "$CTL" user add b <&3 && "$CTL" user add c --interactive=false <&3`;
+    expect((await shell(script, { ETCDCTL_ENDPOINTS: server.address })).code).toBe(0);
+    const passwords = sent(server, "/UserAdd").map((message) => AuthUserAddRequest.decode(message).password);
+    expect(passwords).toEqual(["one", "two", "three"]);
+  });
+
+  it("has a transaction behind a password, with all of its bytes", async () => {
+    await using server = await FakeServer.start(accept);
+    const script = `printf 'secret\\r\\n\\r\\nput k a\\xff\\xc2\\xa0b\\r\\n\\r\\n\\r\\n' | "$CTL" --user ann txn`;
+    expect((await shell(script, { ETCDCTL_ENDPOINTS: server.address })).code).toBe(0);
+    const request = TxnRequest.decode(sent(server, "/Txn")[0] ?? Buffer.alloc(0)).success[0]?.request;
+    expect(request?.kind === "requestPut" && Buffer.from(request.value.value).toString("hex")).toBe("61ffc2a062");
   });
 });
 

@@ -2,7 +2,7 @@ import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 
 /**
- * The password that a user is to have: asked twice on the terminal, or one word of standard input.
+ * The password that a user is to have: asked twice on the terminal, or the first word of a line of standard input.
  * @throws CommandFailure, exit code 128, when it is empty or the answers differ
  */
 export async function readPassword(
@@ -11,8 +11,8 @@ export async function readPassword(
   world: World,
 ): Promise<string> {
   if (!options.isInteractive) {
-    const text = new TextDecoder().decode(await world.stdin.all());
-    return /^[^\S\n]*(\S*)/.exec(text)?.[1] ?? "";
+    for await (const line of world.stdin.lines({ isUnbuffered: true })) return /\S+/.exec(line)?.[0] ?? "";
+    return "";
   }
   const first = await world.ask(`Password of ${user}: `, { isSecret: true });
   if (first === "") throw badArguments("empty password");

@@ -1,11 +1,8 @@
 import { systemText } from "../connection/tls-settings.js";
-import type { ChildEnd } from "../world.js";
+import type { ChildEnd, ProgramOptions } from "../world.js";
 
 /** Runs a program with this program's output streams. */
-export async function runProgram(
-  argv: readonly string[],
-  options: { readonly env: Readonly<Record<string, string>>; readonly stdin: "inherit" | "none" },
-): Promise<ChildEnd> {
+export async function runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd> {
   const { spawn } = await import("node:child_process");
   const [program = "", ...rest] = argv;
   return new Promise((resolve) => {
@@ -14,6 +11,7 @@ export async function runProgram(
       env: { ...process.env, ...options.env },
       stdio: [stdin, "inherit", "inherit"],
     });
+    if (child.pid !== undefined) options.onStart?.((signal) => void child.kill(signal));
     child.on("error", (error) => {
       const code = "code" in error ? error.code : undefined;
       const isMissing = code === "ENOENT";

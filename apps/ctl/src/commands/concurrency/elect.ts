@@ -90,9 +90,11 @@ async function lead(
     .catch((error: unknown) => {
       throw interruption(session.explained(error), interrupted);
     });
+  const lost = leadership.signal;
   const key = Buffer.concat([name, Buffer.from(`/${BigInt.asUintN(64, lease.id).toString(16)}`)]);
-  context.print(getForms(await session.call(rpcs.range, { key }), { valuesOnly: false }));
-  await whenAborted(interrupted, lease.signal);
-  if (!interrupted.aborted) throw new CommandFailure(ExitCode.Error, "elect: session expired");
+  const answer = await session.call(rpcs.range, { key });
+  if (answer.kvs.length > 0) context.print(getForms(answer, { valuesOnly: false }));
+  if (answer.kvs.length > 0) await whenAborted(interrupted, lost);
+  if (answer.kvs.length === 0 || lost.aborted) throw new CommandFailure(ExitCode.Error, "elect: session expired");
   await leadership.resign();
 }

@@ -1,5 +1,4 @@
-import type { Lock } from "@quorate/client";
-import { rpcs } from "@quorate/client";
+import { ClientError, type Lock, rpcs } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
@@ -7,9 +6,11 @@ import { argumentBytes } from "../../frame/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../frame/command.js";
 import type { FlagTable } from "../../frame/flag-table.js";
 import { logLine } from "../../output/log-line.js";
+import type { ChildEnd } from "../../world.js";
 import { getForms } from "../get.js";
 import { badArguments } from "../message-forms.js";
 import { interruption, untilInterrupted, whenAborted } from "./held.js";
+import { runLockedProgram } from "./locked-program.js";
 
 const ttlDefaultSeconds = 60;
 /** What a shell makes of a program that was ended by a signal is 128 and more; Go, and so etcdctl, says -1. */
@@ -27,7 +28,9 @@ export const lock = defineCommand({
 
 With a command, the lock is held while that runs, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Its flags need '--' in front:
 
-$ lock <lockname> -- <command> --flag`,
+$ lock <lockname> -- <command> --flag
+
+SIGINT and SIGTERM are passed on to the command. If the lock is lost, the command gets SIGTERM, and SIGKILL 10 seconds later; the exit code is 1.`,
   group: "Concurrency commands",
   flags: lockFlags,
   async run(context) {
@@ -44,10 +47,14 @@ $ lock <lockname> -- <command> --flag`,
           throw interruption(session.explained(error), interrupted);
         });
       const lost = held.signal;
-      if (program.length > 0) return runHolding(held, program, context);
+      if (program.length > 0 && interrupted.aborted) {
+        await held.release();
+        throw new CommandFailure(ExitCode.Error, "context canceled");
+      }
+      if (program.length > 0) return runHolding(held, program, { session, context });
       await printKey(held, session, context);
       await whenAborted(interrupted, lost);
-      if (!interrupted.aborted) throw new CommandFailure(ExitCode.Error, "session expired");
+      if (lost.aborted) throw new CommandFailure(ExitCode.Error, "session expired");
       await held.release().catch((error: unknown) => {
         throw session.explained(error);
       });
@@ -68,15 +75,35 @@ function readTtl(context: CommandContext<typeof lockFlags>): number {
 async function runHolding(
   held: Lock,
   program: readonly string[],
-  { world }: CommandContext<FlagTable>,
+  { session, context }: { readonly session: Session; readonly context: CommandContext<FlagTable> },
 ): Promise<number> {
   const env = { ETCD_LOCK_KEY: Buffer.from(held.key).toString(), ETCD_LOCK_REV: held.revision.toString() };
-  const end = await world.runProgram(program, { env, stdin: "none" });
-  await held.release();
-  if (end.kind === "failed") throw new CommandFailure(ExitCode.Error, end.message);
-  if (end.kind === "signalled") throw new CommandFailure(signalledCode, `signal: ${end.signal}`);
-  if (end.code !== 0) throw new CommandFailure(end.code, `exit status ${end.code}`);
+  const lost = held.signal;
+  const warn = () => context.warn(`The lock is lost, stopping the command: ${(lost.reason as Error).message}`);
+  lost.addEventListener("abort", warn, { once: true });
+  const end = await runLockedProgram(program, { env, lost }, context.world);
+  lost.removeEventListener("abort", warn);
+  const failure = failureOfProgram(end);
+  let isLost = lost.aborted;
+  try {
+    // The news of a loss in the last moment may still be on its way.
+    isLost ||= (await session.call(rpcs.range, { key: held.key })).kvs[0]?.createRevision !== held.revision;
+    await held.release();
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    const why = session.explained(error) as ClientError;
+    if (!isLost && failure === undefined) throw why;
+    context.warn(`The lock was not released, and ends with its lease: ${why.message}`);
+  }
+  if (isLost) throw new CommandFailure(ExitCode.Error, "session expired: the lock was lost while the command ran");
+  if (failure !== undefined) throw failure;
   return ExitCode.Success;
+}
+
+function failureOfProgram(end: ChildEnd): CommandFailure | undefined {
+  if (end.kind === "failed") return new CommandFailure(ExitCode.Error, end.message);
+  if (end.kind === "signalled") return new CommandFailure(signalledCode, `signal: ${end.signal}`);
+  return end.code === 0 ? undefined : new CommandFailure(end.code, `exit status ${end.code}`);
 }
 
 async function printKey(held: Lock, session: Session, context: CommandContext<FlagTable>): Promise<void> {

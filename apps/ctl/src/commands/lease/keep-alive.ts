@@ -24,12 +24,14 @@ const renewOnce: Rpc<LeaseKeepAliveRequest, LeaseKeepAliveResponse> = {
 };
 /** Renewals per lifetime of a lease. */
 const renewalsPerTtl = 3;
+const attemptMinMs = 1_000;
+const retryAfterMs = 50;
 
 export const leaseKeepAlive = defineCommand({
   name: "keep-alive",
   usage: "[options] <leaseID>",
   short: "Keeps leases alive (renew)",
-  long: "Renews a lease, three times in the time that it lives for, until it is gone or the command is ended.",
+  long: "Renews a lease, three times in the time that it lives for, until it is gone or the command is ended. Losing it ends with exit code 1.",
   flags: { once: { kind: "bool", help: "renew it once and end" } },
   async run(context) {
     const [text = ""] = context.args;
@@ -37,10 +39,16 @@ export const leaseKeepAlive = defineCommand({
     const id = parseLeaseId(text, "lease ID arg");
     const session = await context.connect();
     if (context.flags.once) return formsOf(await renewAndFind(session, id), id);
-    for await (const answer of renewals(session, id, context.world)) context.print(formsOf(answer, id));
+    let hasRenewed = false;
+    for await (const answer of renewals(session, id, context.world)) {
+      hasRenewed = true;
+      context.print(formsOf(answer, id));
+    }
     if (context.globals["write-out"] === "simple") {
       context.printText((page) => page.line(`lease ${hexId(id)} expired or revoked.`));
     }
+    // For a lease that was never there, etcdctl's exit code 0 is kept.
+    if (hasRenewed) throw new CommandFailure(ExitCode.Error, `lease ${hexId(id)} is lost`);
     return undefined;
   },
 });
@@ -64,22 +72,28 @@ async function renewAndFind(session: Session, id: bigint): Promise<LeaseKeepAliv
 /** Each renewal that is confirmed, until the lease is gone, or has to be since nobody confirmed one in its time. */
 async function* renewals(session: Session, id: bigint, world: World): AsyncGenerator<LeaseKeepAliveResponse, void> {
   const { clock } = world;
-  let aliveUntilMs: number | undefined;
+  let alive: { readonly untilMs: number; readonly ttlMs: number } | undefined;
   for (;;) {
     const sentMs = clock.nowMs();
+    // Each attempt leaves time for another one: the next endpoint may answer where this one is silent.
+    const timeoutMs = alive && Math.max(attemptMinMs, Math.min(alive.untilMs - sentMs, alive.ttlMs / renewalsPerTtl));
     let answer: LeaseKeepAliveResponse;
     try {
-      answer = await renew(session, id, aliveUntilMs === undefined ? undefined : aliveUntilMs - sentMs);
+      answer = await renew(session, id, timeoutMs);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
+      if (error.code !== "client/deadline" || alive === undefined) {
+        throw new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
+      }
       // Nobody answered while the lease certainly lived: by now it may be gone, and that is all that is known.
-      if (error.code === "client/deadline" && aliveUntilMs !== undefined) return;
-      throw new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
+      if (clock.nowMs() >= alive.untilMs) return;
+      await new Promise<void>((resolve) => clock.after(retryAfterMs, resolve));
+      continue;
     }
     if (answer.TTL <= 0n) return;
     yield answer;
     const ttlMs = Number(answer.TTL) * 1_000;
-    aliveUntilMs = sentMs + ttlMs;
+    alive = { untilMs: sentMs + ttlMs, ttlMs };
     await new Promise<void>((resolve) => clock.after(ttlMs / renewalsPerTtl, resolve));
   }
 }

@@ -40,15 +40,21 @@ describe("lease keep-alive", () => {
     expect(run.stdout).toBe(
       `${"lease 694d81417acd4754 keepalived with TTL(6)\n".repeat(2)}lease 694d81417acd4754 expired or revoked.\n`,
     );
-    expect(run.exitCode).toBe(0);
+    expect(run.exitCode).toBe(1);
     expect(waits).toEqual([2_000, 2_000]);
   });
 
   it("counts the lease as gone when nobody renewed it in its time", async () => {
     const { settings } = playing([renewed(6n), unavailable]);
     const run = await runFake(line, settings);
-    expect(run).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(run).toMatchObject({ exitCode: 1, stderr: "Error: lease 694d81417acd4754 is lost\n" });
     expect(run.stdout).toMatch(/expired or revoked\.\n$/);
+  });
+
+  it("tries again within the lease's time when a member is silent", async () => {
+    const silent = { status: 4, message: "the deadline passed", wasSent: true };
+    const { settings } = playing([renewed(3n), silent, renewed(3n), renewed(0n)]);
+    expect((await runFake(line, settings)).stdout.match(/keepalived/g)).toHaveLength(2);
   });
 
   it("says that it is over in the simple form only", async () => {

@@ -1,0 +1,56 @@
+// Loads three members and a gRPC proxy with etcd's Go client, far above usual rates. No request may be refused and no connection closed.
+// Arguments: names of scenarios, all when absent. `--seconds` is shared among them, and each runs at least one round.
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { isInstalled, mustRun, root } from "../clients/drivers.js";
+import { LoadCluster } from "./load-cluster.js";
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seconds: { type: "string", default: "0" }, target: { type: "string", default: "follower" } },
+});
+const program = join(root, ".go/load");
+const total = { passed: 0, failed: 0, skipped: 0 };
+
+if (isInstalled("go")) await runAll();
+else {
+  console.log("SKIPPED load: go is not installed");
+  total.skipped++;
+}
+console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
+process.exitCode = total.failed === 0 ? 0 : 1;
+
+async function runAll(): Promise<void> {
+  mustRun("go", ["build", "-o", program, "./load"], join(root, "go"));
+  const names = positionals.length > 0 ? positionals : String(spawnSync(program).stdout).trim().split("\n");
+  await using cluster = await LoadCluster.launch();
+  const endpoint = await cluster.endpointOf(values.target);
+  for (const name of names) {
+    const startedMs = performance.now();
+    const child = spawn(program, [endpoint, name, String(Number(values.seconds) / names.length)]);
+    let output = "";
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
+    const [code] = await once(child, "close");
+    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+    report(code === 0, `${name}: ${output.split("\n", 1)[0]} (${seconds} s)`);
+  }
+  const warnings = cluster.programs.flatMap(({ log }) =>
+    log.split("\n").filter((line) => line.includes("exceeded a limit")),
+  );
+  report(warnings.length === 0, ["nothing was ended because of a limit", ...warnings].join("\n"));
+  console.log(`peak memory of members and proxy: ${cluster.programs.map(({ pid }) => peakMemoryOf(pid)).join(", ")}`);
+}
+
+function report(isRight: boolean, text: string): void {
+  console.log(`${isRight ? "ok" : "FAILED"} ${text}`);
+  total[isRight ? "passed" : "failed"]++;
+}
+
+function peakMemoryOf(pid: number | undefined): string {
+  const path = `/proc/${pid}/status`;
+  const kib = existsSync(path) ? /VmHWM:\s*(\d+)/.exec(readFileSync(path, "utf8"))?.[1] : undefined;
+  return kib === undefined ? "unknown" : `${Math.round(Number(kib) / 1024)} MiB`;
+}

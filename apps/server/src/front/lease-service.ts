@@ -66,16 +66,22 @@ function list(front: Front, call: UnaryCall, message: Uint8Array): void {
  */
 const waitingMax = 1000;
 
+/** Renewals of one stream that the core works on at once. At a follower each takes a round trip to the leader. */
+const askedMax = 64;
+
+/** A renewal that the core was asked for, and its outcome once that is known. */
+type Renewal = { readonly serial: number; outcome: { parts: readonly Uint8Array[] } | { fault: Fault } | undefined };
+
 /**
- * Renews leases one after the other, in the order of the stream. The stream ends when its client
- * has ended it and all is answered.
+ * Renews leases, and answers in the order of the stream. The stream ends when its client has ended
+ * it and all is answered.
  */
 class KeepAliveStream {
   readonly #front: Front;
   readonly #call: StreamCall;
   #queue: LeaseId[] = [];
-  /** The renewal that waits for its answer. */
-  #serial: number | undefined;
+  /** The oldest first. */
+  readonly #asked: Renewal[] = [];
   #isAsking = false;
   #isHalfClosed = false;
 
@@ -103,42 +109,47 @@ class KeepAliveStream {
     const request = decodeRequest(this.#call, LeaseKeepAliveRequest, message);
     if (request === undefined) return this.#leave();
     this.#queue.push(request.ID as LeaseId);
-    if (this.#queue.length >= waitingMax) this.#call.pauseReading();
+    if (this.#queue.length + this.#asked.length > waitingMax) this.#call.pauseReading();
     this.#next();
   }
 
   /**
-   * Asks one after the other. Most are answered before `send` returns: a loop, so that a thousand
+   * Answers and asks. Most are answered before `send` returns: a loop, so that a thousand
    * of them do not fill the stack.
    */
   #next(): void {
     if (this.#isAsking) return;
     this.#isAsking = true;
-    while (this.#serial === undefined && !this.#call.isOver && this.#queue.length > 0) {
+    while (!this.#call.isOver) {
+      const outcome = this.#asked[0]?.outcome;
+      if (outcome !== undefined) {
+        this.#asked.shift();
+        if ("fault" in outcome) this.end(outcome.fault);
+        else this.#call.sendParts(outcome.parts);
+        continue;
+      }
+      if (this.#queue.length === 0 || this.#asked.length >= askedMax) break;
       const lease = this.#queue.shift() as LeaseId;
       if (this.#queue.length === waitingMax >> 1) this.#call.resumeReading();
       this.#ask(lease);
     }
     this.#isAsking = false;
-    if (this.#serial !== undefined || this.#call.isOver || !this.#isHalfClosed) return;
+    if (this.#asked.length > 0 || this.#call.isOver || !this.#isHalfClosed) return;
     this.#call.end();
     this.#leave();
   }
 
   #ask(lease: LeaseId): void {
+    const settle = (outcome: Renewal["outcome"]): void => {
+      renewal.outcome = outcome;
+      this.#next();
+    };
     const serial = this.#front.expectChunks({
-      chunk: (parts) => {
-        this.#serial = undefined;
-        if (this.#call.isOver) return;
-        this.#call.sendParts(parts);
-        this.#next();
-      },
-      fail: (fault) => {
-        this.#serial = undefined;
-        this.end(fault);
-      },
+      chunk: (parts) => settle({ parts }),
+      fail: (fault) => settle({ fault }),
     });
-    this.#serial = serial;
+    const renewal: Renewal = { serial, outcome: undefined };
+    this.#asked.push(renewal);
     this.#front.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#front, this.#call), lease });
   }
 
@@ -146,7 +157,6 @@ class KeepAliveStream {
   #leave(): void {
     this.#front.leaveStreams(this);
     this.#queue = [];
-    if (this.#serial !== undefined) this.#front.forgetChunks(this.#serial);
-    this.#serial = undefined;
+    for (const { serial } of this.#asked.splice(0)) this.#front.forgetChunks(serial);
   }
 }

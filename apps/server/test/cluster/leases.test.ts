@@ -55,6 +55,16 @@ describe("leases at a follower", () => {
     expect(await timeToLive(harness, follower, 7n)).toMatchObject({ ID: 7n, TTL: -1n, grantedTTL: 0n });
   });
 
+  it("are renewed many at a time on one stream, and answered in order", async () => {
+    const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 5, delayMsMax: 20 } });
+    const [follower] = others(harness, await harness.led()) as [MemberId];
+    const ids = Array.from({ length: 500 }, (_, i) => BigInt(i + 1));
+    const call = harness.stream(follower, pathOf("Lease/LeaseKeepAlive"));
+    for (const ID of ids) call.receive(encodeRequest("Lease/LeaseKeepAlive", { ID }));
+    await harness.cluster.advance(2000); // one round trip each would take five seconds at least
+    expect(call.take().map((message) => decodeResponse("Lease/LeaseKeepAlive", message).ID)).toEqual(ids);
+  });
+
   it("are over at the leader, too, once a follower has told its client so", async () => {
     const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
     const leader = await harness.led();

@@ -1,4 +1,4 @@
-import { formatGoDuration, type Revision, type Span } from "@quorate/common";
+import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
 import type { BodyJob, BodyResult, BodySize } from "./body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "./head-layer.js";
@@ -32,6 +32,8 @@ export class Compactions implements BackgroundTask {
   readonly #finishedOne: () => void;
   readonly #lock: HashLock;
   readonly #ports: Pick<MvccPorts, "clock" | "logger">;
+  /** Rows that the running compaction has removed. */
+  #removed = 0;
   #startedMs = 0;
   readonly #queue: CompactionRequest[] = [];
   readonly #hashes: CompactionHash[] = [];
@@ -101,6 +103,7 @@ export class Compactions implements BackgroundTask {
     if (request === undefined || this.#isSleeping || !this.#pins.allow(request.to)) return undefined;
     if (this.#stage === undefined) {
       this.#startedMs = this.#ports.clock.monotonicMs();
+      this.#removed = 0;
       this.#span = this.#telemetry.start("mvcc.compact", { "mvcc.revision": request.to });
       this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
     }
@@ -132,6 +135,7 @@ export class Compactions implements BackgroundTask {
       this.#stage = { kind: "rows", afterSeq: 0 };
     } else if (this.#stage.kind === "rows") {
       this.#telemetry.countCompactionSlice(result);
+      this.#removed += result.removed ?? 0;
       this.#stage = result.afterSeq === undefined ? { kind: "finish" } : { kind: "rows", afterSeq: result.afterSeq };
       if (result.afterSeq !== undefined) this.#sleep();
     } else this.#finish(request, result);
@@ -171,6 +175,8 @@ export class Compactions implements BackgroundTask {
     this.#span = undefined;
     this.#stage = undefined;
     this.#finished = request.to;
+    const { clock } = this.#ports;
+    this.#telemetry.countCompaction({ tookMs: clock.monotonicMs() - this.#startedMs, wallMs: clock.wallMs() });
     this.#log(request.to, result.size);
     this.#queue.shift();
     const left: Waiter[] = [];
@@ -187,9 +193,12 @@ export class Compactions implements BackgroundTask {
     this.#ports.logger.info("finished scheduled compaction", {
       "compact-revision": revision,
       took: formatGoDuration(this.#ports.clock.monotonicMs() - this.#startedMs),
+      "number-of-keys-compacted": this.#removed,
       hash: this.hashAt(revision)?.hash,
       "current-db-size-bytes": pages * pageBytes,
+      "current-db-size": formatGoBytes(pages * pageBytes),
       "current-db-size-in-use-bytes": (pages - freePages) * pageBytes,
+      "current-db-size-in-use": formatGoBytes((pages - freePages) * pageBytes),
     });
   }
 }

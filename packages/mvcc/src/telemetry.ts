@@ -76,6 +76,12 @@ export class MvccTelemetry {
     this.#metrics.compactedRows.add(result.removed ?? 0);
   }
 
+  /** A compaction has finished. */
+  countCompaction({ tookMs, wallMs }: { tookMs: number; wallMs: number }): void {
+    this.#metrics.compactionSeconds.record(tookMs / 1000);
+    this.#metrics.lastCompaction.set(Math.floor(wallMs / 1000));
+  }
+
   countChanges(puts: number, deletes: number): void {
     if (puts > 0) this.#metrics.puts.add(puts);
     if (deletes > 0) this.#metrics.deletes.add(deletes);
@@ -130,6 +136,17 @@ function createMetrics(meter: Meter) {
       unit: "s",
       description: "Time of one slice of a compaction.",
       buckets: seconds,
+    }),
+    compactionSeconds: meter.histogram({
+      name: "mvcc.compaction.duration",
+      unit: "s",
+      description: "Time of a whole compaction.",
+      buckets: backupBuckets,
+    }),
+    lastCompaction: meter.gauge({
+      name: "mvcc.compaction.last",
+      unit: "s",
+      description: "Unix time at which the last compaction finished.",
     }),
     compactedRows: meter.counter({
       name: "mvcc.compaction.rows",

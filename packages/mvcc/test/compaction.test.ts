@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { silentLogger } from "@quorate/common";
+import { formatGoBytes, silentLogger } from "@quorate/common";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Mvcc, openMvcc } from "../src/index.js";
@@ -64,8 +64,13 @@ describe("compaction", () => {
     put(mvcc, "foo", "bar");
     await compactFully(mvcc, 2);
     const { totalBytes, inUseBytes } = mvcc.size();
-    const sizes = { "current-db-size-bytes": totalBytes, "current-db-size-in-use-bytes": inUseBytes };
-    const fields = { "compact-revision": 2, took: "0s", hash: 3305255506, ...sizes };
+    const sizes = {
+      "current-db-size-bytes": totalBytes,
+      "current-db-size-in-use-bytes": inUseBytes,
+      "current-db-size": formatGoBytes(totalBytes),
+      "current-db-size-in-use": formatGoBytes(inUseBytes),
+    };
+    const fields = { "compact-revision": 2, took: "0s", "number-of-keys-compacted": 0, hash: 3305255506, ...sizes };
     expect(lines).toEqual([["finished scheduled compaction", fields]]);
     await mvcc.close();
   });

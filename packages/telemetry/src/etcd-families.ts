@@ -82,23 +82,23 @@ export const etcdFamilies = {
   ]),
   etcd_debugging_server_lease_expired_total: counter("Leases revoked because of expiry."),
   etcd_debugging_server_watch_send_loop_control_stream_duration_seconds: histogram(
-    "Time to send a control response.",
+    "Time to send a control response (no counterpart in Quorate: always 0).",
     exponential(0.001, 2, 14),
   ),
   etcd_debugging_server_watch_send_loop_progress_duration_seconds: histogram(
-    "Time of a progress tick.",
+    "Time of a progress tick (no counterpart in Quorate: always 0).",
     exponential(0.001, 2, 14),
   ),
   etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds: histogram(
-    "Time to send a watch response divided by its events.",
+    "Time to send a watch response divided by its events (no counterpart in Quorate: always 0).",
     exponential(0.001, 2, 14),
   ),
   etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds: histogram(
-    "Time to send a watch response.",
+    "Time to send a watch response (no counterpart in Quorate: always 0).",
     exponential(0.001, 2, 14),
   ),
   etcd_debugging_snap_save_marshalling_duration_seconds: histogram(
-    "Encoding a raft snapshot.",
+    "Encoding a raft snapshot (no counterpart in Quorate: always 0).",
     exponential(0.001, 2, 14),
   ),
   etcd_debugging_snap_save_total_duration_seconds: histogram("Saving a raft snapshot.", exponential(0.001, 2, 14)),
@@ -127,7 +127,7 @@ export const etcdFamilies = {
   etcd_grpc_proxy_cache_misses_total: gauge("Ranges that might have been in memory and were not."),
   etcd_grpc_proxy_events_coalescing_total: counter("Events that members did not have to send again."),
   etcd_grpc_proxy_watchers_coalescing_total: gauge("Watchers for which members need none of their own."),
-  etcd_mvcc_db_open_read_transactions: gauge("Open backend read transactions."),
+  etcd_mvcc_db_open_read_transactions: gauge("Open backend read transactions (no counterpart in Quorate: always 0)."),
   etcd_mvcc_db_total_size_in_bytes: gauge("Backend file size."),
   etcd_mvcc_db_total_size_in_use_in_bytes: gauge("Backend size without free pages."),
   etcd_mvcc_delete_total: counter("Delete operations."),

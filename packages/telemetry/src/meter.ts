@@ -10,6 +10,8 @@ export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
   "wal.write.duration": "etcd_disk_wal_write_duration_seconds",
   "wal.written": "etcd_disk_wal_write_bytes_total",
   "mvcc.flush.duration": "etcd_disk_backend_commit_duration_seconds",
+  "mvcc.compaction.duration": "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+  "mvcc.compaction.last": "etcd_debugging_mvcc_db_compaction_last",
   "mvcc.compaction.rows": "etcd_debugging_mvcc_db_compaction_keys_total",
   "mvcc.compaction.slice.duration": "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
   "mvcc.backup.duration": "etcd_disk_backend_snapshot_duration_seconds",
@@ -66,7 +68,17 @@ export function createMeter(metrics: Metrics, names: Readonly<Record<string, Etc
     histogram: (definition): Histogram => {
       const cell = cellFor(definition, "histogram");
       const factor = factorOf(known[definition.name], definition);
-      return { record: (value, labels) => (cell(labels) as HistogramCell).observe(value * factor) };
+      // etcd's commit includes the sync of the database. Here a checkpoint does that, so it counts as a commit too.
+      const commits =
+        definition.name === "mvcc.checkpoint.duration"
+          ? metrics.etcd.etcd_disk_backend_commit_duration_seconds
+          : undefined;
+      return {
+        record: (value, labels) => {
+          (cell(labels) as HistogramCell).observe(value * factor);
+          commits?.observe(value);
+        },
+      };
     },
   };
 }

@@ -1,7 +1,10 @@
-import type { Clock, Meter, SpanContext, Tracer } from "@quorate/common";
+import { type Clock, formatGoDuration, type Logger, type Meter, type SpanContext, type Tracer } from "@quorate/common";
 
 /** What one batch cost. */
 export type BatchReport = Readonly<{ bytes: number; writeMs: number; syncMs: number | undefined }>;
+
+/** A sync that takes longer is logged, as in etcd. */
+const slowSyncMs = 1000;
 
 const entriesBuckets = Array.from({ length: 13 }, (_, power) => 2 ** power);
 const secondsBuckets = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);
@@ -9,14 +12,16 @@ const secondsBuckets = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** pow
 /** Metrics and spans of the log. */
 export class Instruments {
   readonly #clock: Clock;
+  readonly #logger: Logger;
   readonly #tracer: Tracer | undefined;
   readonly #syncSeconds;
   readonly #writeSeconds;
   readonly #writtenBytes;
   readonly #batchEntries;
 
-  constructor(ports: { clock: Clock; meter: Meter; tracer?: Tracer | undefined }) {
+  constructor(ports: { clock: Clock; logger: Logger; meter: Meter; tracer?: Tracer | undefined }) {
     this.#clock = ports.clock;
+    this.#logger = ports.logger;
     this.#tracer = ports.tracer;
     this.#syncSeconds = ports.meter.histogram({
       name: "wal.sync.duration",
@@ -56,6 +61,12 @@ export class Instruments {
     if (counts.entries > 0) this.#batchEntries.record(counts.entries);
     if (report.syncMs === undefined) return;
     this.#syncSeconds.record(report.syncMs / 1000);
+    if (report.syncMs > slowSyncMs) {
+      this.#logger.warn("slow fdatasync", {
+        took: formatGoDuration(report.syncMs),
+        "expected-duration": formatGoDuration(slowSyncMs),
+      });
+    }
     if (this.#tracer === undefined) return;
     const links = requests.flatMap((request) => request.links ?? []).map((context) => ({ context }));
     const endTime = this.#clock.wallMs();

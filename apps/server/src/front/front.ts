@@ -108,8 +108,14 @@ export class Front {
   /** Those of them that wait until their entry of the log is applied. */
   get pendingProposals(): number {
     let count = 0;
-    for (const { context } of this.#calls.values()) if ((context as ToCore | undefined)?.kind === "propose") count++;
+    for (const call of this.#calls.values()) if (!call.isOver && proposalOf(call) !== undefined) count++;
     return count;
+  }
+
+  /** Whether a call that has just ended was a proposal that the core has not answered: its client has given up. */
+  isAbandonedProposal(call: Pick<UnaryCall, "context">): boolean {
+    const serial = proposalOf(call);
+    return serial !== undefined && this.#calls.has(serial);
   }
 
   /** Streams that have to be ended when the member stops, but for watches. */
@@ -321,6 +327,12 @@ export class Front {
     this.#newest().serials.push(serial);
     this.link.send({ kind: "give-up", serial, waitedMs });
   }
+}
+
+/** The serial of a call's proposal, if it has made one. */
+function proposalOf({ context }: Pick<Asker, "context">): number | undefined {
+  const question = context as ToCore | undefined;
+  return question?.kind === "propose" ? question.serial : undefined;
 }
 
 /** Tells the transport that the work of a cancelled call is over: until then it counts against the stream limit. */

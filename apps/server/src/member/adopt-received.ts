@@ -18,6 +18,7 @@ export function adoptReceived(databasePath: string, mark: LogMark | undefined, p
         path,
         "snapshot-index": mark.index,
       });
+      ports.logger.info("Recovering from snapshot backend", { "snapshot-index": mark.index }); // etcd's line, which tools wait for
       replaceDatabase({ path: databasePath, by: path });
     }
   }

@@ -1,5 +1,5 @@
 import type { Exemplar, Metrics } from "@quorate/telemetry";
-import type { CallInfo } from "@quorate/transport";
+import { type CallInfo, Code } from "@quorate/transport";
 
 /** Methods whose latency is shown, and as what. */
 const requestTypes: Readonly<Record<string, string>> = {
@@ -11,6 +11,12 @@ const requestTypes: Readonly<Record<string, string>> = {
   "/etcdserverpb.Lease/LeaseGrant": "LeaseGrant",
   "/etcdserverpb.Lease/LeaseRevoke": "LeaseRevoke",
   "/etcdserverpb.Maintenance/Alarm": "Alarm",
+};
+
+/** Streams whose failures are counted, and as what. */
+const streamApis: Readonly<Record<string, string>> = {
+  "/etcdserverpb.Watch/Watch": "watch",
+  "/etcdserverpb.Lease/LeaseKeepAlive": "lease-keepalive",
 };
 
 type Duration = { observe(seconds: number): void };
@@ -59,8 +65,17 @@ export class CallMetrics {
   ended(call: CallInfo, code: number, seconds: number): void {
     this.#metrics.grpc.of(call.path)?.handling?.observe(seconds);
     const type = requestTypes[call.path];
-    if (type === undefined) return;
-    this.#duration(type, code === 0).observe(seconds);
+    if (type !== undefined) return this.#duration(type, code === 0).observe(seconds);
+    const api = streamApis[call.path];
+    // These codes mean a message that is too large or malformed. As in etcd, a client that leaves is no failure.
+    if (api !== undefined && (code === Code.ResourceExhausted || code === Code.Internal)) {
+      this.#metrics.etcd.etcd_network_server_stream_failures_total.with("receive", api).add();
+    }
+  }
+
+  /** A client has stopped waiting for its proposal. Without a quorum most proposals fail this way. */
+  proposalAbandoned(): void {
+    this.#metrics.etcd.etcd_server_proposals_failed_total.add();
   }
 
   /** The member has read for a page about its health, as a client would. */

@@ -82,6 +82,17 @@ describe("a live event", () => {
 });
 
 describe("a client that does not read", () => {
+  it("shares one budget with all others of its kind", async () => {
+    const harness = await mustStart();
+    const streams = Array.from({ length: 100 }, () => open(harness, everything));
+    for (const stream of streams) stream.room = 0;
+    await putAll(harness, 100, "x".repeat(50_000));
+    expect(streams.reduce((sum, { sentBytes }) => sum + sentBytes, 0)).toBeLessThan(140_000_000);
+    const other = open(harness, { key: "other" });
+    for (let i = 0; i < 5; i++) await harness.must("KV/Put", { key: "other", value: "x".repeat(50_000) });
+    expect(revisionsOf(messagesOf(other))).toEqual(numbers(102, 106));
+  });
+
   it("holds a bounded number of bytes, delays nobody, and misses and repeats nothing", async () => {
     const harness = await mustStart();
     const slow = open(harness, { ...everything }, { key: "k1" });

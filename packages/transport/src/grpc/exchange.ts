@@ -425,8 +425,11 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.sendStatus(deadlineExceeded, undefined);
   }
 
+  /** A client's timer starts before ours, so its reset arrives just ahead of our deadline. That counts as a timeout. */
   onAbort(): void {
-    this.cancel(Code.Canceled);
+    const { timeoutMs = Number.POSITIVE_INFINITY } = this.head;
+    const waitedMs = this.stream.connection.engine.clock.monotonicMs() - this.startedMs;
+    this.cancel(waitedMs >= 0.9 * timeoutMs ? Code.DeadlineExceeded : Code.Canceled);
   }
 
   onEvict(): void {

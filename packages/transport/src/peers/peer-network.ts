@@ -124,7 +124,11 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     const length = lengthOf(parts);
     if (this.isStopped || length > this.limits.messageBytesMax) return false;
     const link = this.links.get(to);
-    return link?.isUp === true ? link.send(parts, length, urgency) : this.service.reply(to, parts, length);
+    if (link?.isUp === true) return link.send(parts, length, urgency);
+    if (this.service.reply(to, parts, length)) return true;
+    // Each dropped message counts, as in etcd: its alert for members that are down asks for the rate.
+    if (link !== undefined) this.metrics.sendFailures.add(1, { To: hex(to) });
+    return false;
   }
 
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {

@@ -134,6 +134,7 @@ export class SnapshotSender {
         if (this.outcome !== undefined) return;
         const data = piece.subarray(at, at + snapshotChunkBytes);
         call.write(encodeSenderFrame({ kind: "chunk", offset, data }));
+        this.ports.metrics.sent.add(data.length, { To: hex(this.member) });
         offset += data.length;
         this.hash.update(data);
         this.digests.set(offset, this.hash.copy());

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ErrorCode, FrameType, Setting } from "../../src/http2/protocol.js";
+import { Code } from "../../src/grpc/status.js";
 import type { Limits } from "../../src/limits.js";
 import { EchoService } from "../support/echo-services.js";
 import { callHeaders, frame, grpcMessage, RawPeer, settings, uint32, unaryRequest } from "../support/raw-peer.js";
@@ -87,6 +88,21 @@ describe("an ordinary client keeps its connection", () => {
     peer.connection.closed();
     expect(peer.engine.queued.bytes).toBe(0);
   });
+});
+
+describe("a call that its client resets", () => {
+  for (const [waitedMs, code] of [
+    [100, "Canceled"],
+    [990, "DeadlineExceeded"],
+  ] as const) {
+    it(`after ${waitedMs} ms of a timeout of one second is counted as ${code}`, () => {
+      const { peer, service } = begin();
+      peer.send(callHeaders(1, "/t.S/Silent", { extra: [["grpc-timeout", "1S"]] }));
+      peer.engine.clock.advance(waitedMs);
+      peer.send(cancel(1));
+      expect(service.services.list().find(({ method }) => method === "Silent")?.handled[Code[code]]).toBe(1);
+    });
+  }
 });
 
 describe("a connection that exceeds a limit", () => {

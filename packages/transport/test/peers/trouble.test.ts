@@ -160,5 +160,8 @@ describe("what is known of a peer", () => {
     await until(() => a.lost.length > 0);
     expect(counts.get('transport.peer.disconnected {"Local":"1","Remote":"2"}')).toBe(1);
     expect(counts.get('transport.peer.send_failures {"To":"2"}')).toBe(1);
+    await until(() => !a.network.send(two, [Buffer.alloc(100)]));
+    for (let i = 0; i < 3; i++) a.network.send(two, [Buffer.alloc(100)]);
+    expect(counts.get('transport.peer.send_failures {"To":"2"}')).toBe(5);
   });
 });

@@ -1,4 +1,3 @@
-import { AssertionError } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { Entry } from "../src/entry.js";
 import type { RaftInput } from "../src/raft-input.js";
@@ -142,7 +141,9 @@ describe("a member that lost what it had acknowledged", () => {
   it("stops when it is told that more is committed than it has", () => {
     const member = buildFollower([1, 1], 0);
     const message = { kind: "heartbeat", term: term(1), commit: at(9), read: undefined } as const;
-    expect(() => member.node.step({ kind: "message", from: id(1), message })).toThrow(AssertionError);
+    expect(() => member.node.step({ kind: "message", from: id(1), message })).toThrow(
+      "raft/log-lost acknowledged=9 lastIndex=2",
+    );
   });
 });
 

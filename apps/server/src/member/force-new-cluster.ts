@@ -21,6 +21,7 @@ import {
   type MemberChange,
 } from "../core/state/member-change.js";
 import { Membership } from "../core/state/membership.js";
+import { readConfChange } from "../core/wire/conf-change-id.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
@@ -93,7 +94,8 @@ export async function forceNewCluster(
 }
 
 function changesOf(entry: Entry): readonly MemberChange[] {
-  return entry.kind === "normal" ? [] : decodeMemberChanges(decodeConfChange(entry.kind, entry.data));
+  if (entry.kind === "normal") return [];
+  return decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);
 }
 
 /** A pending removal of the survivor would leave no member: it becomes an empty entry. */

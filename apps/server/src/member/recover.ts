@@ -236,7 +236,7 @@ function checkTogether(
   const last = entries.at(-1)?.index ?? base;
   if (applied > last) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: last });
   const appliedTerm = mvcc.applied.term;
-  const logTerm = entries[applied - (entries[0]?.index ?? 0)]?.term ?? appliedTerm;
+  const logTerm = (applied === base ? mark : entries[applied - (entries[0]?.index ?? 0)])?.term ?? appliedTerm;
   if (logTerm !== appliedTerm) {
     throw new RecoverError({ code: "recover/log-of-other-database", applied, appliedTerm, logTerm });
   }

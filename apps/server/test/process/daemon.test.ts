@@ -1,5 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { LogIndex } from "@quorate/common";
+import { RaftError } from "@quorate/raft";
 import { describe, expect, it } from "vitest";
 import { type ProcessWorld, type RunningMember, runDaemon, type StartMember } from "../../src/process/daemon.js";
 import { listenFailed } from "../../src/failure/listen-failure.js";
@@ -277,6 +279,26 @@ describe("runDaemon", () => {
     crash(new Error("broken invariant: x"));
     expect(said).toEqual(["err panic: broken invariant: x\n", "exit 2"]);
     expect(lines().at(-1)).toMatchObject({ level: "panic", error: "broken invariant: x" });
+  });
+
+  it("ends with advice and without a stack when the leader knows of entries that the log has lost", async () => {
+    const { world, said, lines, crash } = build();
+    await runDaemon(world, async () => running());
+    crash(new RaftError({ code: "raft/log-lost", acknowledged: 9 as LogIndex, lastIndex: 0 as LogIndex }));
+    expect(said).toEqual(["exit 2"]);
+    expect(lines().at(-1)).toMatchObject({ level: "fatal", advice: expect.stringContaining("replace member m") });
+  });
+
+  it("ends at a signal as the first process of a container while the start waits", async () => {
+    const { world, said, send } = build();
+    const waiting = Promise.withResolvers<void>();
+    void runDaemon({ ...world, signals: { ...world.signals, pid: 1 } }, () => {
+      waiting.resolve();
+      return new Promise(() => {});
+    });
+    await waiting.promise;
+    send("SIGTERM");
+    expect(said).toEqual(["exit 0"]);
   });
 
   it("takes an unwritable directory for what it is", async () => {

@@ -134,6 +134,24 @@ describe("foundCluster, joining", () => {
     });
   });
 
+  it("refuses to bootstrap a member that was added to a running cluster", async () => {
+    const result = await founding(argv.slice(0, -1), { peers: { [`${url}/members`]: `[${b},${a}]` } });
+    expect(result.kind).toBe("failure");
+    expect(result.lines.at(-1)?.fields).toEqual({
+      error: 'member 20000000000001 was added to a running cluster, but --initial-cluster-state is "new"',
+      advice: "Start member b with --initial-cluster-state=existing.",
+    });
+  });
+
+  it.each(["new", "existing"])("warns a member that has run before and has no data, in state %s", async (state) => {
+    const members = `[${b.replace('"name":""', '"name":"b"')},${a}]`;
+    const peers = { [`${url}/members`]: members, [`${url}/version`]: version };
+    expect(await founding([...argv, `--initial-cluster-state=${state}`], { peers })).toMatchObject({
+      kind: "founding",
+      lines: [{ level: "warn", fields: { advice: expect.stringContaining("replace member b") } }],
+    });
+  });
+
   it("says that nobody can be asked", async () => {
     expect(await found(argv)).toContain(
       "bootstrap failed: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",

@@ -17,7 +17,7 @@ export type ServingMember = Readonly<{
   /** Undefined when it did not start. */
   running: RunningMember | undefined;
   /** The lines of its log so far. */
-  log(): readonly Readonly<{ level: string; msg: string; error?: string }>[];
+  log(): readonly Readonly<{ level: string; msg: string; error?: string; advice?: string }>[];
   stop(): Promise<void>;
 }>;
 

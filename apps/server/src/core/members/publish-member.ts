@@ -86,7 +86,7 @@ export class PublishMember {
     this.applied();
   }
 
-  /** Without a quorum this member waits and serves no client. The log says so from time to time. */
+  /** Without a quorum this member is not ready. The log says so from time to time. */
   #complainLater(): void {
     const { requestTimeoutMs } = this.#options.limits;
     this.#complaint = this.#clock.after(requestTimeoutMs, () => {
@@ -94,6 +94,8 @@ export class PublishMember {
         ...this.#attributes(),
         "publish-timeout": `${requestTimeoutMs / 1000}s`,
         error: "context deadline exceeded",
+        advice:
+          "Check that a quorum of the members is running and reachable. After a cluster ID mismatch, check that --data-dir is this cluster's, and that all initial members have the same --initial-cluster and --initial-cluster-token; a member that was bootstrapped with other values needs an empty data directory.",
       });
       this.#complainLater();
     });

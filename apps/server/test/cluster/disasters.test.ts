@@ -1,0 +1,119 @@
+import type { MemberId } from "@quorate/common";
+import { describe, expect, it } from "vitest";
+import type { MemberOptions } from "../../src/member/open-member.js";
+import type { ClusterHarness } from "../support/cluster-harness.js";
+import { clusters } from "../support/clusters.js";
+
+const mustStart = clusters();
+
+/** Three members with one key, and a way to restart any of them with --force-new-cluster. */
+async function build(options: Partial<MemberOptions> = {}) {
+  let forced: Partial<MemberOptions> = {};
+  const harness = await mustStart({ options: () => ({ isReconfigStrict: false, ...options, ...forced }) });
+  const leader = await harness.led();
+  const followers = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
+  await harness.must(leader, "KV/Put", { key: "a", value: "1" });
+  await harness.level();
+  const force = async (id: MemberId, more: Partial<MemberOptions> = {}): Promise<void> => {
+    forced = { forcesNewCluster: true, ...more };
+    await harness.start(id).finally(() => {
+      forced = {};
+    });
+  };
+  const crashAll = (): void => {
+    for (const id of harness.cluster.running) harness.cluster.crash(id, "process");
+  };
+  return { harness, leader, followers, force, crashAll };
+}
+
+async function keysAt(harness: ClusterHarness, id: MemberId): Promise<unknown> {
+  const { kvs } = await harness.must(id, "KV/Range", { key: "a", rangeEnd: "z" });
+  return (kvs as { key: string }[]).map(({ key }) => key);
+}
+
+const membersAt = (harness: ClusterHarness, id: MemberId) => harness.member(id).state.membership.list();
+
+describe("a forced new cluster", () => {
+  it("lists the survivor at its new address, which may be a lost member's", async () => {
+    const { harness, leader, followers, force, crashAll } = await build();
+    const peerURLs = [`http://10.0.0.${leader}:2380`];
+    crashAll();
+    await force(followers[0], { peerURLs, name: "renamed" });
+    expect(membersAt(harness, followers[0])).toMatchObject([{ name: "renamed", peerURLs }]);
+  });
+
+  it("can be made of a learner, and grows again", async () => {
+    const { harness, leader, force, crashAll } = await build();
+    const learner = await harness.join(leader, { isLearner: true });
+    crashAll();
+    await force(learner);
+    expect(membersAt(harness, learner)).toMatchObject([{ id: learner, isLearner: false }]);
+    await harness.join(learner);
+    expect(await keysAt(harness, await harness.join(learner))).toEqual(["a"]);
+  });
+
+  it.each(["add", "remove other", "remove self"])("keeps the writes behind a pending %s", async (change) => {
+    const { harness, leader, followers, force, crashAll } = await build();
+    for (const id of followers) harness.cluster.crash(id, "process");
+    if (change === "add") harness.begin(leader, "Cluster/MemberAdd", { peerURLs: ["http://10.0.0.9:2380"] });
+    else harness.begin(leader, "Cluster/MemberRemove", { ID: change === "remove self" ? leader : followers[0] });
+    await harness.cluster.advance(100);
+    harness.begin(leader, "KV/Put", { key: "b" });
+    await harness.cluster.advance(100);
+    crashAll();
+    await force(leader);
+    expect(membersAt(harness, leader)).toMatchObject([{ id: leader }]);
+    harness.cluster.crash(leader, "power");
+    await harness.start(leader);
+    expect(await keysAt(harness, leader)).toEqual(["a", "b"]);
+  });
+
+  it("takes no entries from an old leader that is still running", async () => {
+    const { harness, leader, followers, force } = await build();
+    await harness.cluster.finished(harness.cluster.stop(followers[0]));
+    for (const key of ["b", "c", "d", "e", "f"]) await harness.must(leader, "KV/Put", { key });
+    await force(followers[0]);
+    expect(harness.member(followers[0]).state.membership.isGone(leader)).toBe(true);
+    await harness.cluster.advance(3000);
+    expect(await keysAt(harness, followers[0])).toEqual(["a"]);
+  });
+
+  it("is refused for a removed member", async () => {
+    const { harness, leader, followers, force, crashAll } = await build();
+    await harness.must(leader, "Cluster/MemberRemove", { ID: leader });
+    await harness.cluster.finished(harness.cluster.stop(leader));
+    crashAll();
+    await expect(force(leader)).rejects.toMatchObject({ fault: { code: "recover/not-a-member", member: leader } });
+    await force(followers[0]);
+    expect(await keysAt(harness, followers[0])).toEqual(["a"]);
+  });
+});
+
+describe("a leader that stops", () => {
+  /** In simulated time. */
+  async function stopMs({ cluster }: ClusterHarness, id: MemberId): Promise<number> {
+    const startMs = cluster.clock.monotonicMs();
+    await cluster.finished(cluster.stop(id));
+    return cluster.clock.monotonicMs() - startMs;
+  }
+
+  it("does not wait to hear of its successor when it was removed", async () => {
+    const { harness, leader, followers } = await build();
+    await harness.must(followers[0], "Cluster/MemberRemove", { ID: leader });
+    expect(await stopMs(harness, leader)).toBeLessThan(500);
+    expect(followers).toContain(await harness.led());
+  });
+
+  it("waits one election timeout for peers that are frozen", async () => {
+    const { harness, leader, followers } = await build();
+    for (const id of followers) harness.cluster.pause(id);
+    expect(await stopMs(harness, leader)).toBeLessThan(1500);
+  });
+
+  it("does not wait for peers that are down", async () => {
+    const { harness, leader, followers } = await build();
+    for (const id of followers) harness.cluster.crash(id, "process");
+    await harness.cluster.advance(200);
+    expect(await stopMs(harness, leader)).toBeLessThan(500);
+  });
+});

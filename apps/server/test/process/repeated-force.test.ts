@@ -1,0 +1,42 @@
+import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
+import { describe, expect, it } from "vitest";
+import type { AskUrl } from "../../src/process/remote-cluster.js";
+import { guardRepeatedForce } from "../../src/process/repeated-force.js";
+import { scratchDirectory } from "./scratch.js";
+
+const other = { id: 2n as MemberId, name: "b", peerURLs: ["http://b:2380"], clientURLs: [], isLearner: false };
+const found = { cluster: 0xc1n as ClusterId, others: [other] };
+const runningIn =
+  (cluster: string): AskUrl =>
+  async () => ({ body: '[{"id":2}]', header: () => cluster });
+const down: AskUrl = () => Promise.reject(new Error("connection refused"));
+
+function build() {
+  const directory = scratchDirectory();
+  const start = (isForced: boolean, ask: AskUrl) =>
+    guardRepeatedForce(directory, { isForced }, { logger: silentLogger, ask });
+  return { force: (ask: AskUrl) => start(true, ask)(found), startAsUsual: () => start(false, down) };
+}
+
+describe("guardRepeatedForce", () => {
+  it("ignores a flag that was left on for as long as another member runs", async () => {
+    const { force } = build();
+    expect([await force(down), await force(runningIn("c1")), await force(runningIn("c1"))]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it("forces again when the other members are lost, or belong to another cluster", async () => {
+    const { force } = build();
+    expect([await force(down), await force(down), await force(runningIn("c2"))]).toEqual([true, true, true]);
+  });
+
+  it("obeys a flag that is given anew, whoever runs", async () => {
+    const { force, startAsUsual } = build();
+    expect(await force(runningIn("c1"))).toBe(true);
+    startAsUsual();
+    expect(await force(runningIn("c1"))).toBe(true);
+  });
+});

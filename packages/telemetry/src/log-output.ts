@@ -14,7 +14,7 @@ export type LogOutputFault =
 export class LogOutputError extends CodedError<LogOutputFault> {}
 
 /**
- * Takes whole lines. Each is handed to the system before `write` returns, so that a line said just before the end is not lost. What cannot be written is lost, and never
+ * Takes whole lines. Each is handed to the system before `write` returns, unless `isDeferred` says otherwise, so that a line said just before the end is not lost. What cannot be written is lost, and never
  * an error.
  */
 export interface LogOutput {
@@ -27,6 +27,11 @@ export interface LogOutput {
 /** What outputs need of the world. */
 export type LogOutputPorts = Readonly<{
   clock?: Readonly<{ wallMs(): number }>;
+  /**
+   * While this says true, files are written in Node's thread pool, so that a stalled disk does not block the caller. It should say
+   * false well before the process ends. Pipes and terminals never block.
+   */
+  isDeferred?: (() => boolean) | undefined;
   /** The systemd journal, and the name of the program there. May throw; absent where there is none. */
   journal?: Readonly<{ open: () => JournalSocket; identifier: string }> | undefined;
 }>;
@@ -38,14 +43,14 @@ export type LogOutputPorts = Readonly<{
 export function openLogOutputs(
   outputs: readonly string[],
   rotation?: LogRotation,
-  { clock = { wallMs: () => Date.now() }, journal }: LogOutputPorts = {},
+  { clock = { wallMs: () => Date.now() }, journal, isDeferred }: LogOutputPorts = {},
 ): LogOutput {
   if (outputs.includes("/dev/null")) return { write: () => {}, close: () => {} };
   const open = (output: string): Sink => {
-    if (output === "stderr") return new SteadyWriter(2, { isOwn: false });
-    if (output === "stdout") return new SteadyWriter(1, { isOwn: false });
+    if (output === "stderr") return new SteadyWriter(2, { isOwn: false, isDeferred });
+    if (output === "stdout") return new SteadyWriter(1, { isOwn: false, isDeferred });
     if (output === "systemd/journal") return openJournal(journal);
-    return openFile(output, rotation, clock);
+    return openFile(output, rotation, { clock, isDeferred });
   };
   const names = new Set(outputs.map((output) => (output === "default" ? "stderr" : output)));
   const sinks = [...names].map(open);
@@ -77,10 +82,14 @@ function connect(open: () => JournalSocket): JournalSocket {
   }
 }
 
-function openFile(path: string, rotation: LogRotation | undefined, clock: { wallMs(): number }): Sink {
+function openFile(
+  path: string,
+  rotation: LogRotation | undefined,
+  ports: LogOutputPorts & { clock: { wallMs(): number } },
+): Sink {
   try {
-    if (rotation !== undefined) return new RotatingFile(path, rotation, { clock });
-    return new SteadyWriter(openSync(path, "a", 0o644), { isOwn: true });
+    if (rotation !== undefined) return new RotatingFile(path, rotation, ports);
+    return new SteadyWriter(openSync(path, "a", 0o644), { isOwn: true, isDeferred: ports.isDeferred });
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     throw new LogOutputError({ code: "telemetry/log-sink", path, reason }, { cause: error });

@@ -1,8 +1,10 @@
-import { createReadStream, createWriteStream, existsSync, fstatSync, openSync, readdirSync, renameSync } from "node:fs";
-import { rename, rm } from "node:fs/promises";
+import { createReadStream, createWriteStream, existsSync, fstatSync, open, openSync, renameSync } from "node:fs";
+import { readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
+import type { LineFacts } from "./journal-entry.js";
 import { SteadyWriter } from "./steady-writer.js";
 
 /** When a log file is followed by a new one, and what becomes of the old ones. */
@@ -17,6 +19,8 @@ export type LogRotation = Readonly<{
   isCompressed: boolean;
 }>;
 
+type RotatingPorts = Readonly<{ clock: { wallMs(): number }; isDeferred?: (() => boolean) | undefined }>;
+
 const dayMs = 24 * 3600 * 1000;
 const fileMode = 0o644;
 
@@ -28,25 +32,28 @@ export class RotatingFile {
   readonly #path: string;
   readonly #rotation: LogRotation;
   readonly #clock: { wallMs(): number };
+  readonly #isDeferred: (() => boolean) | undefined;
+  #isRotating = false;
   #writer: SteadyWriter;
   #bytes: number;
   #tidying: Promise<void> = Promise.resolve();
 
   /** @throws the system's error when the file cannot be opened. */
-  constructor(path: string, rotation: LogRotation, { clock }: { clock: { wallMs(): number } }) {
+  constructor(path: string, rotation: LogRotation, { clock, isDeferred }: RotatingPorts) {
+    this.#isDeferred = isDeferred;
     this.#path = path;
     this.#rotation = rotation;
     this.#clock = clock;
     const descriptor = openSync(path, "a", fileMode);
     this.#bytes = fstatSync(descriptor).size;
-    this.#writer = new SteadyWriter(descriptor, { isOwn: true });
+    this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred });
   }
 
-  write(line: string): void {
+  write(line: string, facts?: LineFacts): void {
     const bytes = Buffer.byteLength(line);
     if (this.#bytes > 0 && this.#bytes + bytes > this.#rotation.bytesMax) this.#rotate();
     this.#bytes += bytes;
-    this.#writer.write(line);
+    this.#writer.write(line, facts);
   }
 
   takeLostLines(): number {
@@ -63,16 +70,36 @@ export class RotatingFile {
   }
 
   #rotate(): void {
+    if (this.#isRotating) return;
     this.#bytes = 0; // also when it fails: the next attempt comes after as many bytes again
+    if (this.#isDeferred?.() === true) {
+      this.#isRotating = true;
+      this.#tidying = this.#tidying.then(() => this.#rotateDeferred()).catch(() => {});
+      return;
+    }
     try {
       renameSync(this.#path, this.#freeName());
-      const next = new SteadyWriter(openSync(this.#path, "a", fileMode), { isOwn: true });
+      const next = new SteadyWriter(openSync(this.#path, "a", fileMode), { isOwn: true, isDeferred: this.#isDeferred });
       this.#writer.close();
       this.#writer = next;
     } catch {
       return; // the open descriptor still leads to the file, whatever it is called
     }
     this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => {});
+  }
+
+  /** Lines go to the old file until the new one is open. */
+  async #rotateDeferred(): Promise<void> {
+    const old = this.#writer;
+    try {
+      await rename(this.#path, this.#freeName());
+      const descriptor = await promisify(open)(this.#path, "a", fileMode);
+      this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred: this.#isDeferred });
+    } finally {
+      this.#isRotating = false;
+    }
+    await old.closeDeferred();
+    await this.#tidy();
   }
 
   #freeName(): string {
@@ -93,7 +120,7 @@ export class RotatingFile {
     const { filesMax, daysMax, isCompressed } = this.#rotation;
     const directory = dirname(this.#path);
     const oldest = daysMax === 0 ? "" : this.#stamp(this.#clock.wallMs() - daysMax * dayMs);
-    for (const [index, { name, stamp }] of oldFiles(readdirSync(directory), basename(this.#path)).entries()) {
+    for (const [index, { name, stamp }] of oldFiles(await readdir(directory), basename(this.#path)).entries()) {
       const path = join(directory, name);
       if ((filesMax > 0 && index >= filesMax) || stamp < oldest) await rm(path, { force: true });
       else if (isCompressed && !name.endsWith(".gz")) await pack(path);

@@ -1,10 +1,13 @@
-import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
+import { close, closeSync, constants, fstatSync, openSync, write, writeSync } from "node:fs";
+import type { LineFacts } from "./journal-entry.js";
 
 /** Bytes that may wait for a reader who does not keep up; what comes beyond them is lost. */
 const waitingBytesMax = 1_048_576;
 const retryMs = 50;
 /** How long the end of a log waits for its reader. */
 const flushMsMax = 1000;
+/** How long the end of a log waits for a write in the thread pool, whose callback it cannot wait for. */
+const deferredWriteMs = 100;
 const newline = Buffer.from("\n");
 
 /**
@@ -14,6 +17,10 @@ const newline = Buffer.from("\n");
 export class SteadyWriter {
   readonly #descriptor: number;
   readonly #isOwn: boolean;
+  readonly #isDeferred: (() => boolean) | undefined;
+  /** The front of `#waiting` is being written in the thread pool. */
+  #isWriting = false;
+  #whenDrained: (() => void) | undefined;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   /** How far the line at the front has come out. */
@@ -22,14 +29,15 @@ export class SteadyWriter {
   #lostLines = 0;
   #retry: NodeJS.Timeout | undefined;
 
-  /** @param options `isOwn`: `close` closes the descriptor. */
-  constructor(descriptor: number, options: { isOwn: boolean }) {
+  /** @param options `isOwn`: `close` closes the descriptor. `isDeferred`: see `LogOutputPorts`. */
+  constructor(descriptor: number, options: { isOwn: boolean; isDeferred?: (() => boolean) | undefined }) {
+    this.#isDeferred = options.isDeferred !== undefined && isFile(descriptor) ? options.isDeferred : undefined;
     const reopened = options.isOwn ? undefined : reopen(descriptor);
     this.#descriptor = reopened ?? descriptor;
     this.#isOwn = options.isOwn || reopened !== undefined;
   }
 
-  write(line: string): void {
+  write(line: string, facts?: LineFacts): void {
     const bytes = Buffer.from(line);
     if (this.#waitingBytes + bytes.length > waitingBytesMax) {
       this.#lostLines += 1;
@@ -37,12 +45,14 @@ export class SteadyWriter {
     }
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
-    this.#flush();
+    // The process ends after such a line.
+    this.#flush({ isLast: facts?.level === "panic" || facts?.level === "fatal" });
   }
 
   /** Lines that were lost since the last call; none as long as the next one would be lost as well. */
   takeLostLines(): number {
-    if (this.#isRefused || this.#waiting.length > 0) return 0;
+    // A deferred write has always just begun when the logger asks.
+    if (this.#isRefused || this.#waitingBytes > (this.#isWriting ? waitingBytesMax / 2 : 0)) return 0;
     const lost = this.#lostLines;
     this.#lostLines = 0;
     return lost;
@@ -52,34 +62,72 @@ export class SteadyWriter {
   close(): void {
     const endMs = performance.now() + flushMsMax;
     const pause = new Int32Array(new SharedArrayBuffer(4));
+    if (this.#isWriting) {
+      Atomics.wait(pause, 0, 0, deferredWriteMs);
+      this.#isWriting = false;
+      this.#take(this.#nextBytes().length);
+    }
+    this.#flush({ isLast: true });
     while (this.#waiting.length > 0 && performance.now() < endMs) {
       Atomics.wait(pause, 0, 0, 10);
-      this.#flush();
+      this.#flush({ isLast: true });
     }
     clearTimeout(this.#retry);
     if (this.#isOwn) closeSync(this.#descriptor);
   }
 
-  #flush(): void {
-    for (let line = this.#waiting[0]; line !== undefined; line = this.#waiting[0]) {
-      const written = this.#tryWrite(this.#front === "behind a torn line" ? Buffer.concat([newline, line]) : line);
+  /** Closes its own descriptor when everything is written, without blocking the thread. */
+  async closeDeferred(): Promise<void> {
+    if (this.#isWriting) await new Promise<void>((resolve) => (this.#whenDrained = resolve));
+    await new Promise((resolve) => close(this.#descriptor, resolve));
+  }
+
+  #flush({ isLast } = { isLast: false }): void {
+    if (this.#isWriting) return;
+    if (!isLast && this.#waiting.length > 0 && this.#isDeferred?.() === true) return this.#writeDeferred();
+    while (this.#waiting.length > 0) {
+      const written = this.#tryWrite(this.#nextBytes());
       if (written === "later") return this.#retryLater();
-      this.#isRefused = written === "refused";
-      if (written === "refused") {
-        this.#drop(line.length);
-        this.#lostLines += 1;
-        if (this.#front === "begun") this.#front = "behind a torn line";
-        continue;
-      }
-      const ofLine = this.#front === "behind a torn line" ? Math.max(0, written - newline.length) : written;
-      if (ofLine === line.length) {
-        this.#drop(line.length);
-        this.#front = "unwritten";
-      } else {
-        this.#waiting[0] = line.subarray(ofLine);
-        this.#waitingBytes -= ofLine;
-        this.#front = "begun";
-      }
+      this.#take(written);
+    }
+    this.#whenDrained?.();
+  }
+
+  /** All that waits goes out with one write. */
+  #writeDeferred(): void {
+    this.#waiting = [Buffer.concat(this.#waiting)];
+    this.#isWriting = true;
+    write(this.#descriptor, this.#nextBytes(), (error, written) => {
+      if (!this.#isWriting) return; // closed meanwhile
+      this.#isWriting = false;
+      this.#take(error === null ? written : "refused");
+      this.#flush();
+    });
+  }
+
+  #nextBytes(): Buffer {
+    const line = this.#waiting[0] as Buffer;
+    return this.#front === "behind a torn line" ? Buffer.concat([newline, line]) : line;
+  }
+
+  /** Takes the outcome of a write of `#nextBytes`. */
+  #take(written: number | "refused"): void {
+    const line = this.#waiting[0] as Buffer;
+    this.#isRefused = written === "refused";
+    if (written === "refused") {
+      this.#drop(line.length);
+      this.#lostLines += Math.max(1, line.filter((byte) => byte === newline[0]).length);
+      if (this.#front === "begun") this.#front = "behind a torn line";
+      return;
+    }
+    const ofLine = this.#front === "behind a torn line" ? Math.max(0, written - newline.length) : written;
+    if (ofLine === line.length) {
+      this.#drop(line.length);
+      this.#front = "unwritten";
+    } else {
+      this.#waiting[0] = line.subarray(ofLine);
+      this.#waitingBytes -= ofLine;
+      this.#front = "begun";
     }
   }
 
@@ -101,6 +149,14 @@ export class SteadyWriter {
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === "EAGAIN" ? "later" : "refused";
     }
+  }
+}
+
+function isFile(descriptor: number): boolean {
+  try {
+    return fstatSync(descriptor).isFile();
+  } catch {
+    return false; // a closed descriptor: writes say what is wrong
   }
 }
 

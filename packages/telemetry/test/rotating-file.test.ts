@@ -40,6 +40,24 @@ describe("RotatingFile", () => {
     expect(read("etcd.log")).toBe("2\n");
   });
 
+  it("keeps every line, in order, when writes and rotations are deferred", async () => {
+    const { directory, path, clock, read } = open();
+    let isDeferred = true;
+    const file = new RotatingFile(path, { ...keepAll, bytesMax: 100 }, { clock, isDeferred: () => isDeferred });
+    const all = (): string => readdirSync(directory).sort().map(read).join("");
+    const lines = Array.from({ length: 200 }, (_, at) => `line ${at}\n`);
+    for (const [at, line] of lines.entries()) {
+      file.write(line);
+      if (at % 50 === 49) await file.tidied;
+    }
+    await expect.poll(all, { timeout: 20_000 }).toBe(lines.join(""));
+    expect(readdirSync(directory).length).toBe(5);
+    isDeferred = false;
+    file.write("last\n");
+    file.close();
+    expect(all()).toBe(`${lines.join("")}last\n`);
+  });
+
   it("goes on with the file of an earlier start", () => {
     const { path, read, open: openFile } = open();
     writeFileSync(path, "12345678\n");

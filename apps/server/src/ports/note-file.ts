@@ -1,5 +1,5 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, statSync } from "node:fs";
-import { appendFile } from "node:fs/promises";
+import { appendFile, rename } from "node:fs/promises";
 
 /** A file for notes that nothing depends on. All of it may fail. */
 export interface NoteFile {
@@ -18,20 +18,22 @@ const bytesMax = 4_194_304;
 export function openNoteFile(path: string): NoteFile {
   const before = `${path}.old`;
   let bytes = existsSync(path) ? statSync(path).size : 0;
-  const makeRoom = (block: Uint8Array): void => {
-    if (bytes > 0 && bytes + block.length > bytesMax) {
-      renameSync(path, before);
-      bytes = 0;
-    }
-    bytes += block.length;
-  };
+  const isFull = (block: Uint8Array): boolean => bytes > 0 && bytes + block.length > bytesMax;
   return {
     async append(block) {
-      makeRoom(block);
+      if (isFull(block)) {
+        bytes = 0; // also when it fails, as it does for a file that somebody has removed
+        await rename(path, before);
+      }
+      bytes += block.length;
       await appendFile(path, block, { mode: 0o600 });
     },
     appendNow(block) {
-      makeRoom(block);
+      if (isFull(block)) {
+        bytes = 0;
+        renameSync(path, before);
+      }
+      bytes += block.length;
       appendFileSync(path, block, { mode: 0o600 });
     },
     read: () => [before, path].filter((file) => existsSync(file)).map((file) => readFileSync(file)),

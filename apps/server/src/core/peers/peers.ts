@@ -3,12 +3,14 @@ import type { Envelope } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";
 import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
 import type { MemberState } from "../state/replicated-state.js";
+import { AppendLimit } from "./append-limit.js";
 import { type MailParts, PeerMail } from "./peer-mail.js";
 
 /** How long a removed member stays connected, in milliseconds. */
 const partingMs = 500;
 
-type PeersParts = Omit<MailParts, "member" | "network"> & Readonly<{ state: MemberState; heartbeats: HeartbeatWatch }>;
+type PeersParts = Omit<MailParts, "member" | "network" | "appendLimit"> &
+  Readonly<{ state: MemberState; heartbeats: HeartbeatWatch }>;
 
 /**
  * The other members: who they are, and what this one sends them. A member without a network has
@@ -30,7 +32,8 @@ export class Peers {
     this.#clock = ports.clock;
     const { network } = ports;
     const { member } = parts.state;
-    this.#mail = network && new PeerMail({ ...parts, member, network }, ports);
+    const appendLimit = new AppendLimit(parts.state.mvcc);
+    this.#mail = network && new PeerMail({ ...parts, member, network, appendLimit }, ports);
   }
 
   /** Puts messages into the frames that `flush` sends. */

@@ -58,6 +58,7 @@ export class InstallSnapshot {
    */
   begin({ index }: Snapshot): void {
     this.#parts.applier.drop();
+    this.#parts.snapshotReceiver.installing();
     this.#parts.logCompaction.restoring(index);
   }
 

@@ -1,4 +1,4 @@
-import type { Clock, Logger, LogIndex } from "@quorate/common";
+import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
 import { type Mvcc, isPassing } from "@quorate/mvcc";
 import { type ConfState, type MemoryLog, entryBytes } from "@quorate/raft";
@@ -27,10 +27,12 @@ const pinnedFactor = 4;
  * milliseconds, and a busy member has applied enough entries for the next one a moment later.
  */
 const checkpointEveryMs = 5000;
+/** A stop that waits for the log checks this often whether its disk is full. */
+const diskFullCheckMs = 100;
 
 type LogParts = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied" | "durable" | "checkpoint"> };
-  wal: Pick<Wal, "saveSnapshot" | "release">;
+  wal: Pick<Wal, "saveSnapshot" | "release" | "stats">;
   log: MemoryLog;
   /** The last snapshot that the log has a record of; 0 when there is none. */
   markedIndex: LogIndex;
@@ -100,13 +102,25 @@ export class LogCompaction {
    * nothing to repeat.
    */
   async drain(): Promise<void> {
+    const { wal } = this.#parts;
     const { mvcc } = this.#parts.state;
     try {
       await mvcc.checkpoint();
     } catch (error) {
       if (!isPassing(error)) throw error; // what is not durable in the database is in the log
     }
-    if (mvcc.durable.index > this.#snapshotIndex) await new Promise<void>((done) => this.#record(done));
+    if (mvcc.durable.index <= this.#snapshotIndex) return;
+    // The record only shortens the next start: it is not worth waiting for free space.
+    let timer: Timer | undefined;
+    await new Promise<void>((done) => {
+      const watch = (): void => {
+        if (wal.stats().isDiskFull === true) done();
+        else timer = this.#clock.after(diskFullCheckMs, watch);
+      };
+      timer = this.#clock.after(diskFullCheckMs, watch);
+      this.#record(done);
+    });
+    timer?.cancel();
   }
 
   /**

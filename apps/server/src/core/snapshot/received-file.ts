@@ -1,19 +1,7 @@
-import {
-  closeSync,
-  existsSync,
-  fdatasync,
-  fdatasyncSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  write,
-  writeSync,
-} from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import type { LogIndex } from "@quorate/common";
+import { type FileWork, removeAllNow } from "./file-work.js";
 
 /**
  * Bytes that are written between two syncs: the last sync is short then, and so is the wait of
@@ -24,28 +12,6 @@ const suffix = ".snap.db";
 const partSuffix = `${suffix}.part`;
 
 /**
- * How files are written: beside this thread, or in it, so that a simulation can decide the order of
- * everything.
- */
-type FileWork = Readonly<{
-  write(file: number, bytes: Uint8Array, position: number): Promise<number>;
-  sync(file: number): Promise<void>;
-}>;
-
-const writeAside = promisify(write);
-const syncAside = promisify(fdatasync);
-
-const aside: FileWork = {
-  write: async (file, bytes, position) => (await writeAside(file, bytes, 0, bytes.length, position)).bytesWritten,
-  sync: (file) => syncAside(file),
-};
-
-const here: FileWork = {
-  write: async (file, bytes, position) => writeSync(file, bytes, 0, bytes.length, position),
-  sync: async (file) => fdatasyncSync(file),
-};
-
-/**
  * Where a received database waits until it replaces this member's own: `<index>.snap.db` beside it,
  * as in etcd.
  */
@@ -53,18 +19,15 @@ export function receivedPath(databasePath: string, index: LogIndex): string {
   return join(dirname(databasePath), `${index.toString(16).padStart(16, "0")}${suffix}`);
 }
 
-/**
- * Removes the received databases beside this member's own, complete or not, except for those that
- * are `kept`.
- */
-export function purgeReceived(databasePath: string, kept: readonly string[] = []): void {
+/** Whether a file is a received database, complete or not. */
+export function isReceived(path: string): boolean {
+  return path.endsWith(suffix) || path.endsWith(partSuffix);
+}
+
+/** Removes the received databases beside this member's own, at a start. */
+export function purgeReceived(databasePath: string): void {
   const directory = dirname(databasePath);
-  if (!existsSync(directory)) return;
-  for (const name of readdirSync(directory)) {
-    const path = join(directory, name);
-    const isReceived = name.endsWith(suffix) || name.endsWith(partSuffix);
-    if (isReceived && !kept.includes(path)) rmSync(path, { force: true });
-  }
+  if (existsSync(directory)) removeAllNow(directory, isReceived);
 }
 
 /**
@@ -76,20 +39,17 @@ export class ReceivedFile {
   readonly path: string;
   readonly #part: string;
   readonly #work: FileWork;
-  readonly #file: number;
+  readonly #file: Promise<number>;
   #bytes = 0;
   #syncedBytes = 0;
-  /** The write or sync that is going on: the file is not closed before it has ended. */
-  #working: Promise<unknown> | undefined;
   #isClosed = false;
 
-  /** @param options `writesHere`: files are written in this thread. */
-  constructor(path: string, options: { writesHere: boolean }) {
+  constructor(path: string, work: FileWork) {
     this.path = path;
     this.#part = `${path}.part`;
-    this.#work = options.writesHere ? here : aside;
-    rmSync(this.#part, { force: true });
-    this.#file = openSync(this.#part, "wx", 0o600);
+    this.#work = work;
+    this.#file = work.create(this.#part);
+    this.#file.catch(() => {}); // The first write is told.
   }
 
   /** Bytes received so far. */
@@ -104,7 +64,7 @@ export class ReceivedFile {
 
   async append(chunk: Uint8Array): Promise<void> {
     for (let from = 0; from < chunk.length; ) {
-      const written = await this.#do(() => this.#work.write(this.#file, chunk.subarray(from), this.#bytes));
+      const written = await this.#do((file) => this.#work.write(file, chunk.subarray(from), this.#bytes));
       from += written;
       this.#bytes += written;
     }
@@ -117,53 +77,37 @@ export class ReceivedFile {
    * @throws what `check` throws, and when the file was discarded meanwhile.
    */
   async finish(check: (part: string) => void): Promise<void> {
-    await this.#sync();
-    if (this.#isClosed) throw discarded();
     try {
+      await this.#sync();
+      if (this.#isClosed) throw discarded();
       check(this.#part);
     } catch (error) {
-      this.discard();
+      await this.discard();
       throw error;
     }
-    this.#close();
-    renameSync(this.#part, this.path);
-    const directory = openSync(dirname(this.path), "r");
-    try {
-      fsyncSync(directory);
-    } finally {
-      closeSync(directory);
-    }
+    await Promise.all([this.#close(), this.#work.rename(this.#part, this.path)]);
   }
 
-  /** Removes the file. A write that is going on still ends. */
-  discard(): void {
-    if (this.#isClosed) return;
-    rmSync(this.#part, { force: true });
-    this.#close();
+  /** Removes the file, after a write that is going on. Never rejects: what stays is removed before the next snapshot. */
+  async discard(): Promise<void> {
+    if (!this.#isClosed) await Promise.allSettled([this.#work.remove(this.#part), this.#close()]);
   }
 
-  #close(): void {
+  async #close(): Promise<void> {
     this.#isClosed = true;
-    const close = (): void => closeSync(this.#file);
-    if (this.#working === undefined) close();
-    else this.#working.then(close, close);
+    await this.#work.close(await this.#file);
   }
 
   async #sync(): Promise<void> {
     const bytes = this.#bytes;
-    await this.#do(() => this.#work.sync(this.#file));
+    await this.#do((file) => this.#work.sync(file));
     this.#syncedBytes = bytes;
   }
 
-  async #do<T>(work: () => Promise<T>): Promise<T> {
+  async #do<T>(work: (file: number) => Promise<T>): Promise<T> {
+    const file = await this.#file;
     if (this.#isClosed) throw discarded();
-    const working = work();
-    this.#working = working;
-    try {
-      return await working;
-    } finally {
-      this.#working = undefined;
-    }
+    return work(file);
   }
 }
 

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import {
   type Clock,
   equalBytes,
@@ -11,7 +12,8 @@ import { inspectDatabase, type Mvcc } from "@quorate/mvcc";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
-import { purgeReceived, ReceivedFile, receivedPath } from "./received-file.js";
+import { backgroundFileWork, blockingFileWork, type FileWork } from "./file-work.js";
+import { isReceived, ReceivedFile, receivedPath } from "./received-file.js";
 import { decodeSnapshotHeader, type SnapshotHeader } from "./snapshot-header.js";
 
 type ReceiverParts = Readonly<{
@@ -20,6 +22,12 @@ type ReceiverParts = Readonly<{
   inbox: Pick<Inbox, "push">;
 }>;
 type Options = Readonly<{ databasePath: string; hasStoreThread: boolean }>;
+
+/**
+ * Snapshots that may wait for their record in the log. While the log's disk is full or stalled, each
+ * further one would be one more copy of the database on the disk.
+ */
+const uninstalledMax = 2;
 
 /** A snapshot of which some bytes are here. */
 type Arriving = Readonly<{ from: MemberId; header: Uint8Array; read: SnapshotHeader; file: ReceivedFile }>;
@@ -35,6 +43,8 @@ export class SnapshotReceiver {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #observe: Pick<CoreObserver, "snapshotSaved">;
+  readonly #work: FileWork;
+  #uninstalled = 0;
   #arriving: Arriving | undefined;
   /** Completely received snapshots that the consensus core may still have installed, by path. */
   readonly #completed = new Map<string, LogIndex>();
@@ -50,6 +60,7 @@ export class SnapshotReceiver {
   ) {
     this.#parts = parts;
     this.#options = options;
+    this.#work = options.hasStoreThread ? backgroundFileWork() : blockingFileWork;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#observe = ports.observe;
@@ -60,7 +71,7 @@ export class SnapshotReceiver {
    * @returns undefined when it is of no use here.
    */
   begin(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
-    if (this.#isStopped) return undefined;
+    if (this.#isStopped || this.#uninstalled >= uninstalledMax) return undefined;
     const read = decodeSnapshotHeader(header);
     const index = read?.message.snapshot.index;
     if (read === undefined || index === undefined || index <= this.#parts.progress.commit) {
@@ -99,14 +110,20 @@ export class SnapshotReceiver {
     };
   }
 
+  /** The consensus core has accepted a snapshot; `installed` follows. */
+  installing(): void {
+    this.#uninstalled += 1;
+  }
+
   /** A received file has replaced the database: files of earlier entries are of no use any more. */
   installed(): void {
+    this.#uninstalled = Math.max(0, this.#uninstalled - 1);
     this.#purge();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#arriving?.file.discard();
+    void this.#arriving?.file.discard();
     this.#arriving = undefined;
   }
 
@@ -116,11 +133,11 @@ export class SnapshotReceiver {
   }
 
   #open(from: MemberId, header: Uint8Array, read: SnapshotHeader): Arriving {
-    this.#arriving?.file.discard();
+    void this.#arriving?.file.discard();
     this.#arriving = undefined;
     this.#purge();
     const path = receivedPath(this.#options.databasePath, read.message.snapshot.index);
-    const file = new ReceivedFile(path, { writesHere: !this.#options.hasStoreThread });
+    const file = new ReceivedFile(path, this.#work);
     this.#arriving = { from, header: header.slice(), read, file };
     return this.#arriving;
   }
@@ -133,8 +150,8 @@ export class SnapshotReceiver {
     try {
       await arriving.file.append(chunk);
     } catch (error) {
-      arriving.file.discard();
       if (this.#arriving === arriving) this.#arriving = undefined;
+      await arriving.file.discard();
       throw error;
     }
   }
@@ -145,19 +162,24 @@ export class SnapshotReceiver {
     try {
       await file.finish((part) => {
         const { applied } = inspectDatabase(part);
-        if (applied.index === index && applied.term === term) return;
-        throw new Error("the database is not of the entry that its message names");
+        if (applied.index !== index || applied.term !== term) {
+          throw new Error("the database is not of the entry that its message names");
+        }
+        // Before it gets its name, so that a snapshot that begins meanwhile does not remove it.
+        this.#completed.set(file.path, index);
       });
     } finally {
       if (this.#arriving === arriving) this.#arriving = undefined;
     }
-    this.#completed.set(file.path, index);
   }
 
   #purge(): void {
     const { mvcc } = this.#parts.state;
     for (const [path, index] of this.#completed) if (index <= mvcc.applied.index) this.#completed.delete(path);
-    const part = this.#arriving?.file.part;
-    purgeReceived(this.#options.databasePath, [...this.#completed.keys(), ...(part === undefined ? [] : [part])]);
+    const isUnwanted = (path: string): boolean =>
+      isReceived(path) && !this.#completed.has(path) && path !== this.#arriving?.file.part;
+    this.#work.removeAll(dirname(this.#options.databasePath), isUnwanted).catch((error: unknown) => {
+      this.#logger.warn("failed to remove received snapshot files", { error: String(error) });
+    });
   }
 }

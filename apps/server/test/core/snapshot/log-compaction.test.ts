@@ -35,6 +35,7 @@ function buildKeeper(
           done();
         },
         release: (index) => asked.push(`release ${index}`),
+        stats: () => ({ segments: 1, segmentBytes: 0, pendingAppends: 0, batches: 0, syncs: 0, entries: 0, bytes: 0 }),
       },
       snapshotSender: {
         get pinnedIndex() {

@@ -169,11 +169,21 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     await sink.write(image);
     await sink.finish();
     begin(headerOf(80), 100);
-    expect(files()).toEqual(["0000000000000046.snap.db", "0000000000000050.snap.db.part"]);
+    const listed = () => expect.poll(files, { timeout: 20_000 });
+    await listed().toEqual(["0000000000000046.snap.db", "0000000000000050.snap.db.part"]);
     mvcc.markApplied({ index: 75 as LogIndex, term: 3 as Term });
     receiver.installed();
-    expect(files()).toEqual(["0000000000000050.snap.db.part"]);
+    await listed().toEqual(["0000000000000050.snap.db.part"]);
     receiver.stop();
-    expect(files()).toEqual([]);
+    await listed().toEqual([]);
+  });
+
+  it("refuses a third one while two wait to be installed", async () => {
+    const { receiver, begin, pushed } = buildReceiver(writesHere);
+    receiver.installing();
+    receiver.installing();
+    expect([receiver.begin(two, headerOf(70), 1), pushed]).toEqual([undefined, []]);
+    receiver.installed();
+    await begin(headerOf(70), 1).write(Uint8Array.of(1));
   });
 });

@@ -461,6 +461,7 @@ function lateView(view: () => MemberView | undefined): MemberView {
     hasLeader: () => view()?.hasLeader() ?? false,
     clientUrls: () => view()?.clientUrls() ?? [],
     isLearner: () => view()?.isLearner() ?? false,
+    isDiskFull: () => view()?.isDiskFull() ?? false,
     needsCallers: () => view()?.needsCallers() ?? false,
     raftStatus: () => view()?.raftStatus() ?? {},
   };

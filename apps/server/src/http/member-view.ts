@@ -15,6 +15,8 @@ export interface MemberView {
   /** Where clients reach the members of the cluster, this one included. */
   clientUrls(): readonly string[];
   isLearner(): boolean;
+  /** Whether writes are refused because this member's disk is full. */
+  isDiskFull(): boolean;
   /** Whether clients have to say who they are. */
   needsCallers(): boolean;
   /** The state of consensus for `/debug/vars`; plain values only. */

@@ -13,6 +13,9 @@ const checks: Readonly<Record<CheckName, Check>> = {
   non_learner: (member) => (member.isLearner() ? "not supported for learner" : undefined),
 };
 
+/** Not one of etcd's checks, so it is listed only when it fails. */
+const diskCheck = "disk_space";
+
 const probes = {
   livez: ["serializable_read"],
   readyz: ["data_corruption", "serializable_read", "linearizable_read", "non_learner"],
@@ -48,7 +51,7 @@ export async function probePage(
   const { probe, name, query, signal } = request;
   const excluded = name === undefined ? query.getAll("exclude") : [];
   const all = checksOf(probe, name) ?? [];
-  const unknown = excluded.filter((one) => !all.some((check) => check === one));
+  const unknown = excluded.filter((one) => one !== diskCheck && !all.some((check) => check === one));
   if (unknown.length > 0) {
     ports.logger.warn("some health checks cannot be excluded", { "missing-health-checks": unknown.join(",") });
   }
@@ -60,6 +63,10 @@ export async function probePage(
     record(probe, check, reason === undefined, ports);
     isGood &&= reason === undefined;
     lines.push(reason === undefined ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`);
+  }
+  if (probe === "readyz" && name === undefined && !excluded.includes(diskCheck) && ports.member.isDiskFull()) {
+    isGood = false;
+    lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
   const report = lines.join("");
   if (isGood) return errorText(200, `${query.has("verbose") ? report : ""}ok\n`);

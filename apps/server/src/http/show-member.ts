@@ -29,6 +29,7 @@ export function viewMember(
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
     hasLeader: () => front.state.leader !== undefined,
     isLearner: () => front.state.isLearner,
+    isDiskFull: () => !front.state.hasRoom,
     needsCallers: () => front.state.needsCallers,
     raftStatus: () => ({ id: member.id, ...core.facts() }),
   };

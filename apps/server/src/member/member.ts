@@ -78,10 +78,13 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const hub = new WatchHub<Watch>(recovered.mvcc, { bytesMax: historyBytesMax });
   const router = new FrontRouter(ids);
   const network = ports.network ?? ports.connect?.({ member, cluster });
+  // A write that has failed for lack of space counts, whatever the file system reports.
+  const hasRoom = (): boolean =>
+    (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
   const core = new MemberCore(
     { ...recovered, state, hub, ids },
     settings,
-    { ...ports, network, passwords: ports.passwords ?? new Passwords() },
+    { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),
   );
   const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);

@@ -87,7 +87,9 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
   const result = readConfig(world);
   if (result.kind === "exit") return leave(world, result);
   const { config } = result;
-  const logger = openLogger(config.log, world);
+  // Around the start and the end of a member, a line must be written before the process goes on.
+  let isServing = (): boolean => false;
+  const logger = openLogger(config.log, world, () => isServing());
   if (logger === undefined) return;
   writeLines(logger, result.lines);
   logger.info("Running: ", { args: withoutSecrets(world.argv) });
@@ -116,6 +118,7 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
     return fail(world, logger, member);
   }
   const isOver = supervise(world, context, member);
+  isServing = () => !isOver();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
   if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
 }
@@ -134,9 +137,9 @@ function leave(world: ProcessWorld, exit: ConfigExit): void {
 }
 
 /** Opens the log. When it cannot be opened that is said on stderr, and the process ends. */
-function openLogger(log: LogSettings, world: ProcessWorld): AppLogger | undefined {
+function openLogger(log: LogSettings, world: ProcessWorld, isDeferred?: () => boolean): AppLogger | undefined {
   try {
-    return createLogger(log, world);
+    return createLogger(log, { clock: world.clock, journal: world.journal, isDeferred });
   } catch (error) {
     if (!(error instanceof LogOutputError)) throw error;
     const { fault } = error;

@@ -1,81 +1,118 @@
-import { randomFillSync } from "node:crypto";
-import { closeSync, existsSync, openSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
+import { realSpaceFiles, type SpaceFiles } from "../ports/space-files.js";
 
 /** Kept on the disk for a start that finds it full: what opening a database and its first entries take. */
 const spareBytes = 4_194_304;
 /** With less than this writes of clients are refused. It is more than one request and what it costs in log and database. */
 const roomBytesMin = 8_388_608;
+/** A start needs this much at once. A quota or a lack of inodes shows in no figure, only in a write. */
+const startBytes = 131_072;
 const lookMs = 1000;
+/** How long the result of a test write counts while the figure stays low. A failed one takes the last space for a moment. */
+const probeValidMs = { written: 60_000, full: 5000 };
 const spareName = "spare-room";
+const probeName = "space-probe";
 
-type RoomPorts = Readonly<{ clock: Clock; logger: Logger; freeBytes?: (directory: string) => number }>;
+type RoomPorts = Readonly<{ clock: Clock; logger: Logger; spaceFiles?: SpaceFiles }>;
+
+/** A test write of `roomBytesMin`, and the figure that was the reason for it. */
+type Probe = Readonly<{ isFull: boolean; freeBytes: number; validUntilMs: number }>;
 
 /**
- * Watches the room on the disks of a member. On a full disk it starts and serves reads, and takes writes again when there is room: a log or a database that meets the end of
- * the disk in the middle of a write could only stop.
+ * Watches the free space on the disks of a member, so that clients are refused before the log or
+ * the database meets the end of the disk, and deletions and compactions still have some.
+ *
+ * The file system's figure is only a hint: FUSE, 9p and ramfs report zero, and root may use
+ * reserved blocks. A low figure counts when a test write confirms it. A figure that is too high
+ * does no harm, since the log and the database wait for space by themselves.
  */
 export class DiskRoom {
   readonly #directories: readonly string[];
+  readonly #spare: string;
   readonly #ports: RoomPorts;
-  readonly #freeBytes: (directory: string) => number;
+  readonly #files: SpaceFiles;
+  readonly #probes = new Map<string, Probe>();
   #nextLookMs = 0;
+  #looking: Promise<void> | undefined;
   #hasRoom = true;
 
-  /**
-   * Gives the spare room back to a disk that is full, or keeps it for later.
-   * @param directories the database's first, where the spare room is, and the log's. They exist.
-   */
+  /** @param directories the database's first, where the spare file is, and the log's. They exist. */
   constructor(directories: readonly [string, ...string[]], ports: RoomPorts) {
     this.#directories = directories;
+    this.#spare = join(directories[0], spareName);
     this.#ports = ports;
-    this.#freeBytes = ports.freeBytes ?? freeBytesOf;
-    const spare = join(directories[0], spareName);
-    if (this.#leastFree().bytes < roomBytesMin) rmSync(spare, { force: true });
-    else if (!existsSync(spare)) writeSpare(spare);
-    this.hasRoom(); // says at once what is missing
+    this.#files = ports.spaceFiles ?? realSpaceFiles;
   }
 
-  /** Whether the disks have room for what clients write. Looks once a second. */
+  /** Before log and database are opened: removes the spare file if a disk is full, or makes it for later. */
+  async start(): Promise<void> {
+    await Promise.all(this.#directories.map((directory) => this.#files.remove(join(directory, probeName))));
+    await this.look();
+    const [home] = this.#directories as [string];
+    if (this.#hasRoom && (await this.#fits(home, startBytes))) await this.#keepSpare();
+    else await this.#files.remove(this.#spare);
+  }
+
+  /** The result of the last look. Starts the next one once a second, and never waits for the disk. */
   hasRoom(): boolean {
-    const nowMs = this.#ports.clock.monotonicMs();
-    if (nowMs < this.#nextLookMs) return this.#hasRoom;
-    this.#nextLookMs = nowMs + lookMs;
-    const { directory, bytes } = this.#leastFree();
-    const hasRoom = bytes >= roomBytesMin;
-    if (hasRoom !== this.#hasRoom) {
-      const fields = { path: directory, "free-bytes": bytes, "needed-bytes": roomBytesMin };
-      if (hasRoom) this.#ports.logger.info("the disk has room again; writes are taken", fields);
-      else this.#ports.logger.error("the disk is full; writes are refused until there is room", fields);
+    if (this.#looking === undefined && this.#ports.clock.monotonicMs() >= this.#nextLookMs) void this.look();
+    return this.#hasRoom;
+  }
+
+  /** Looks at the disks now. One look runs at a time, however long a disk stalls. */
+  look(): Promise<void> {
+    this.#looking ??= this.#look().finally(() => {
+      this.#looking = undefined;
+      this.#nextLookMs = this.#ports.clock.monotonicMs() + lookMs;
+    });
+    return this.#looking;
+  }
+
+  async #look(): Promise<void> {
+    const { logger } = this.#ports;
+    for (const path of this.#directories) {
+      const freeBytes = await this.#files.freeBytes(path);
+      if (freeBytes === undefined || !(await this.#isFull(path, freeBytes))) continue;
+      const fields = { path, "free-bytes": freeBytes, "needed-bytes": roomBytesMin };
+      if (this.#hasRoom) logger.error("the disk is full; writes are refused until there is room", fields);
+      this.#hasRoom = false;
+      return;
     }
-    this.#hasRoom = hasRoom;
-    return hasRoom;
+    if (this.#hasRoom) return;
+    this.#hasRoom = true;
+    logger.info("the disk has room again; writes are taken", { "needed-bytes": roomBytesMin });
+    await this.#keepSpare();
   }
 
-  #leastFree(): { directory: string; bytes: number } {
-    const found = this.#directories.map((directory) => ({ directory, bytes: this.#freeBytes(directory) }));
-    return found.reduce((least, one) => (one.bytes < least.bytes ? one : least));
+  async #isFull(directory: string, freeBytes: number): Promise<boolean> {
+    if (freeBytes >= roomBytesMin) {
+      this.#probes.delete(directory);
+      return false;
+    }
+    const { clock } = this.#ports;
+    const last = this.#probes.get(directory);
+    // A figure that has fallen since a successful write may be right by now.
+    const isValid = last !== undefined && (last.isFull || freeBytes > last.freeBytes - roomBytesMin / 8);
+    if (isValid && clock.monotonicMs() < last.validUntilMs) return last.isFull;
+    const isFull = !(await this.#fits(directory, roomBytesMin));
+    const validUntilMs = clock.monotonicMs() + (isFull ? probeValidMs.full : probeValidMs.written);
+    this.#probes.set(directory, { isFull, freeBytes, validUntilMs });
+    return isFull;
   }
-}
 
-/** Random, since some file systems keep no room for zeros. In pieces, since a start would take long to get the memory for all. */
-function writeSpare(path: string): void {
-  const piece = new Uint8Array(spareBytes / 16);
-  const file = openSync(path, "w", 0o600);
-  try {
-    for (let at = 0; at < spareBytes; at += piece.length) writeFileSync(file, randomFillSync(piece));
-  } finally {
-    closeSync(file);
+  async #fits(directory: string, bytes: number): Promise<boolean> {
+    const path = join(directory, probeName);
+    const outcome = await this.#files.write(path, bytes, { isSynced: bytes > startBytes });
+    await this.#files.remove(path);
+    // Another failure says nothing about space; the log and the database report their own.
+    return outcome !== "no-space";
   }
-}
 
-/** What a file system that does not tell has counts as enough. */
-function freeBytesOf(directory: string): number {
-  try {
-    const { bavail, bsize } = statfsSync(directory);
-    return bavail * bsize;
-  } catch {
-    return Number.POSITIVE_INFINITY;
+  /** The spare file is a convenience: a member runs without it. */
+  async #keepSpare(): Promise<void> {
+    if ((await this.#files.size(this.#spare)) === spareBytes) return;
+    const outcome = await this.#files.write(this.#spare, spareBytes, { isSynced: false });
+    if (outcome !== "written") await this.#files.remove(this.#spare);
   }
 }

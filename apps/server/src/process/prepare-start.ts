@@ -80,6 +80,7 @@ async function prepareLocked(
     { logger: ports.logger, ask: (url) => ports.askPeer(url, { timeoutMs, tls: ports.peerTls }) },
   );
   const room = new DiskRoom([directories.member, directories.log], ports);
+  await room.start();
   const ready = { kind: "prepared", directories, lock, room, isInitialised, confirmForce } as const;
   const isJoining = !config.bootstrap.isNewCluster;
   // Whose log it is, and with whom, is in the log; others need not be asked, and may be down.

@@ -9,6 +9,7 @@ export class FakeMember implements MemberView {
   active = new Set<string>();
   leads = true;
   learns = false;
+  hasFullDisk = false;
   knowsUsers = false;
   readError: string | undefined = undefined;
   clusterVersion: string | undefined = "3.7.0";
@@ -22,6 +23,7 @@ export class FakeMember implements MemberView {
   clientUrls = () => ["http://10.0.0.1:2379", "http://[::1]:2379", "http://x; script-src *"];
   hasLeader = () => this.leads;
   isLearner = () => this.learns;
+  isDiskFull = () => this.hasFullDisk;
   needsCallers = () => this.knowsUsers;
   raftStatus = () => ({ id: 255n, term: 2 });
 }

@@ -136,6 +136,17 @@ describe("health", () => {
     expect(ports.metrics.etcd.etcd_server_health_failures.value).toBe(4);
   });
 
+  it("is alive but not ready with a full disk, unless that check is excluded", async () => {
+    const { member, handler } = build();
+    member.hasFullDisk = true;
+    const answer = await ask(handler, { target: "/readyz" });
+    expect(answer.status).toBe(503);
+    expect(await answer.text()).toContain("[-]disk_space failed: the disk is full\n");
+    for (const target of ["/livez", "/readyz?exclude=disk_space", "/readyz/serializable_read"]) {
+      expect((await ask(handler, { target })).status).toBe(200);
+    }
+  });
+
   it("counts what the probes find", async () => {
     const { member, handler, ports } = build();
     await ask(handler, { target: "/readyz" });

@@ -9,9 +9,9 @@ import { MemberProcess } from "../../src/index.js";
 const etcdctl = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 
 /** A disk of its own, 100 MB; undefined where this process may not make one. */
-function mountDisk(): string | undefined {
+function mountDisk(type = "tmpfs"): string | undefined {
   const directory = mkdtempSync(join(tmpdir(), "quorate-disk-"));
-  const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", "size=100m", "none", directory]);
+  const { status } = spawnSync("mount", ["-t", type, "-o", "size=100m", "none", directory]);
   onTestFinished(() => {
     if (status === 0) execFileSync("umount", ["-l", directory]);
     rmSync(directory, { recursive: true });
@@ -64,4 +64,12 @@ it("a member whose disk is full starts, serves reads, refuses writes, and takes 
     await member.waitForPort(member.clientPort);
     expect(ctl("get", "b")).toBe("b\n2\n");
   }
+});
+
+it("a member takes writes on a file system that reports no blocks", async (context) => {
+  const disk = mountDisk("ramfs");
+  if (disk === undefined) return context.skip("only root can mount a ramfs");
+  await using member = await MemberProcess.launch({ flags: [`--data-dir=${disk}/data`] });
+  const words = [`--endpoints=${member.clientUrl}`, "--command-timeout=60s", "put", "a", "1"];
+  expect(execFileSync(etcdctl, words, { encoding: "utf8" })).toBe("OK\n");
 });

@@ -1,0 +1,51 @@
+import { randomFillSync } from "node:crypto";
+import { rm, stat, statfs, writeFile } from "node:fs/promises";
+import { isNoSpace } from "@quorate/common";
+
+/** What finding and reserving free space needs of the file system. Nothing blocks the thread, and nothing rejects. */
+export interface SpaceFiles {
+  /** The file system's own figure; undefined when it gives none. */
+  freeBytes(directory: string): Promise<number | undefined>;
+  /** Makes a file of this size. What was written stays after a failure. */
+  write(path: string, bytes: number, options: { isSynced: boolean }): Promise<"written" | "no-space" | "failed">;
+  /** Undefined when there is no such file. */
+  size(path: string): Promise<number | undefined>;
+  remove(path: string): Promise<void>;
+}
+
+const pieceBytes = 262_144;
+
+/** The machine's file system. */
+export const realSpaceFiles: SpaceFiles = {
+  freeBytes: (directory) => statfs(directory).then(freeBytesOf, () => undefined),
+  async write(path, bytes, { isSynced }) {
+    try {
+      // A network file system may report a full disk only at the sync.
+      await writeFile(path, randomPieces(bytes), { mode: 0o600, flush: isSynced });
+      return "written";
+    } catch (error) {
+      return isNoSpace(error) ? "no-space" : "failed";
+    }
+  },
+  size: (path) =>
+    stat(path).then(
+      ({ size }) => size,
+      () => undefined,
+    ),
+  remove: (path) => rm(path, { force: true }).catch(() => {}),
+};
+
+/** Undefined for a file system that reports no size at all, as ramfs, tmpfs without a limit and many FUSE drivers do. */
+export function freeBytesOf({
+  blocks,
+  bavail,
+  bsize,
+}: Readonly<Record<"blocks" | "bavail" | "bsize", number>>): number | undefined {
+  return blocks > 0 && bsize > 0 && bavail >= 0 && bavail <= blocks ? bavail * bsize : undefined;
+}
+
+/** Random, since some file systems compress or deduplicate. In pieces, so that no large buffer is needed. */
+function* randomPieces(bytes: number): Generator<Uint8Array> {
+  const piece = new Uint8Array(pieceBytes);
+  for (let at = 0; at < bytes; at += pieceBytes) yield randomFillSync(piece).subarray(0, bytes - at);
+}

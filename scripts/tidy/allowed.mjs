@@ -167,6 +167,26 @@ export const exceptions = [
     reason: "SQLite opens its files itself: what belongs to a database file (copy, size, removal) has no port",
   },
   {
+    where: "packages/mvcc/src/body/files.ts",
+    allowed: "node:fs/promises",
+    reason: "the same, without blocking the thread that serves",
+  },
+  {
+    where: "packages/mvcc/src/body/files.ts",
+    allowed: "node:os",
+    reason: "the number of ESTALE, for which Node has no code",
+  },
+  {
+    where: "packages/mvcc/src/body/files.ts",
+    allowed: "node:process",
+    reason: "loads node:crypto only for a test write, which is rare",
+  },
+  {
+    where: "packages/mvcc/src/body/worker.ts",
+    allowed: "setInterval",
+    reason: "the idle store thread checks that its files exist; a clock of core cannot be used from another thread",
+  },
+  {
     where: "packages/mvcc/src/body/thread-priority.ts",
     allowed: "node:fs",
     reason: "a thread that copies the database finds out which one it is",

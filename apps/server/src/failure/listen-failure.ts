@@ -1,3 +1,4 @@
+import { joinHostPort } from "@quorate/common";
 import type { ListenerPlan } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "./start-failure.js";
@@ -9,7 +10,8 @@ export function listenFailed(
   address: ListenerPlan["address"],
   cause: unknown,
 ): StartFailure {
-  const place = "path" in address ? `unix ${address.path}` : `tcp ${withBrackets(address.host)}:${address.port}`;
+  const place =
+    "path" in address ? `unix ${address.path}` : `tcp ${joinHostPort(triedHost(address.host, cause), address.port)}`;
   const step = codeOf(cause) === "ENOTFOUND" ? "lookup" : "bind";
   const error = `listen ${place}: ${step}: ${reasonOf(cause)}`;
   const lines: readonly LogLine[] = [{ level: "error", message: "creating peer listener failed", fields: { error } }];
@@ -24,6 +26,7 @@ const repairs: Readonly<Record<string, string>> = {
   ENOTFOUND: "Add the host name to DNS or to /etc/hosts",
 };
 
-function withBrackets(host: string): string {
-  return host.includes(":") ? `[${host}]` : host;
+/** As in Go, the message shows the address that `localhost` stood for. */
+function triedHost(host: string, cause: unknown): string {
+  return (host === "localhost" && (cause as { address?: string } | undefined)?.address) || host;
 }

@@ -12,6 +12,7 @@ import {
 import { directoriesOf } from "./data-directory.js";
 import { type FoundPorts, type Founding, foundCluster } from "./found-cluster.js";
 import { writeLines } from "./life-log.js";
+import { patientResolve } from "./patient-resolve.js";
 import { joinByRegistry, type Registry } from "./registry-discovery.js";
 import type { AskUrl } from "./remote-cluster.js";
 import { discoverByService, type ResolveService, type ServiceDomain } from "./srv-discovery.js";
@@ -46,7 +47,9 @@ export async function discoverCluster(
   }
   if (!isInitialised && registry !== undefined) return { founding: await foundByRegistry(config, registry, ports) };
   if (!isInitialised && srv !== undefined) return foundByService(config, srv, ports);
-  return { founding: await foundCluster(config, { ...ports, ask: ports.askAs(undefined) }) };
+  // A member with a log starts whatever these settings resolve to, so it does not wait for them.
+  const resolve = isInitialised ? ports.resolve : patientResolve(ports);
+  return { founding: await foundCluster(config, { resolve, ask: ports.askAs(undefined) }) };
 }
 
 async function foundByService(config: Config, srv: ServiceDomain, ports: DiscoverPorts): Promise<Discovery> {
@@ -62,7 +65,10 @@ async function foundByService(config: Config, srv: ServiceDomain, ports: Discove
   const isPublic = initialCluster.includes("https://") && peerTls?.trustedCaFile === undefined;
   const peerServerName = isPublic ? srv.domain : undefined;
   const ask = ports.askAs(peerServerName);
-  const founding = await foundCluster({ ...config, bootstrap: { ...bootstrap, initialCluster } }, { ...ports, ask });
+  const founding = await foundCluster(
+    { ...config, bootstrap: { ...bootstrap, initialCluster } },
+    { resolve: patientResolve(ports), ask },
+  );
   return { founding, peerServerName };
 }
 
@@ -97,5 +103,8 @@ async function foundByRegistry(
   }
   ports.logger.info("discovery joined cluster successfully", { ...where, cluster: initialCluster });
   const ask = ports.askAs(undefined);
-  return foundCluster({ ...config, bootstrap: { ...bootstrap, initialCluster, token } }, { ...ports, ask });
+  return foundCluster(
+    { ...config, bootstrap: { ...bootstrap, initialCluster, token } },
+    { resolve: patientResolve(ports), ask },
+  );
 }

@@ -127,7 +127,9 @@ async function assignIds(
   for (const { id, peerURLs } of [...remote.members].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     let difference: string | undefined;
     let isFound = false;
-    for (const { name, urls } of locals) {
+    // An entry with the very same URLs needs no lookup, and the names of members that are down may not resolve.
+    const same = locals.filter(({ urls }) => isSameList(urls, peerURLs));
+    for (const { name, urls } of same.length > 0 ? same : locals) {
       difference = await whyDifferent([...peerURLs].sort(), urls, resolve);
       isFound = difference === undefined;
       if (!isFound) continue;
@@ -148,10 +150,16 @@ async function findInRunning(
   resolve: Resolve,
 ): Promise<MemberRecord | undefined> {
   if (remote === undefined || remote.members.every(({ name }) => name === "")) return undefined;
+  const same = remote.members.find(({ peerURLs }) => isSameList(peerURLs, urls.map(textOf)));
+  if (same !== undefined) return same;
   for (const member of remote.members) {
     if ((await whyDifferent(member.peerURLs.toSorted(), urls.map(textOf), resolve)) === undefined) return member;
   }
   return undefined;
+}
+
+function isSameList(urls: readonly string[], others: readonly string[]): boolean {
+  return urls.toSorted().join() === others.toSorted().join();
 }
 
 function refuse(error: string, advice: string, before: readonly LogLine[] = []): StartFailure {

@@ -1,8 +1,14 @@
-import { once } from "node:events";
 import { createServer, Server } from "node:net";
+import { listenOn } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { claimPort } from "../../src/threads/shared-port.js";
-import { freePort } from "../support/serving-member.js";
+
+async function freePort(): Promise<number> {
+  const server = createServer();
+  const port = await listenOn(server, { host: "", port: 0 });
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}
 
 describe.each(["127.0.0.1", "localhost", "0.0.0.0"])("a port of %s that threads are to share", (host) => {
   it("is not open to clients before the threads listen", async () => {
@@ -15,9 +21,9 @@ describe.each(["127.0.0.1", "localhost", "0.0.0.0"])("a port of %s that threads 
 
   it("is refused when others share it, unless that is wanted", async () => {
     const port = await freePort();
-    const other = createServer().listen({ host, port, reusePort: process.platform === "linux" });
+    const other = createServer();
     onTestFinished(() => void other.close());
-    await once(other, "listening");
+    await listenOn(other, { host, port, sharesPort: process.platform === "linux" });
     await expect(claimPort({ host, port })).rejects.toMatchObject({ code: "EADDRINUSE" });
     expect(await claimPort({ host, port, sharesPort: true })).toMatchObject({ port });
   });

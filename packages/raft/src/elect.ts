@@ -12,6 +12,8 @@ export function startElection(raft: RaftState, isTransfer: boolean): void {
   const { term, outbox } = raft;
   if (!isPromotable(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "not-promotable" });
+  } else if (raft.isStalled && votersOf(raft.confState).length > 1) {
+    outbox.events.push({ kind: "campaign-skipped", term, reason: "stalled" });
   } else if (hasUnappliedConfChange(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "unapplied-conf-change" });
   } else if (raft.settings.isPreVoteOn && !isTransfer) {
@@ -96,7 +98,9 @@ export function countVote(
   if (result === "lost") becomeFollower(raft, raft.term, undefined);
   if (result !== "won") return;
   if (role.kind === "pre-candidate") campaign(raft, "vote");
-  else takeOffice(raft);
+  // The others may be a quorum without this member. It still waits until its own vote is stored:
+  // otherwise it would lead with a stalled disk, and after a crash it could win the same term again.
+  else if (votes.has(raft.id)) takeOffice(raft);
 }
 
 function takeOffice(raft: RaftState): void {

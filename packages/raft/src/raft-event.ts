@@ -10,7 +10,7 @@ export type RaftEvent =
   | { kind: "became-leader"; term: Term }
   | { kind: "leader-changed"; term: Term; leader: MemberId | undefined }
   /** It was this member's turn to campaign and it may not. */
-  | { kind: "campaign-skipped"; term: Term; reason: "not-promotable" | "unapplied-conf-change" }
+  | { kind: "campaign-skipped"; term: Term; reason: "not-promotable" | "stalled" | "unapplied-conf-change" }
   | { kind: "vote-answered"; term: Term; candidate: MemberId; isGranted: boolean; isPreVote: boolean }
   | { kind: "vote-counted"; term: Term; from: MemberId; isGranted: boolean; isPreVote: boolean }
   /** A request for votes that came while a leader is known to be alive. */

@@ -22,6 +22,8 @@ export type RaftInput =
   | { kind: "applied"; index: LogIndex }
   /** A committed conf change is being applied. Not called for one that the host decides to ignore. Comes before "applied". */
   | { kind: "conf-change-applied"; change: ConfChange }
+  /** The host cannot persist or apply, or can again. A stalled member does not campaign, unless it is the only voter. */
+  | { kind: "stalled"; isStalled: boolean }
   /** Campaign now, whatever the timeout. */
   | { kind: "campaign" }
   /** Hand leadership over to `to`. */

@@ -135,6 +135,9 @@ export class RaftNode {
       case "conf-change-applied":
         applyConfChange(raft, input.change);
         return undefined;
+      case "stalled":
+        raft.isStalled = input.isStalled;
+        return undefined;
       case "campaign":
         startElection(raft, false);
         return undefined;

@@ -27,6 +27,8 @@ export type RaftState = {
   foretold: LogIndex;
   /** The randomised timeout. */
   electionTimeoutTicks: number;
+  /** The host has reported that it cannot persist or apply. */
+  isStalled: boolean;
 };
 
 /** A follower of nobody in term 0 with an empty vote. */
@@ -47,6 +49,7 @@ export function createState(settings: RaftSettings, ports: RaftPorts, confState:
     electionElapsedTicks: 0,
     foretold: 0 as LogIndex,
     electionTimeoutTicks: settings.electionTicks,
+    isStalled: false,
   };
 }
 

@@ -209,3 +209,36 @@ describe("pre-vote (thesis, section 9.6)", () => {
     expect(member.node.status()).toMatchObject({ role: "follower", term: 7 });
   });
 });
+
+describe("a member whose disk is stalled", () => {
+  it("does not take office before its own vote is stored, although the others are a quorum", () => {
+    const { node } = buildMember(id(1), three);
+    node.step({ kind: "campaign" });
+    const stored = node.takeReady()?.persist?.done;
+    for (const from of [id(2), id(3)]) {
+      node.step({ kind: "message", from, message: { kind: "vote-response", term: term(1), isGranted: true } });
+    }
+    expect(node.status().role).toBe("candidate");
+    if (stored !== undefined) node.step(stored);
+    expect(node.status().role).toBe("leader");
+  });
+
+  it("campaigns neither after its timeout nor for a transfer, until it has recovered", () => {
+    const cluster = new SmallCluster(three, 3);
+    cluster.step(1, { kind: "campaign" });
+    cluster.step(2, { kind: "stalled", isStalled: true });
+    cluster.step(1, { kind: "transfer", to: id(2) });
+    cluster.tick(2, 100);
+    expect(cluster.member(2).node.status()).toMatchObject({ role: "follower", term: 1 });
+    cluster.step(2, { kind: "stalled", isStalled: false });
+    cluster.tick(2, 20);
+    expect(cluster.member(2).node.isLeader).toBe(true);
+  });
+
+  it("campaigns when it is the only voter", () => {
+    const cluster = new SmallCluster(buildConfState({ voters: [id(1)] }), 1);
+    cluster.step(1, { kind: "stalled", isStalled: true });
+    cluster.step(1, { kind: "campaign" });
+    expect(cluster.member(1).node.isLeader).toBe(true);
+  });
+});

@@ -16,7 +16,7 @@ export class Lease {
   deadlineMs = Number.POSITIVE_INFINITY;
   /** True once it was handed out to be revoked. */
   isRevokeProposed = false;
-  /** Checkpoints handed out and not applied yet. One that got lost keeps this too high, which only costs an entry at a renewal. */
+  /** Checkpoints handed out and not applied yet. One that got lost keeps this too high until `settleCheckpoints`. */
   checkpointsInFlight = 0;
   readonly expiry: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
   readonly checkpoint: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };

@@ -18,6 +18,8 @@ export type LessorOptions = Readonly<{
   spreadFrom: number;
   /** Deadlines per second after spreading. Default 750. */
   spreadPerSecond: number;
+  /** A longer gap between two calls that pass the time counts as a pause of the process: leases do not age during it. Default: no limit. */
+  gapMaxMs?: number | undefined;
 }>;
 
 /** etcd's numbers. */

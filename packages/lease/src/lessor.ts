@@ -4,6 +4,7 @@ import { byId, deadlineOf, Lease, recordOf, secondsLeft } from "./lease.js";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
 import type { LeaseCheckpoint, LeaseRecord } from "./lease-record.js";
+import { LeaseTime } from "./lease-time.js";
 import { defaultLessorOptions, type LessorOptions } from "./lessor-options.js";
 import { Schedule } from "./schedule.js";
 import { spreadDeadlines } from "./spread.js";
@@ -46,6 +47,7 @@ export class Lessor {
   readonly #leases = new Map<LeaseId, Lease>();
   readonly #deadlines = new Schedule<Lease["expiry"]>();
   readonly #checkpoints = new Schedule<Lease["checkpoint"]>();
+  readonly #time: LeaseTime;
   #isPrimary = false;
   #nextLookMs = 0;
 
@@ -53,6 +55,7 @@ export class Lessor {
   constructor(options: Partial<LessorOptions> = {}, ports: { observe?: (event: LeaseEvent) => void } = {}) {
     this.#options = { ...defaultLessorOptions, ...options };
     this.#observe = ports.observe;
+    this.#time = new LeaseTime(options.gapMaxMs ?? Number.POSITIVE_INFINITY);
   }
 
   get size(): number {
@@ -93,7 +96,7 @@ export class Lessor {
     const effective = Math.max(ttlSeconds, minTtlSeconds);
     const granted = new Lease({ id, ttlSeconds: effective, remainingTtlSeconds: undefined, grantedAt });
     this.#leases.set(id, granted);
-    if (this.#isPrimary) this.#setDeadline(granted, deadlineOf(granted, nowMs));
+    if (this.#isPrimary) this.#setDeadline(granted, deadlineOf(granted, this.#time.at(nowMs)));
     this.#observe?.({ kind: "granted", id, ttlSeconds: granted.ttlSeconds });
     return recordOf(granted);
   }
@@ -137,9 +140,10 @@ export class Lessor {
     if (!this.#isPrimary) throw new LeaseError({ code: "lease/not-primary" });
     const lease = this.#leases.get(id);
     if (lease === undefined) return { kind: "not-found" };
-    if (lease.deadlineMs <= nowMs) return { kind: "pending" };
+    const atMs = this.#time.at(nowMs);
+    if (lease.deadlineMs <= atMs) return { kind: "pending" };
     // Never a step back: a deadline set by `promote` also covers what the leader before us may have promised.
-    this.#setDeadline(lease, Math.max(lease.deadlineMs, nowMs + lease.ttlSeconds * 1000));
+    this.#setDeadline(lease, Math.max(lease.deadlineMs, atMs + lease.ttlSeconds * 1000));
     this.#observe?.({ kind: "renewed", id, ttlSeconds: lease.ttlSeconds });
     const clearsCheckpoint = lease.remainingTtlSeconds !== undefined || lease.checkpointsInFlight > 0;
     return { kind: "renewed", ttlSeconds: lease.ttlSeconds, clearsCheckpoint };
@@ -151,7 +155,7 @@ export class Lessor {
     const lease = this.#leases.get(id);
     if (lease === undefined) return undefined;
     return {
-      remainingSeconds: Math.max(0, Math.floor((lease.deadlineMs - nowMs) / 1000)),
+      remainingSeconds: Math.max(0, Math.floor((lease.deadlineMs - this.#time.at(nowMs)) / 1000)),
       grantedSeconds: lease.ttlSeconds,
       keyCount: countOfKeys(lease.keys),
     };
@@ -160,7 +164,7 @@ export class Lessor {
   /** True while a lease is past its deadline and not revoked yet, which is when `renew` answers "pending". */
   isOverdue(id: LeaseId, nowMs: number): boolean {
     const lease = this.#leases.get(id);
-    return lease !== undefined && lease.deadlineMs <= nowMs;
+    return lease !== undefined && lease.deadlineMs <= this.#time.at(nowMs);
   }
 
   /** All ids, those with the least time left first; ids ascend where that is equal, as it is on a member that is not primary. */
@@ -191,8 +195,9 @@ export class Lessor {
     this.#leave();
     this.#isPrimary = true;
     this.#nextLookMs = nowMs;
+    const atMs = this.#time.at(nowMs);
     const leases = [...this.#leases.values()].sort(byId);
-    for (const lease of leases) lease.deadlineMs = deadlineOf(lease, nowMs + extendMs);
+    for (const lease of leases) lease.deadlineMs = deadlineOf(lease, atMs + extendMs);
     const { spreadFrom, spreadPerSecond } = this.#options;
     const delayed = leases.length >= spreadFrom ? spreadDeadlines(leases, spreadPerSecond) : 0;
     for (const lease of leases) this.#setDeadline(lease, lease.deadlineMs);
@@ -210,6 +215,28 @@ export class Lessor {
   }
 
   /**
+   * The caller cannot serve renewals for now. Until `resume`, leases do not age and `tick` returns no
+   * work, so that clients do not lose their leases to the server's outage.
+   */
+  suspend(nowMs: number): void {
+    this.#time.set(nowMs, { isSuspended: true });
+  }
+
+  /** Every lease continues with the time that it had left at `suspend`. */
+  resume(nowMs: number): void {
+    this.#time.set(nowMs, { isSuspended: false });
+  }
+
+  /** True when an expiry or a checkpoint is due. It hands nothing out. */
+  hasWork(nowMs: number): boolean {
+    const atMs = this.#time.at(nowMs);
+    if (this.#time.isSuspended) return false;
+    return [this.#deadlines.first(), this.#checkpoints.first()].some(
+      (next) => next !== undefined && next.dueMs <= atMs,
+    );
+  }
+
+  /**
    * Looks for work, at most once in `lookIntervalMs`; cheap in between and when nothing is due, however many leases there are.
    * `expired` is to be revoked, all in one entry; what is not revoked in `retryMs` is named again. `checkpoints` is for one entry.
    *
@@ -218,10 +245,11 @@ export class Lessor {
    * leave out with `isStale` what was revoked and granted anew in between. Both hold for checkpoints as well.
    */
   tick(nowMs: number): LeaseWork {
-    if (!this.#isPrimary || nowMs < this.#nextLookMs) return noWork;
+    if (!this.#isPrimary || this.#time.isSuspended || nowMs < this.#nextLookMs) return noWork;
     this.#nextLookMs = nowMs + this.#options.lookIntervalMs;
-    const expired = this.#takeExpired(nowMs);
-    const checkpoints = this.#takeCheckpoints(nowMs);
+    const atMs = this.#time.at(nowMs);
+    const expired = this.#takeExpired(atMs);
+    const checkpoints = this.#takeCheckpoints(atMs);
     return expired.length === 0 && checkpoints.length === 0 ? noWork : { expired, checkpoints };
   }
 
@@ -232,7 +260,8 @@ export class Lessor {
   checkpointAll(nowMs: number): (readonly LeaseCheckpoint[])[] {
     if (!this.#isPrimary) return [];
     const due = [...this.#leases.values()].sort(byId);
-    const checkpoints = due.flatMap((lease) => this.#checkpointOf(lease, nowMs) ?? []);
+    const atMs = this.#time.at(nowMs);
+    const checkpoints = due.flatMap((lease) => this.#checkpointOf(lease, atMs) ?? []);
     const batches: LeaseCheckpoint[][] = [];
     const size = this.#options.checkpointsPerLookMax;
     for (let from = 0; from < checkpoints.length; from += size) batches.push(checkpoints.slice(from, from + size));
@@ -252,6 +281,12 @@ export class Lessor {
     if (this.#isPrimary) this.#planCheckpoint(lease);
     this.#observe?.({ kind: "checkpointed", id, remainingTtlSeconds: lease.remainingTtlSeconds });
     return recordOf(lease);
+  }
+
+  /** The caller knows that every checkpoint of this lease that was handed out is applied or lost. */
+  settleCheckpoints(id: LeaseId): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) lease.checkpointsInFlight = 0;
   }
 
   #takeExpired(nowMs: number): LeaseId[] {

@@ -1,0 +1,33 @@
+/**
+ * The time by which leases age: the caller's monotonic time, minus the periods in which no lease
+ * could be renewed. It never runs faster than the caller's, so a lease never ends early by it.
+ */
+export class LeaseTime {
+  readonly #gapMaxMs: number;
+  #seenMs = Number.POSITIVE_INFINITY;
+  #skippedMs = 0;
+  #isSuspended = false;
+
+  /** @param gapMaxMs a longer gap between two calls means that the process was paused. */
+  constructor(gapMaxMs: number) {
+    this.#gapMaxMs = gapMaxMs;
+  }
+
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /** Converts the caller's present time. */
+  at(nowMs: number): number {
+    const gapMs = nowMs - this.#seenMs;
+    if (gapMs > 0 && (this.#isSuspended || gapMs > this.#gapMaxMs)) this.#skippedMs += gapMs;
+    this.#seenMs = nowMs;
+    return nowMs - this.#skippedMs;
+  }
+
+  /** Stops the time, or lets it run again. */
+  set(nowMs: number, { isSuspended }: { isSuspended: boolean }): void {
+    this.at(nowMs);
+    this.#isSuspended = isSuspended;
+  }
+}

@@ -41,6 +41,11 @@ export type MvccPorts = Readonly<{
   logger: Logger;
   meter: Meter;
   tracer?: Tracer | undefined;
+  /**
+   * For simulation, with `storeThread: false`: decides when a job that writes to the file runs, or with which error it fails instead.
+   * Absent: it runs immediately.
+   */
+  scheduleWrite?: ((run: () => void, fail: (error: Error) => void) => void) | undefined;
   /** The store can not go on (files removed, I/O error, broken invariant): the process has to end. */
   fatal: (error: Error) => void;
 }>;

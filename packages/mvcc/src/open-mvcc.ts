@@ -64,7 +64,7 @@ function openStore(
   const cacheBytes = cacheBytesOf(options);
   const writer = writerOf(options);
   const isAlone = options.storeThread === false;
-  const body = shared.body ?? (isAlone ? new LocalBody(writer) : openThreadBody(writer, shared));
+  const body = shared.body ?? (isAlone ? new LocalBody(writer, ports.scheduleWrite) : openThreadBody(writer, shared));
   const clock = isAlone ? undefined : ports.clock;
   let reader: BodyReader;
   try {

@@ -18,6 +18,8 @@ export type MemberWorld = Readonly<{
   network: PeerNetwork;
   /** A real directory for the files that a database opens itself: they are called `db` and `db-wal`. */
   directory: string;
+  /** Decides when a write of that database runs, or how it fails: see `SimulatedMachine.databaseDisk`. */
+  scheduleWrite: (run: () => void, fail: (error: Error) => void) => void;
   /** Runs it once what has arrived together has been taken in. */
   turn: (run: () => void) => void;
   /** The process cannot go on. That ends the run, unless the process is over anyway. */
@@ -125,6 +127,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
       disk: machine.disk,
       network: this.network.join(member, (run) => life.enter(run)),
       directory: machine.directory,
+      scheduleWrite: (run, fail) => (life.isOver ? run() : machine.databaseDisk.schedule(run, fail)),
       turn: (run) => void life.clock.after(0, run),
       fatal: (error) => {
         if (life.isOver) return;
@@ -251,9 +254,15 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
 
   /** Ends everything, and takes the files away. */
   async dispose(): Promise<void> {
-    const processes = [...this.#processes.values()];
+    const processes = [...this.#processes];
     for (const machine of this.#machines.values()) if (machine.life !== undefined) this.#end(machine);
-    await Promise.all(processes.map((process) => process.abandon()));
+    const closing = processes.map(async ([member, process]) => {
+      const { databaseDisk } = this.machine(member);
+      databaseDisk.abandon();
+      // The timers of a dead process never ring, so a database that waits for one cannot be closed.
+      if (!databaseDisk.hasFailed) await process.abandon();
+    });
+    await Promise.all(closing);
     rmSync(this.#root, { recursive: true, force: true });
   }
 
@@ -276,6 +285,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   }
 
   #abandon(machine: SimulatedMachine, process: Process | undefined): void {
+    machine.databaseDisk.abandon();
     process?.abandon().then(
       () => machine.sweep(),
       () => {}, // it is dead: how it fails matters to nobody

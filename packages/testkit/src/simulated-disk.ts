@@ -43,6 +43,8 @@ export class SimulatedDisk implements Disk {
   #life = 0;
   #losesPowerAt: number | undefined;
   #isDark = false;
+  /** Syncs that have taken their time and wait for `resume`; undefined while the disk is not stalled. */
+  #stalled: (() => void)[] | undefined;
   #judge: (operation: DiskOperation) => string | undefined = () => undefined;
 
   constructor(options: SimulatedDiskOptions, ports: { clock: Clock; random: SimulatedRandom }) {
@@ -75,6 +77,18 @@ export class SimulatedDisk implements Disk {
    */
   losePowerAt(operation: number): void {
     this.#losesPowerAt = operation;
+  }
+
+  /** From now on no sync completes, until `resume`. Writes still reach the cache. */
+  stall(): void {
+    this.#stalled ??= [];
+  }
+
+  /** The syncs that were stalled complete, in order. */
+  resume(): void {
+    const stalled = this.#stalled ?? [];
+    this.#stalled = undefined;
+    for (const complete of stalled) this.#clock.after(0, complete);
   }
 
   /** True between the loss of power and `crash`. */
@@ -222,14 +236,16 @@ export class SimulatedDisk implements Disk {
     }
     const covered = node.changes;
     const { failedSyncs } = node;
-    this.#clock.after(this.#options.syncMs?.() ?? 0, () => {
+    const complete = (): void => {
       if (life !== this.#life || this.#isDark) return;
+      if (this.#stalled !== undefined) return void this.#stalled.push(complete);
       // Another sync that failed meanwhile has left these changes unwritten as well.
       if (failure === undefined && node.failedSyncs !== failedSyncs) failure = systemError("EIO", path);
       if (failure === undefined) node.sync(covered);
       else node.failSync(covered, this.#random);
       done(failure);
-    });
+    };
+    this.#clock.after(this.#options.syncMs?.() ?? 0, complete);
   }
 
   /** Counts an operation, and lets it fail, be the last, or run. */

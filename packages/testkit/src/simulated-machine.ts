@@ -1,6 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, MemberId } from "@quorate/common";
+import { SimulatedDatabaseDisk } from "./simulated-database-disk.js";
 import { SimulatedDisk } from "./simulated-disk.js";
 import type { SimulatedLife } from "./simulated-life.js";
 import type { SimulatedRandom } from "./simulated-random.js";
@@ -19,6 +20,7 @@ const databaseFiles = ["db", "db-wal"];
 export class SimulatedMachine {
   readonly member: MemberId;
   disk: SimulatedDisk;
+  readonly databaseDisk = new SimulatedDatabaseDisk((run) => this.life?.enter(run));
   readonly random: SimulatedRandom;
   /** Where the process that runs now, or the next one, finds its files. */
   directory: string;

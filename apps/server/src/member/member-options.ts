@@ -1,6 +1,7 @@
 import type { TokenProvider } from "@quorate/auth";
 import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
+import type { MvccPorts } from "@quorate/mvcc";
 import type { CallerOptions, CoreObserver, CoreOptions, PasswordWork } from "../core/contract/core-options.js";
 import type { Turn } from "../ports/turn.js";
 import type { NoteFile } from "../ports/note-file.js";
@@ -59,6 +60,8 @@ export type MemberPorts = Readonly<{
   confirmForce?: ConfirmForce | undefined;
   /** Needed when the log has no thread of its own. */
   disk?: Disk | undefined;
+  /** Delays or fails the writes of a store that has no thread of its own, in a simulation. */
+  scheduleWrite?: MvccPorts["scheduleWrite"];
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */

@@ -100,11 +100,13 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
     adoptReceived(settings.databasePath, mark, ports);
     checkSuspect(settings.databasePath, ports);
+    const { headBytesMax } = settings.store;
     const mvcc = openMvcc(
       {
         path: settings.databasePath,
         storeThread: settings.hasStoreThread,
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
+        ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 4 }),
         compactionBatchLimit: settings.store.compactionBatchLimit,
         compactionSleepMs: settings.store.compactionSleepMs,
       },

@@ -1,14 +1,19 @@
+import type { MvccPorts } from "../mvcc.js";
 import { BodyExecutor } from "./executor.js";
 import type { FileIdentities } from "./file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
 import type { WriterSettings } from "./schema.js";
 
+const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set(["hash", "gather", "release-pages"]);
+
 /** The body without a thread: jobs run where they are asked for. For simulation, small tools, and machines with one core. */
 export class LocalBody implements Body {
   readonly opened: BodyOpened;
   readonly #executor: BodyExecutor;
+  readonly #scheduleWrite: MvccPorts["scheduleWrite"];
 
-  constructor(settings: WriterSettings) {
+  constructor(settings: WriterSettings, scheduleWrite?: MvccPorts["scheduleWrite"]) {
+    this.#scheduleWrite = scheduleWrite;
     this.#executor = new BodyExecutor(settings);
     try {
       this.opened = this.#executor.readOpened();
@@ -23,6 +28,11 @@ export class LocalBody implements Body {
   }
 
   run(job: BodyJob, done: (result: BodyResult) => void, failed: (error: Error) => void): void {
+    if (this.#scheduleWrite === undefined || readingJobs.has(job.kind)) this.#execute(job, done, failed);
+    else this.#scheduleWrite(() => this.#execute(job, done, failed), failed);
+  }
+
+  #execute(job: BodyJob, done: (result: BodyResult) => void, failed: (error: Error) => void): void {
     let result: BodyResult;
     try {
       result = this.#executor.run(job);

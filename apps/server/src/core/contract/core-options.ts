@@ -63,6 +63,8 @@ export type StoreOptions = Readonly<{
   quotaBytes: number | undefined;
   /** Changes wait at most this long before the database gets them. The log has them already. */
   batchIntervalMs?: number | undefined;
+  /** Bytes of changes that may wait for the database before apply waits; the store's default when absent. */
+  headBytesMax?: number | undefined;
   compactionBatchLimit: number;
   compactionSleepMs: number;
   unsafeNoSync: boolean;

@@ -19,7 +19,10 @@ import { CommitRecord } from "./commit-record.js";
 import type { CoreObserver } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
+import type { DiskStall } from "./lead/disk-stall.js";
+import type { LeaderLease } from "./lead/leader-lease.js";
 import type { ReadGate } from "./lead/read-gate.js";
+import type { RestartVotes } from "./lead/restart-votes.js";
 import type { Milestones } from "./milestones.js";
 import type { Peers } from "./peers/peers.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
@@ -63,6 +66,9 @@ type DriverParts = Readonly<{
   spans: ProposalSpans;
   stages: Stages;
   gate: ReadGate;
+  leaderLease: LeaderLease;
+  restartVotes: RestartVotes;
+  stall: DiskStall;
   proposals: Proposals;
   peers: Peers;
   applier: Applier;
@@ -116,6 +122,7 @@ export class Driver {
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
+      else if (this.#parts.restartVotes.delays(input)) continue;
       else if (isRetryable(this.#raft.step(input))) this.#parts.proposals.hold([input as HeldInput]);
     }
   }
@@ -147,7 +154,7 @@ export class Driver {
   #carryOut(): boolean {
     const ready = this.#raft.takeReady();
     if (ready === undefined) return false;
-    const { milestones, proposals, peers, spans, gate } = this.#parts;
+    const { milestones, proposals, peers, spans, gate, leaderLease } = this.#parts;
     if (ready.softState !== undefined) milestones.leaderChanged(ready.softState);
     for (const event of ready.events) this.#note(event);
     for (const fault of ready.refused) proposals.refused(fault);
@@ -158,7 +165,7 @@ export class Driver {
     peers.flush();
     spans.sent();
     if (ready.committed.length > 0) this.#apply(ready.committed);
-    for (const state of ready.readStates) gate.allowed(state);
+    for (const state of ready.readStates) if (!leaderLease.answered(state)) gate.allowed(state);
     if (this.#raft.hasHopefulReads) this.#watchReads();
     return true;
   }
@@ -180,7 +187,8 @@ export class Driver {
       this.#parts.progress.commit = event.commit;
       this.#parts.spans.committed(event.commit, event.by);
       this.#parts.stages.committed(event.commit, event.by);
-    } else if (event.kind === "became-leader") this.#logger.info("became leader", { "raft.term": event.term });
+    } else if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
+    else if (event.kind === "became-leader") this.#logger.info("became leader", { "raft.term": event.term });
   }
 
   #apply(entries: readonly Entry[]): void {
@@ -196,7 +204,7 @@ export class Driver {
    * @param after messages that promise something: they leave when the write is durable.
    */
   #persist(request: PersistRequest, after: readonly Envelope[]): void {
-    const { log, wal, spans, stages, installSnapshot } = this.#parts;
+    const { log, wal, spans, stages, stall, installSnapshot } = this.#parts;
     const { entries, snapshot, mustSync } = request;
     if (!mustSync && snapshot === undefined) return this.#followLastWrite(request, after);
     if (snapshot !== undefined) {
@@ -218,7 +226,9 @@ export class Driver {
     const timing = stages.writing(entries, this.#raft.isLeader);
     const write: Write = { request, after, timing, following: [] };
     this.#lastWrite = write;
+    stall.writeBegun();
     wal.append(batch, () => {
+      stall.writeDone();
       if (timing !== undefined) stages.written(timing);
       this.#written(write);
     });
@@ -256,9 +266,11 @@ export class Driver {
     }
     if (request.snapshot === undefined) return this.#acknowledge(write);
     this.#held = [];
+    this.#parts.stall.installing({ isInstalling: true });
     this.#parts.installSnapshot.install(request.snapshot, () => {
       const held = this.#held ?? [];
       this.#held = undefined;
+      this.#parts.stall.installing({ isInstalling: false });
       if (this.#isStopped) return;
       this.#acknowledge(write);
       for (const run of held) run();

@@ -12,11 +12,15 @@ import { Inbox } from "./contract/inbox.js";
 import { Progress } from "./contract/progress.js";
 import { Requests } from "./contract/requests.js";
 import { Driver } from "./driver.js";
+import { DiskStall, type StallCause } from "./lead/disk-stall.js";
 import { FirstElection } from "./lead/first-election.js";
 import { FrontReport } from "./lead/front-report.js";
 import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
+import { LeaderLease } from "./lead/leader-lease.js";
 import { Leadership } from "./lead/leadership.js";
 import { ReadGate } from "./lead/read-gate.js";
+import { RestartVotes } from "./lead/restart-votes.js";
+import { StalledLeader } from "./lead/stalled-leader.js";
 import { type CoreLoad, coreLoad } from "./insight/core-load.js";
 import { ChangeAnswers } from "./insight/change-answers.js";
 import { ChangeNotes } from "./insight/change-notes.js";
@@ -30,6 +34,7 @@ import { TraceAnswers } from "./insight/trace-answers.js";
 import { LeaseExpiry } from "./lease/lease-expiry.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
+import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
 import { AutoCompaction } from "./maintain/auto-compaction.js";
 import { CorruptionCheck } from "./maintain/corruption-check.js";
 import { ChangeMembers } from "./members/change-members.js";
@@ -89,6 +94,8 @@ export class MemberCore implements CoreLink {
   readonly #progress: Progress;
   readonly #requests: Requests;
   readonly #leadership: Leadership;
+  readonly #stall: DiskStall;
+  readonly #milestones: Milestones;
   readonly #firstElection: FirstElection;
   readonly #report: FrontReport;
   readonly #admission: Admission;
@@ -143,11 +150,14 @@ export class MemberCore implements CoreLink {
     const admission = new Admission({ access, progress, requests, core: this }, options);
 
     const gate = new ReadGate({ raft, inbox, progress }, ports);
-    const leadership = new Leadership({ member, raft, inbox, gate }, options, ports);
+    const leadership = new Leadership({ member, raft, inbox }, options, ports);
+    const leaderLease = new LeaderLease({ raft, inbox }, options.raft, ports);
+    const restartVotes = new RestartVotes({ raft, inbox }, options.raft, ports);
+    const stall = new DiskStall({ progress }, options.raft, ports);
     const heartbeats = new HeartbeatWatch(options.raft, ports);
     const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
     const report = new FrontReport(
-      { state, progress, leadership, emit },
+      { state, progress, leadership, stall, emit },
       { quotaBytes: options.store.quotaBytes, leasesMax: options.limits.leasesMax },
       ports,
     );
@@ -189,13 +199,18 @@ export class MemberCore implements CoreLink {
     const autoCompaction = new AutoCompaction({ state, leadership, proposals }, options, ports);
     const corruptionCheck = new CorruptionCheck({ state, leadership, proposals, questions, others }, options, ports);
 
-    const leaseExpiry = new LeaseExpiry({ state, raft, progress, proposals, spans }, ports);
-    const leaseForwarding = new LeaseForwarding(
-      { member, raft, progress, leadership, leaseExpiry, questions },
+    const leaseExpiry = new LeaseExpiry(
+      { state, raft, progress, proposals, spans, leaderLease },
       options.limits,
       ports,
     );
-    const leaseRequests = new LeaseRequests({ state, requests, headers, leaseForwarding, access });
+    const revocations = new UnappliedRevocations({ raft, log, progress });
+    const leaseForwarding = new LeaseForwarding(
+      { member, raft, progress, leadership, leaderLease, stall, revocations, leaseExpiry, questions },
+      options.limits,
+      ports,
+    );
+    const leaseRequests = new LeaseRequests({ state, progress, requests, headers, leaseForwarding, access });
 
     const watches = new WatchStreams({ hub, state, headers, access, emit }, options.limits, ports);
     const reads = new Reads(
@@ -208,11 +223,12 @@ export class MemberCore implements CoreLink {
     const requestTraces = new RequestTraces({ state, log, ids, stages, others, questions }, options.limits, ports);
     const traces = new TraceAnswers({ traces: requestTraces, others, questions });
     const conditions = new MemberConditions(
-      { state, progress, leadership, stages, questions, others, hub },
+      { state, progress, leadership, stall, stages, questions, others, hub },
       options,
       ports,
     );
     const leaveSlowDisk = new LeaveSlowDisk({ state, leadership, conditions }, options, ports);
+    const stalledLeader = new StalledLeader({ raft, stall, leadership, conditions }, options.raft, ports);
     const notes = new ChangeNotes();
     const keepNotes = new KeepNotes(notes, ports);
     const witness = new ChangeWitness({ raft, gate }, ports);
@@ -227,6 +243,9 @@ export class MemberCore implements CoreLink {
         spans,
         gate,
         leadership,
+        leaderLease,
+        stall,
+        stalledLeader,
         heartbeats,
         firstElection,
         report,
@@ -270,7 +289,24 @@ export class MemberCore implements CoreLink {
       ports,
     );
     const driver = new Driver(
-      { inbox, raft, log, wal, progress, spans, stages, gate, proposals, peers, applier, installSnapshot, milestones },
+      {
+        inbox,
+        raft,
+        log,
+        wal,
+        progress,
+        spans,
+        stages,
+        gate,
+        leaderLease,
+        restartVotes,
+        stall,
+        proposals,
+        peers,
+        applier,
+        installSnapshot,
+        milestones,
+      },
       ports,
     );
 
@@ -283,6 +319,8 @@ export class MemberCore implements CoreLink {
     this.#progress = progress;
     this.#requests = requests;
     this.#leadership = leadership;
+    this.#stall = stall;
+    this.#milestones = milestones;
     this.#firstElection = firstElection;
     this.#report = report;
     this.#admission = admission;
@@ -316,6 +354,8 @@ export class MemberCore implements CoreLink {
       watches,
       leadership,
       witness,
+      leaderLease,
+      stalledLeader,
       gate,
       reads,
       maintenance,
@@ -354,6 +394,11 @@ export class MemberCore implements CoreLink {
   /** Open watch streams. */
   get watchStreams(): number {
     return this.#watches.streamCount;
+  }
+
+  /** What this member is waiting for when it cannot persist or apply; otherwise undefined. */
+  get stall(): StallCause | undefined {
+    return this.#stall.cause;
   }
 
   /** Where this member stands, for metrics and pages. */
@@ -496,7 +541,7 @@ export class MemberCore implements CoreLink {
 
   #tick(): void {
     if (!this.#isTicking) return;
-    this.#leadership.ticked();
+    this.#milestones.ticked();
     this.#conditions.ticked();
     this.#inbox.push({ kind: "tick" });
     this.#proposals.release();

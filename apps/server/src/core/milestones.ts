@@ -2,11 +2,14 @@ import type { Entry, RaftNode, SoftState } from "@quorate/raft";
 import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
+import type { DiskStall } from "./lead/disk-stall.js";
 import type { FirstElection } from "./lead/first-election.js";
 import type { FrontReport } from "./lead/front-report.js";
 import type { HeartbeatWatch } from "./lead/heartbeat-watch.js";
+import type { LeaderLease } from "./lead/leader-lease.js";
 import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
+import type { StalledLeader } from "./lead/stalled-leader.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
@@ -22,6 +25,9 @@ type MilestoneParts = Readonly<{
   spans: ProposalSpans;
   gate: ReadGate;
   leadership: Leadership;
+  leaderLease: LeaderLease;
+  stall: DiskStall;
+  stalledLeader: StalledLeader;
   heartbeats: HeartbeatWatch;
   firstElection: FirstElection;
   report: FrontReport;
@@ -48,11 +54,24 @@ export class Milestones {
     this.#leaseExtensionMs = electionTimeoutMs(options);
   }
 
+  /** A heartbeat interval has passed. Called before the consensus core gets its tick. */
+  ticked(): void {
+    const { inbox, stall, stalledLeader, leaderLease, leaseExpiry, gate } = this.#parts;
+    if (stall.ticked()) {
+      inbox.push({ kind: "stalled", isStalled: stall.isStalled });
+      leaseExpiry.stallChanged(stall);
+    }
+    if (stall.isProlonged) gate.stalled();
+    stalledLeader.ticked();
+    leaderLease.ticked();
+  }
+
   /** The leader, or the role of this member, has changed. */
   leaderChanged(soft: SoftState): void {
-    const { leadership, heartbeats, leaseExpiry, gate, spans, proposals, report } = this.#parts;
+    const { leadership, leaderLease, heartbeats, leaseExpiry, gate, spans, proposals, report } = this.#parts;
     const isOtherLeader = leadership.changed(soft);
     heartbeats.leaderChanged(leadership);
+    leaderLease.leaderChanged();
     if (!leadership.isLeader) leaseExpiry.follow();
     if (isOtherLeader) {
       gate.leaderChanged();

@@ -24,10 +24,12 @@ export function viewMember(
       return { server: versions.server, cluster, storage: cluster === undefined ? undefined : versions.storage };
     },
     serializableRead: (signal) => probe(false, signal),
-    linearizableRead: (signal) => probe(true, signal),
+    // The read alone would succeed as long as nothing new is committed.
+    linearizableRead: async (signal) =>
+      core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
-    hasLeader: () => front.state.leader !== undefined,
+    hasLeader: () => core.facts().leader !== undefined,
     isLearner: () => front.state.isLearner,
     isDiskFull: () => !front.state.hasRoom,
     needsCallers: () => front.state.needsCallers,

@@ -4,6 +4,7 @@ import { Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
 import type { FromCore } from "../core/contract/core-link.js";
+import { pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
 import { AlarmTable } from "../core/state/alarm-table.js";
 import { Membership } from "../core/state/membership.js";
@@ -139,7 +140,8 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   const { mvcc, identity } = recovered;
   const { heartbeatMs, electionTicks } = settings.raft;
   const minTtlSeconds = Math.ceil((heartbeatMs * Math.floor((3 * electionTicks) / 2)) / 1000);
-  const lessor = new Lessor({ minTtlSeconds, retryMs: settings.limits.requestTimeoutMs });
+  const gapMaxMs = pauseMs(heartbeatMs * electionTicks);
+  const lessor = new Lessor({ minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs });
   loadLessor(lessor, mvcc);
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
   auth.restore(loadAuth(mvcc));

@@ -18,6 +18,7 @@ function buildDriver() {
     peers: { put: (messages: number[]) => sent.push(...messages), flush: () => {} },
     spans: silent,
     stages: silent,
+    stall: silent,
   };
   new Driver(parts as never, { clock: new SimulatedClock(), logger: silentLogger, observe: {} });
   const promise = (message: number, { mustSync }: { mustSync: boolean }) => {

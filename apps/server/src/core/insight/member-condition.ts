@@ -2,6 +2,7 @@ import type { Clock, PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
 import type { Progress } from "../contract/progress.js";
+import type { DiskStall } from "../lead/disk-stall.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
@@ -18,6 +19,7 @@ type ConditionParts = Readonly<{
   state: MemberState;
   progress: Progress;
   leadership: Leadership;
+  stall: Pick<DiskStall, "waitMs" | "longestWaitMs">;
   stages: Stages;
   questions: PeerQuestions;
   others: OtherMembers;
@@ -65,7 +67,7 @@ export class MemberConditions {
   }
 
   own(): MemberCondition {
-    const { state, progress, leadership, stages, hub, others } = this.#parts;
+    const { state, progress, leadership, stall, stages, hub, others } = this.#parts;
     const syncs = stages.syncs();
     const watches = hub.stats();
     const oldest = Math.floor(this.#ports.clock.monotonicMs() / pieceMs) - pieces;
@@ -86,6 +88,8 @@ export class MemberConditions {
       slowWatchers: BigInt(watches.slowWatchers),
       pendingEvents: BigInt(watches.pendingEvents),
       diskFull: this.#ports.hasRoom?.() === false,
+      diskWaitUs: microseconds(stall.waitMs),
+      diskWaitMaxUs: microseconds(stall.longestWaitMs),
       busyMaxUs: microseconds(Math.max(0, ...busy)),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);

@@ -76,6 +76,7 @@ export class FirstElection {
   #look(): void {
     const { state, raft, inbox } = this.#parts;
     this.#leftMs -= lookEveryMs;
+    inbox.stepNow(); // a heartbeat that has just arrived must not be followed by the skipped ticks
     if (raft.leader !== undefined || this.#leftMs < 0) return;
     const { voters } = raft.confState;
     const present = voters.filter((id) => id === state.member || this.#network?.status(id)?.isConnected === true);

@@ -2,12 +2,14 @@ import { type FromCore, type FrontState, isSameState } from "../contract/core-li
 import type { Progress } from "../contract/progress.js";
 import { databaseBytesOf } from "../state/quota.js";
 import type { MemberState } from "../state/replicated-state.js";
+import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
 
 type ReportParts = Readonly<{
   state: MemberState;
   progress: Progress;
   leadership: Leadership;
+  stall: Pick<DiskStall, "isProlonged">;
   emit(message: FromCore): void;
 }>;
 
@@ -33,10 +35,12 @@ export class FrontReport {
   }
 
   tell(): void {
-    const { progress, leadership } = this.#parts;
+    const { progress, leadership, stall } = this.#parts;
     const { membership, member, mvcc, auth, lessor } = this.#parts.state;
     const state: FrontState = {
-      leader: leadership.leader,
+      // A stalled member delivers no events. Clients that require a leader are to leave it, as they
+      // leave a partitioned one.
+      leader: stall.isProlonged && membership.list().length > 1 ? undefined : leadership.leader,
       isLearner: membership.get(member)?.isLearner ?? false,
       needsCallers: auth.isEnabled,
       databaseBytes: databaseBytesOf(mvcc),

@@ -11,12 +11,8 @@ import type { RaftNode, SoftState } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
-import type { ReadGate, WaitingRead } from "./read-gate.js";
 
-/** Ticks that may be missing before a leader asks whether it still is one. */
-const quietTicks = 3;
-
-type LeadershipParts = Readonly<{ member: MemberId; raft: RaftNode; inbox: Inbox; gate: ReadGate }>;
+type LeadershipParts = Readonly<{ member: MemberId; raft: RaftNode; inbox: Inbox }>;
 type LeadershipPorts = Readonly<{
   clock: Clock;
   logger: Logger;
@@ -28,8 +24,7 @@ type LeadershipOptions = Readonly<{ raft: RaftOptions; limits: Limits }>;
 type Move = { readonly to: MemberId; readonly startMs: number; readonly timer: Timer; tell(fault?: Fault): void };
 
 /**
- * Knows who leads, since when, and whether that can be relied on; and hands leadership to another
- * member.
+ * Knows who leads and since when, and hands leadership to another member.
  */
 export class Leadership {
   readonly #parts: LeadershipParts;
@@ -40,12 +35,6 @@ export class Leadership {
   readonly #network: PeerNetwork | undefined;
   #soft: SoftState = { leader: undefined, role: "follower" };
   #electedAtMs = Number.NEGATIVE_INFINITY;
-  #tickedAtMs: number;
-  /**
-   * This member was stopped, or too busy to tick: the others may have elected another leader since.
-   */
-  #isDoubtful = false;
-  #doubts = 0;
   #moves: Move[] = [];
   #handingOver: Promise<void> | undefined;
 
@@ -56,7 +45,6 @@ export class Leadership {
     this.#logger = ports.logger;
     this.#observe = ports.observe;
     this.#network = ports.network;
-    this.#tickedAtMs = ports.clock.monotonicMs();
   }
 
   get leader(): MemberId | undefined {
@@ -75,59 +63,11 @@ export class Leadership {
     const had = this.#soft;
     this.#soft = soft;
     const isNew = soft.leader !== undefined && soft.leader !== had.leader;
-    if (this.isLeader && had.role !== "leader") {
-      this.#electedAtMs = this.#clock.monotonicMs();
-      this.#isDoubtful = false;
-    }
+    if (this.isLeader && had.role !== "leader") this.#electedAtMs = this.#clock.monotonicMs();
     this.#observe.leaderChanged({ isLeader: this.isLeader, hasLeader: soft.leader !== undefined, isNew });
     if (soft.leader !== had.leader) this.#log(had.leader, soft.leader);
     this.#endMoves(soft.leader);
     return isNew;
-  }
-
-  ticked(): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (this.#isLate(nowMs)) {
-      this.#isDoubtful = true;
-      this.#doubts += 1;
-    }
-    this.#tickedAtMs = nowMs;
-  }
-
-  /** True when this member leads and has not been quiet long enough for others to think it gone. */
-  get isSure(): boolean {
-    return this.isLeader && !this.#isDoubtful && !this.#isLate(this.#clock.monotonicMs());
-  }
-
-  /**
-   * Finds out whether this member leads, and asks a quorum when it cannot be sure.
-   * @param tell runs at once when it is.
-   */
-  ensure(tell: (isLeader: boolean) => void): void {
-    if (!this.isLeader) return tell(false);
-    if (this.isSure) return tell(true);
-    const doubts = this.#doubts;
-    this.#confirm((isConfirmed) => {
-      if (isConfirmed && doubts === this.#doubts) this.#isDoubtful = false;
-      tell(isConfirmed && this.isLeader);
-    });
-  }
-
-  /**
-   * Asks a quorum, together with the reads of this turn.
-   * @param tell gets false when there is no answer in time.
-   */
-  #confirm(tell: (isConfirmed: boolean) => void): void {
-    const { gate } = this.#parts;
-    const end = (isConfirmed: boolean): void => {
-      timer.cancel();
-      tell(isConfirmed);
-    };
-    const read: WaitingRead = { serve: () => end(true), refuse: () => end(false) };
-    const timer = this.#clock.after(this.#options.limits.requestTimeoutMs, () => {
-      if (gate.forget(read)) tell(false);
-    });
-    gate.wait(read);
   }
 
   /** Why a proposal that was made at this moment has no answer by now, in etcd's words. */
@@ -220,16 +160,18 @@ export class Leadership {
 
   #longestConnected(): MemberId | undefined {
     const { member, raft } = this.#parts;
+    // A voter that lacks committed entries may have a stalled disk, and is chosen only when all do.
+    const { commit, progress } = raft.status();
+    const others = raft.confState.voters.filter(
+      (id) => id !== member && this.#network?.status(id)?.isConnected === true,
+    );
+    const current = others.filter((id) => progress.some((peer) => peer.member === id && peer.match >= commit));
     let longest: { id: MemberId; sinceMs: number } | undefined;
-    for (const id of raft.confState.voters) {
-      const sinceMs = id === member ? undefined : this.#network?.status(id)?.activeSinceMs;
+    for (const id of current.length > 0 ? current : others) {
+      const sinceMs = this.#network?.status(id)?.activeSinceMs;
       if (sinceMs !== undefined && (longest === undefined || sinceMs < longest.sinceMs)) longest = { id, sinceMs };
     }
     return longest?.id;
-  }
-
-  #isLate(nowMs: number): boolean {
-    return nowMs - this.#tickedAtMs > quietTicks * this.#options.raft.heartbeatMs;
   }
 
   #endMoves(leader: MemberId | undefined): void {

@@ -138,6 +138,13 @@ export class ReadGate {
     for (const read of unanswered) read.refuse({ code: "server/leader-changed" });
   }
 
+  /** This member cannot apply: reads that only wait for that are refused, so that clients retry at another member. */
+  stalled(): void {
+    const behind = this.#waiting.filter(({ index }) => index !== undefined).flatMap(({ reads }) => reads);
+    this.#waiting = this.#waiting.filter(({ index }) => index === undefined);
+    for (const read of behind) read.refuse({ code: "server/timed-out" });
+  }
+
   /** Refuses all reads that wait. */
   stop(): void {
     const reads = this.#waiting.flatMap((batch) => batch.reads).concat(this.#gathering);

@@ -4,6 +4,7 @@ import { LeaseWork } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
+import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
@@ -11,6 +12,17 @@ import { EntryField } from "../wire/entry-codec.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 
 const lookMs = 500;
+
+/** A longer silence of a leader's lease table means that the process was paused: looks come more often. */
+export function pauseMs(electionMs: number): number {
+  return lookMs + electionMs;
+}
+
+/** A proposal is in the log or lost this long after its request timeout. */
+const proposalGraceMs = 2000;
+
+/** Renewals of one lease that wait for an entry, and since when. */
+type Waiting = { sinceMs: number; readonly answers: ((ttlSeconds: number | undefined) => void)[] };
 
 /**
  * Looks after the leases while this member leads: ends those that are overdue, and writes down how
@@ -22,6 +34,8 @@ export class LeaseExpiry {
   readonly #raft: RaftNode;
   readonly #progress: Progress;
   readonly #proposals: Proposals;
+  readonly #leaderLease: LeaderLease;
+  readonly #proposalLifeMs: number;
   readonly #spans: ProposalSpans;
   readonly #observe: Pick<CoreObserver, "leasesExpired">;
   readonly #clock: Clock;
@@ -32,10 +46,18 @@ export class LeaseExpiry {
    * Renewals that wait for an entry to be applied: of an overdue lease for its end, of others for
    * the removal of their checkpoint.
    */
-  readonly #waiting = new Map<LeaseId, ((ttlSeconds: number | undefined) => void)[]>();
+  readonly #waiting = new Map<LeaseId, Waiting>();
 
   constructor(
-    parts: { state: MemberState; raft: RaftNode; progress: Progress; proposals: Proposals; spans: ProposalSpans },
+    parts: {
+      state: MemberState;
+      raft: RaftNode;
+      progress: Progress;
+      proposals: Proposals;
+      spans: ProposalSpans;
+      leaderLease: LeaderLease;
+    },
+    options: { requestTimeoutMs: number },
     ports: { clock: Clock; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> },
   ) {
     this.#state = parts.state;
@@ -43,6 +65,8 @@ export class LeaseExpiry {
     this.#progress = parts.progress;
     this.#proposals = parts.proposals;
     this.#spans = parts.spans;
+    this.#leaderLease = parts.leaderLease;
+    this.#proposalLifeMs = options.requestTimeoutMs + proposalGraceMs;
     this.#observe = ports.observe;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -75,8 +99,14 @@ export class LeaseExpiry {
     if (!this.#isLeading) return;
     this.stop();
     this.#state.lessor.demote();
-    for (const waiters of this.#waiting.values()) for (const tell of waiters) tell(undefined);
+    for (const { answers } of this.#waiting.values()) for (const tell of answers) tell(undefined);
     this.#waiting.clear();
+  }
+
+  /** A stalled leader serves no renewals, so its leases do not age either. */
+  stallChanged({ isStalled }: { isStalled: boolean }): void {
+    if (isStalled) this.#state.lessor.suspend(this.#clock.monotonicMs());
+    else this.#state.lessor.resume(this.#clock.monotonicMs());
   }
 
   stop(): void {
@@ -98,15 +128,15 @@ export class LeaseExpiry {
   /** Entries have been applied, which may have ended leases or removed checkpoints. */
   applied(): void {
     if (this.#waiting.size === 0) return;
-    for (const [id, waiters] of [...this.#waiting]) {
+    for (const [id, { answers }] of [...this.#waiting]) {
       if (this.#state.lessor.has(id)) {
         const again = this.#state.lessor.renew(id, this.#clock.monotonicMs());
         if (again.kind !== "renewed" || again.clearsCheckpoint) continue;
         this.#waiting.delete(id);
-        for (const tell of waiters) tell(again.ttlSeconds);
+        for (const tell of answers) tell(again.ttlSeconds);
       } else {
         this.#waiting.delete(id);
-        for (const tell of waiters) tell(0);
+        for (const tell of answers) tell(0);
       }
     }
   }
@@ -132,12 +162,12 @@ export class LeaseExpiry {
     const renewed = this.#state.lessor.renew(id, this.#clock.monotonicMs());
     if (renewed.kind === "not-found") return answer(0);
     if (renewed.kind === "renewed" && !renewed.clearsCheckpoint) return answer(renewed.ttlSeconds);
-    const waiters = this.#waiting.get(id);
-    if (waiters !== undefined) {
-      waiters.push(answer);
+    const waiting = this.#waiting.get(id);
+    if (waiting !== undefined) {
+      waiting.answers.push(answer);
       return;
     }
-    this.#waiting.set(id, [answer]);
+    this.#waiting.set(id, { sinceMs: this.#clock.monotonicMs(), answers: [answer] });
     // A new leader would count from the checkpoint, so the renewal is only safe once the checkpoint
     // is removed.
     if (renewed.kind === "renewed") this.#propose([], [{ id, remainingTtlSeconds: 0 }]);
@@ -157,6 +187,35 @@ export class LeaseExpiry {
   }
 
   #look(): void {
+    this.#recoverLostProposals();
+    // A leader that cannot confirm its leadership refuses renewals, so it must not end leases either.
+    if (this.#state.lessor.hasWork(this.#clock.monotonicMs())) {
+      this.#leaderLease.confirm((isConfirmed) => {
+        if (isConfirmed && this.#isLeading) this.#proposeDue();
+      });
+    }
+    this.#timer = this.#clock.after(lookMs, () => this.#look());
+  }
+
+  /**
+   * A checkpoint or its removal is dropped when the log has too much uncommitted data. Renewals that
+   * wait for it would wait until the next election.
+   */
+  #recoverLostProposals(): void {
+    const { lessor } = this.#state;
+    const nowMs = this.#clock.monotonicMs();
+    for (const [id, waiting] of this.#waiting) {
+      if (nowMs - waiting.sinceMs < this.#proposalLifeMs || lessor.isOverdue(id, nowMs)) continue;
+      waiting.sinceMs = nowMs;
+      this.#progress.whenApplied(this.#raft.status().lastIndex, this.#proposalLifeMs, (isApplied) => {
+        if (!isApplied || this.#waiting.get(id) !== waiting) return;
+        lessor.settleCheckpoints(id);
+        this.#propose([], [{ id, remainingTtlSeconds: 0 }]);
+      });
+    }
+  }
+
+  #proposeDue(): void {
     const { expired, checkpoints } = this.#state.lessor.tick(this.#clock.monotonicMs());
     let span: Span | undefined;
     if (expired.length > 0) {
@@ -165,7 +224,6 @@ export class LeaseExpiry {
       this.#observe.leasesExpired(expired.length);
     }
     if (expired.length > 0 || checkpoints.length > 0) this.#propose(expired, checkpoints, span);
-    this.#timer = this.#clock.after(lookMs, () => this.#look());
   }
 
   #propose(expired: readonly LeaseId[], checkpoints: readonly LeaseCheckpoint[], span?: Span): void {

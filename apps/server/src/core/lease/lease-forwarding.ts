@@ -3,36 +3,46 @@ import type { RaftNode } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
+import type { DiskStall } from "../lead/disk-stall.js";
+import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { LeaseExpiry } from "./lease-expiry.js";
+import type { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /** Delay before a question is asked again, in milliseconds. */
 const retryMs = 50;
 /**
- * How long the leader waits for entries that may grant a lease it does not know, in milliseconds.
+ * How long a question waits for entries that may grant or revoke a lease, in milliseconds.
  */
-const applyWaitMs = 1000;
+export const applyWaitMs = 1000;
 const leaseBytes = 8;
 
 /** What a question about a lease gave, or why it could not be answered. */
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
 
+/** Undefined when this member cannot answer now. */
+type LeaderAnswer = { result: Uint8Array } | undefined;
+
 /** A question on its way to the leader. */
 type Errand = {
   readonly question: Uint8Array;
   readonly untilMs: number;
-  /** Answers here, at the leader. @param tell gets undefined when this member does not lead. */
-  here(tell: (answer: LeaseAnswer<Uint8Array> | undefined) => void): void;
+  /** Answers here, at the leader. */
+  here(tell: (answer: LeaderAnswer) => void): void;
   tell(answer: LeaseAnswer<Uint8Array>): void;
-  isUnderWay: boolean;
+  /** The leader that has been asked and has not answered yet. */
+  askedOf: MemberId | undefined;
 };
 
 type ForwardingParts = Readonly<{
   member: MemberId;
-  progress: Pick<Progress, "commit" | "whenApplied">;
-  raft: Pick<RaftNode, "furthestCommit">;
+  progress: Pick<Progress, "whenApplied">;
+  raft: Pick<RaftNode, "furthestCommit" | "term">;
   leadership: Leadership;
+  leaderLease: LeaderLease;
+  stall: Pick<DiskStall, "isStalled">;
+  revocations: UnappliedRevocations;
   leaseExpiry: LeaseExpiry;
   questions: PeerQuestions;
 }>;
@@ -40,7 +50,7 @@ type ForwardingParts = Readonly<{
 /**
  * Has questions about a lease answered by the leader, the only member that counts how long leases
  * last. A question waits while there is no leader, as in etcd, and is asked again when it or its
- * answer got lost.
+ * answer got lost, when the leader cannot answer, and when the leader changes.
  */
 export class LeaseForwarding {
   readonly #parts: ForwardingParts;
@@ -79,8 +89,9 @@ export class LeaseForwarding {
    * @param tell gets the TTL granted in seconds, 0 for a lease that is unknown or over.
    */
   renew(lease: LeaseId, tell: (answer: LeaseAnswer<number>) => void): void {
-    const { leadership, leaseExpiry } = this.#parts;
-    const granted = leadership.isSure && !this.#isBehind ? leaseExpiry.renewNow(lease) : undefined;
+    const { leaderLease, leaseExpiry, revocations } = this.#parts;
+    const mayRenewNow = this.#canServe && leaderLease.check() && !revocations.has(lease);
+    const granted = mayRenewNow ? leaseExpiry.renewNow(lease) : undefined;
     if (granted !== undefined) {
       this.#onRenewed();
       return tell({ result: granted });
@@ -110,7 +121,7 @@ export class LeaseForwarding {
   }
 
   #send(errand: Pick<Errand, "question" | "here" | "tell">): void {
-    const sent: Errand = { ...errand, untilMs: this.#clock.monotonicMs() + this.#timeoutMs, isUnderWay: false };
+    const sent: Errand = { ...errand, untilMs: this.#clock.monotonicMs() + this.#timeoutMs, askedOf: undefined };
     this.#errands.add(sent);
     this.#try(sent);
   }
@@ -125,10 +136,10 @@ export class LeaseForwarding {
       return this.#end(errand, { fault: { code } });
     }
     this.#retryLater();
+    errand.askedOf = leader;
     if (leader === undefined) return;
-    errand.isUnderWay = true;
     const again = (): void => {
-      errand.isUnderWay = false;
+      if (errand.askedOf === leader) errand.askedOf = undefined;
     };
     if (leader === member) {
       errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
@@ -146,53 +157,52 @@ export class LeaseForwarding {
     this.#retry ??= this.#clock.after(retryMs, () => {
       this.#retry = undefined;
       for (const errand of [...this.#errands]) {
-        if (!errand.isUnderWay || errand.untilMs <= this.#clock.monotonicMs()) this.#try(errand);
+        const isUnderWay = errand.askedOf !== undefined && errand.askedOf === this.#parts.leadership.leader;
+        if (!isUnderWay || errand.untilMs <= this.#clock.monotonicMs()) this.#try(errand);
       }
       if (this.#errands.size > 0) this.#retryLater();
     });
   }
 
-  #renewHere(lease: LeaseId, tell: (answer: LeaseAnswer<Uint8Array> | undefined) => void): void {
-    const { leadership, leaseExpiry, progress, raft } = this.#parts;
-    leadership.ensure((isLeader) => {
-      if (!isLeader) return tell(leadership.isLeader ? { fault: { code: "lease/not-primary" } } : undefined);
-      if (!leaseExpiry.isLeading) return tell(undefined);
-      const renew = (): void => {
-        leaseExpiry.renew(lease, (ttlSeconds) => {
-          if (ttlSeconds !== undefined && ttlSeconds > 0) this.#onRenewed();
-          tell(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
-        });
-      };
-      if (!leaseExpiry.has(lease)) return this.#whenCaughtUp(renew, tell);
-      // A lease that lives is not lost because entries are slow to be applied.
-      if (this.#isBehind) progress.whenApplied(raft.furthestCommit, applyWaitMs, renew);
-      else renew();
-    });
-  }
-
-  #timeToLiveHere(
-    lease: LeaseId,
-    wantsKeys: boolean,
-    tell: (answer: LeaseAnswer<Uint8Array> | undefined) => void,
-  ): void {
-    const { leadership, leaseExpiry } = this.#parts;
-    if (!leadership.isLeader) return tell(undefined);
-    this.#whenCaughtUp(() => {
-      if (leaseExpiry.isLeading) return tell({ result: leaseExpiry.timeToLive(lease, wantsKeys) });
-      tell({ fault: { code: "server/leader-changed" } });
+  #renewHere(lease: LeaseId, tell: (answer: LeaderAnswer) => void): void {
+    const { leaseExpiry, revocations } = this.#parts;
+    const renew = (): void => {
+      leaseExpiry.renew(lease, (ttlSeconds) => {
+        if (ttlSeconds !== undefined && ttlSeconds > 0) this.#onRenewed();
+        tell(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
+      });
+    };
+    this.#whenConfirmed(() => {
+      // A lease that lives is not lost because other entries are slow to be applied.
+      if (leaseExpiry.has(lease) && !revocations.has(lease)) renew();
+      else this.#whenCaughtUp(renew, tell);
     }, tell);
   }
 
-  /** True while another member may have told its client of the end of a lease, and this leader does not know yet that it is committed. */
-  get #isBehind(): boolean {
-    const { progress, raft } = this.#parts;
-    return raft.furthestCommit > progress.commit;
+  #timeToLiveHere(lease: LeaseId, wantsKeys: boolean, tell: (answer: LeaderAnswer) => void): void {
+    const answer = (): void => tell({ result: this.#parts.leaseExpiry.timeToLive(lease, wantsKeys) });
+    this.#whenConfirmed(() => this.#whenCaughtUp(answer, tell), tell);
   }
 
-  #whenCaughtUp(run: () => void, tell: (answer: { fault: Fault }) => void): void {
+  /** True when this member leads, has applied what earlier leaders committed, and can persist and apply. */
+  get #canServe(): boolean {
+    return this.#parts.leaseExpiry.isLeading && !this.#parts.stall.isStalled;
+  }
+
+  #whenConfirmed(run: () => void, tell: (answer: undefined) => void): void {
+    if (!this.#canServe) return tell(undefined);
+    this.#parts.leaderLease.confirm((isConfirmed) => (isConfirmed && this.#canServe ? run() : tell(undefined)));
+  }
+
+  /**
+   * Waits until everything is applied that any member may have acknowledged. When that takes long the
+   * question is asked again, since a stalled leader is about to be replaced.
+   */
+  #whenCaughtUp(run: () => void, tell: (answer: undefined) => void): void {
     const { progress, raft } = this.#parts;
+    const { term } = raft;
     progress.whenApplied(raft.furthestCommit, applyWaitMs, (isApplied) =>
-      isApplied ? run() : tell({ fault: { code: "server/timed-out-apply" } }),
+      isApplied && this.#canServe && raft.term === term ? run() : tell(undefined),
     );
   }
 
@@ -200,11 +210,11 @@ export class LeaseForwarding {
    * Answers another member. When there is no answer the question is refused, and the member asks
    * again.
    */
-  #answer(here: (tell: (answer: LeaseAnswer<Uint8Array> | undefined) => void) => void): Promise<Uint8Array> {
+  #answer(here: (tell: (answer: LeaderAnswer) => void) => void): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       here((answer) => {
-        if (answer !== undefined && "result" in answer) resolve(answer.result);
-        else reject(new Error(answer === undefined ? "server/not-leader" : answer.fault.code));
+        if (answer !== undefined) resolve(answer.result);
+        else reject(new Error("server/not-leader"));
       });
     });
   }

@@ -3,10 +3,11 @@ import { LeaseTimeToLiveResponse } from "@quorate/proto";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
+import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import type { LeaseForwarding } from "./lease-forwarding.js";
+import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
 type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live" | "lease-list" }>;
 
@@ -16,6 +17,7 @@ type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live"
  */
 export class LeaseRequests {
   readonly #state: MemberState;
+  readonly #progress: Progress;
   readonly #requests: Requests;
   readonly #headers: AnswerHeaders;
   readonly #forwarding: LeaseForwarding;
@@ -23,12 +25,14 @@ export class LeaseRequests {
 
   constructor(parts: {
     state: MemberState;
+    progress: Progress;
     requests: Requests;
     headers: AnswerHeaders;
     leaseForwarding: LeaseForwarding;
     access: Access;
   }) {
     this.#state = parts.state;
+    this.#progress = parts.progress;
     this.#requests = parts.requests;
     this.#headers = parts.headers;
     this.#forwarding = parts.leaseForwarding;
@@ -42,8 +46,16 @@ export class LeaseRequests {
       case "lease-time-to-live":
         return this.#timeToLive(request);
       case "lease-list":
-        return this.#requests.reply(request.serial, [encodeLeases(this.#headers.now(), this.#state.lessor.list())]);
+        return this.#list(request.serial);
     }
+  }
+
+  /** The list is this member's own, as in etcd, but never older than what it knows to be committed. */
+  #list(serial: number): void {
+    this.#progress.whenCaughtUp(applyWaitMs, (isApplied) => {
+      if (!isApplied) return this.#requests.fail(serial, { code: "server/timed-out-apply" });
+      this.#requests.reply(serial, [encodeLeases(this.#headers.now(), this.#state.lessor.list())]);
+    });
   }
 
   #renew(serial: number, lease: LeaseId): void {

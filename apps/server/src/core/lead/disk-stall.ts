@@ -1,0 +1,120 @@
+import { formatGoDuration, type Logger } from "@quorate/common";
+import type { RaftOptions } from "../contract/core-options.js";
+import type { Progress } from "../contract/progress.js";
+
+/** What waits for the disk: a write to the log, or committed entries for the database. */
+export type StallCause = "log" | "database";
+
+/** Clients are sent to other members when a stall has lasted this many election timeouts. */
+const prolongedElections = 3;
+/** The longest wait is remembered for this many election timeouts at least, and twice as many at most. */
+const rememberedElections = 30;
+
+/** Counts the ticks for which work has been waiting while none of it was completed. */
+class Wait {
+  ticks = 0;
+  #completed = -1;
+
+  ticked(completed: number, { isWaiting }: { isWaiting: boolean }): void {
+    this.ticks = isWaiting && completed === this.#completed ? this.ticks + 1 : 0;
+    this.#completed = isWaiting ? completed : -1;
+  }
+}
+
+/**
+ * Notices that this member cannot persist or apply: the log or apply has had work and has made no
+ * progress for an election timeout. A disk that hangs and a disk that is full look the same here.
+ * It counts ticks, so a pause of the whole process is not blamed on the disk.
+ */
+export class DiskStall {
+  readonly #progress: Pick<Progress, "applied" | "backlog">;
+  readonly #options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
+  readonly #logger: Logger;
+  readonly #log = new Wait();
+  readonly #database = new Wait();
+  #writesBegun = 0;
+  #writesDone = 0;
+  #isInstalling = false;
+  #cause: StallCause | undefined;
+  #ticks = 0;
+  #longestTicks = { current: 0, previous: 0 };
+
+  constructor(
+    parts: { progress: Pick<Progress, "applied" | "backlog"> },
+    options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">,
+    ports: { logger: Logger },
+  ) {
+    this.#progress = parts.progress;
+    this.#options = options;
+    this.#logger = ports.logger;
+  }
+
+  /** Undefined while the member is not stalled. */
+  get cause(): StallCause | undefined {
+    return this.#cause;
+  }
+
+  get isStalled(): boolean {
+    return this.#cause !== undefined;
+  }
+
+  /** True when the stall has lasted so long that clients are better served by another member. */
+  get isProlonged(): boolean {
+    return this.#waitTicks >= prolongedElections * this.#options.electionTicks;
+  }
+
+  /** How long the present wait has lasted, also when it is too short to be a stall. */
+  get waitMs(): number {
+    return this.#waitTicks * this.#options.heartbeatMs;
+  }
+
+  /** The longest recent wait. */
+  get longestWaitMs(): number {
+    return Math.max(this.#longestTicks.current, this.#longestTicks.previous) * this.#options.heartbeatMs;
+  }
+
+  writeBegun(): void {
+    this.#writesBegun += 1;
+  }
+
+  writeDone(): void {
+    this.#writesDone += 1;
+  }
+
+  /** Nothing is applied while a snapshot replaces the database. */
+  installing({ isInstalling }: { isInstalling: boolean }): void {
+    this.#isInstalling = isInstalling;
+  }
+
+  /** @returns true when a stall has begun or ended. */
+  ticked(): boolean {
+    const { electionTicks } = this.#options;
+    const { applied, backlog } = this.#progress;
+    const waitedMs = this.waitMs;
+    this.#log.ticked(this.#writesDone, { isWaiting: this.#writesBegun > this.#writesDone });
+    this.#database.ticked(applied.index, { isWaiting: backlog > 0 || this.#isInstalling });
+    this.#rememberLongest();
+    const wasStalled = this.isStalled;
+    if (this.#log.ticks >= electionTicks) this.#cause = "log";
+    else this.#cause = this.#database.ticks >= electionTicks ? "database" : undefined;
+    if (this.isStalled === wasStalled) return false;
+    if (wasStalled) this.#logger.info("disk stall ended", { took: formatGoDuration(waitedMs) });
+    else {
+      const fields = { "waiting-for": this.#cause as StallCause, waited: formatGoDuration(this.waitMs) };
+      this.#logger.warn("disk is stalled or full; this member cannot persist or apply", fields);
+    }
+    return true;
+  }
+
+  get #waitTicks(): number {
+    return Math.max(this.#log.ticks, this.#database.ticks);
+  }
+
+  #rememberLongest(): void {
+    this.#ticks += 1;
+    if (this.#ticks % (rememberedElections * this.#options.electionTicks) === 0) {
+      this.#longestTicks = { current: 0, previous: this.#longestTicks.current };
+    }
+    this.#longestTicks.current = Math.max(this.#longestTicks.current, this.#waitTicks);
+  }
+}

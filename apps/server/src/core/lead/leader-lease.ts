@@ -1,0 +1,126 @@
+import type { Clock } from "@quorate/common";
+import type { RaftNode, ReadState } from "@quorate/raft";
+import type { Turn } from "../../ports/turn.js";
+import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
+import type { Inbox } from "../contract/inbox.js";
+
+/**
+ * The target of a transfer is elected without waiting for an election timeout, and the message that
+ * tells it to campaign may arrive late. So no confirmation is reused for this many election timeouts.
+ */
+const transferElections = 60;
+
+type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
+type Waiter = (isConfirmed: boolean) => void;
+/** One read index request. Raft returns the same `context` object with its answer. */
+type Round = Readonly<{ context: Uint8Array; askedAtMs: number; waiters: readonly Waiter[] }>;
+
+/** How long a quorum's confirmation is reused: well within the time for which a follower ignores candidates. */
+export function leaderLeaseMs({ heartbeatMs, electionTicks }: Options): number {
+  return Math.min(3, (electionTicks - 1) / 2) * heartbeatMs;
+}
+
+/**
+ * Tells whether this member is certainly the only leader, for answers that do not go through the
+ * log. A follower that has confirmed its leader votes for no other member for an election timeout,
+ * so one confirmation by a quorum serves all requests of the next few heartbeats. It is timed from
+ * when it was requested, so it also lapses in a paused or partitioned process.
+ * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.1.
+ */
+export class LeaderLease {
+  readonly #raft: Pick<RaftNode, "isLeader" | "loneReadIndex">;
+  readonly #inbox: Pick<Inbox, "stepNow">;
+  readonly #clock: Clock;
+  readonly #turn: Turn;
+  readonly #validMs: number;
+  readonly #electionMs: number;
+  #confirmedAtMs = Number.NEGATIVE_INFINITY;
+  #transferredAtMs = Number.NEGATIVE_INFINITY;
+  /** Callers of this turn, which share the next round. */
+  #gathering: Waiter[] = [];
+  /** Oldest first. */
+  #rounds: Round[] = [];
+
+  constructor(
+    parts: { raft: Pick<RaftNode, "isLeader" | "loneReadIndex">; inbox: Pick<Inbox, "stepNow"> },
+    options: Options,
+    ports: { clock: Clock; turn: Turn },
+  ) {
+    this.#raft = parts.raft;
+    this.#inbox = parts.inbox;
+    this.#clock = ports.clock;
+    this.#turn = ports.turn;
+    this.#validMs = leaderLeaseMs(options);
+    this.#electionMs = electionTimeoutMs(options);
+  }
+
+  /** True when no other leader can exist now. A lease in use is extended ahead, so that steady requests never wait. */
+  check(): boolean {
+    if (!this.#raft.isLeader) return false;
+    if (this.#raft.loneReadIndex !== undefined) return true;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#transferredAtMs < transferElections * this.#electionMs) return false;
+    const ageMs = nowMs - this.#confirmedAtMs;
+    if (ageMs >= this.#validMs) return false;
+    if (ageMs >= this.#validMs / 2 && this.#rounds.length + this.#gathering.length === 0) this.#gather(() => {});
+    return true;
+  }
+
+  /**
+   * Finds out whether this member was the only leader at some moment since the call.
+   * @param tell runs once: immediately when that is known, and with false after an election timeout at the latest.
+   */
+  confirm(tell: Waiter): void {
+    if (this.check()) tell(true);
+    else if (this.#raft.isLeader) this.#gather(tell);
+    else tell(false);
+  }
+
+  /** @returns false when the answer belongs to another request. */
+  answered({ context }: ReadState): boolean {
+    if (this.#rounds.length === 0) return false;
+    const at = this.#rounds.findIndex((round) => round.context === context);
+    if (at < 0) return false;
+    this.#confirmedAtMs = (this.#rounds[at] as Round).askedAtMs;
+    end(this.#rounds.splice(0, at + 1), true);
+    return true;
+  }
+
+  transferStarted(): void {
+    this.#transferredAtMs = this.#clock.monotonicMs();
+  }
+
+  /** Nothing that was known about an earlier term counts any more. */
+  leaderChanged(): void {
+    this.#confirmedAtMs = Number.NEGATIVE_INFINITY;
+    this.#transferredAtMs = Number.NEGATIVE_INFINITY;
+    end(this.#rounds.splice(0), false);
+  }
+
+  /** Gives up the rounds that no quorum has answered. */
+  ticked(): void {
+    const oldestMs = this.#clock.monotonicMs() - this.#electionMs;
+    const count = this.#rounds.filter(({ askedAtMs }) => askedAtMs < oldestMs).length;
+    end(this.#rounds.splice(0, count), false);
+  }
+
+  stop(): void {
+    this.leaderChanged();
+  }
+
+  #gather(waiter: Waiter): void {
+    if (this.#gathering.push(waiter) === 1) this.#turn(() => this.#ask());
+  }
+
+  #ask(): void {
+    const round = { context: new Uint8Array(1), askedAtMs: this.#clock.monotonicMs(), waiters: this.#gathering };
+    this.#gathering = [];
+    if (!this.#raft.isLeader) return end([round], false);
+    this.#rounds.push(round);
+    this.#inbox.stepNow({ kind: "read-index", context: round.context });
+  }
+}
+
+function end(rounds: readonly Round[], isConfirmed: boolean): void {
+  for (const { waiters } of rounds) for (const tell of waiters) tell(isConfirmed);
+}

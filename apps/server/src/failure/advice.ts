@@ -51,7 +51,8 @@ const pathRepairs: readonly (readonly [RegExp, (path: string) => string])[] = [
   [/ENOSPC|EDQUOT|no space left|disk is full/, (path) => `Free space on the file system of ${path}, or enlarge it`],
   [
     /ENOTDIR|EEXIST|not a directory|file exists/,
-    (path) => `Move away the file or broken link that stands where ${path} needs a directory`,
+    (path) =>
+      `Make ${path} a directory: mount the volume that a link on that path points to, or move the file there away`,
   ],
   [/EISDIR|is a directory/, (path) => `Move away the directory that stands where a file of ${path} belongs`],
   [/EMFILE|ENFILE|too many open files/, () => "Raise the limit of open files (LimitNOFILE= of the unit, or ulimit -n)"],

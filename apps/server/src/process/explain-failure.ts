@@ -149,9 +149,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
 
   "mvcc/cannot-open": ({ path, reason }) => ({
     cause: `the database ${path} cannot be opened`,
-    advice: /unable to open/.test(reason)
-      ? `Check that ${path} is a regular file, and that the member's user can read and write it and the files beside it. Then start the member again.`
-      : repairPath(dirname(path), reason),
+    advice: `${path} must be a regular file that the member's user can read and write, like the files beside it. ${repairPath(dirname(path), reason)}`,
   }),
   "mvcc/foreign-file": ({ path }, { data, config }) => ({
     cause: `${path} is not a database of Quorate`,

@@ -64,14 +64,14 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
     return refuse(`member ${identity.member.toString(16)} has already been bootstrapped`, findLostData(config));
   }
   const lines: LogLine[] = [];
-  const listedAs =
-    remote?.cluster === identity.cluster ? undefined : await findInRunning(remote, listed, ports.resolve);
+  const isListedAsFounded = self !== undefined && remote?.cluster === identity.cluster;
+  const listedAs = isListedAsFounded ? undefined : await findInRunning(remote, listed, ports.resolve);
   if (listedAs?.name === "") {
     const error = `member ${listedAs.id.toString(16)} was added to a running cluster, but --initial-cluster-state is "new"`;
     return refuse(error, `Start member ${config.name} with --initial-cluster-state=existing.`);
   }
   // Not refused: the other members may be about to be bootstrapped again, too.
-  if (listedAs !== undefined) lines.push(lostDataLine("a running cluster with another ID lists this member", config));
+  if (listedAs !== undefined) lines.push(lostDataLine("a running cluster lists this member under another ID", config));
   const known = identity.members.map(({ id, peerUrls }) => recordOf(id, peerUrls));
   return { kind: "founding", identity, isJoining: false, known, lines };
 }

@@ -134,8 +134,11 @@ describe("foundCluster, joining", () => {
     });
   });
 
-  it("refuses to bootstrap a member that was added to a running cluster", async () => {
-    const result = await founding(argv.slice(0, -1), { peers: { [`${url}/members`]: `[${b},${a}]` } });
+  it.each(["added", "removed and added again"])("refuses to bootstrap a member that was %s", async (history) => {
+    const asNew = argv.slice(0, -1);
+    // An initial member that is added again derives the right cluster ID, and the member ID that was removed.
+    const cluster = history === "added" ? "c1" : ((await found(asNew)) as Identity).cluster.toString(16);
+    const result = await founding(asNew, { cluster, peers: { [`${url}/members`]: `[${b},${a}]` } });
     expect(result.kind).toBe("failure");
     expect(result.lines.at(-1)?.fields).toEqual({
       error: 'member 20000000000001 was added to a running cluster, but --initial-cluster-state is "new"',

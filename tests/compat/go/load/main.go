@@ -74,6 +74,7 @@ func connect(wrap func(net.Conn) net.Conn) *clientv3.Client {
 	}
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:            []string{endpoint},
+		DialTimeout:          time.Minute, // also how long the first renewal of a lease may take
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: time.Minute,
 		DialOptions:          []grpc.DialOption{grpc.WithContextDialer(dial)},

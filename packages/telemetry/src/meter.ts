@@ -15,9 +15,6 @@ export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
   "mvcc.compaction.rows": "etcd_debugging_mvcc_db_compaction_keys_total",
   "mvcc.compaction.slice.duration": "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
   "mvcc.backup.duration": "etcd_disk_backend_snapshot_duration_seconds",
-  "mvcc.defragment.duration": "etcd_disk_backend_defrag_duration_seconds",
-  "mvcc.hash.duration": "etcd_mvcc_hash_duration_seconds",
-  "mvcc.hash_kv.duration": "etcd_mvcc_hash_rev_duration_seconds",
   "transport.peer.active": "etcd_network_active_peers",
   "transport.peer.disconnected": "etcd_network_disconnected_peers_total",
   "transport.peer.received": "etcd_network_peer_received_bytes_total",
@@ -34,6 +31,13 @@ export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
   "transport.snapshot.send.running": "etcd_network_snapshot_send_inflights_total",
   "transport.snapshot.send.success": "etcd_network_snapshot_send_success",
 };
+
+/** A checkpoint is what syncs the database, as etcd's commit does, and what lets the log be cut, as its Raft snapshot does. */
+const checkpointFamilies = [
+  "etcd_disk_backend_commit_duration_seconds",
+  "etcd_debugging_snap_save_total_duration_seconds",
+  "etcd_snap_fsync_duration_seconds",
+] as const;
 
 type Cell = CounterCell | GaugeCell | HistogramCell;
 
@@ -68,15 +72,12 @@ export function createMeter(metrics: Metrics, names: Readonly<Record<string, Etc
     histogram: (definition): Histogram => {
       const cell = cellFor(definition, "histogram");
       const factor = factorOf(known[definition.name], definition);
-      // etcd's commit includes the sync of the database. Here a checkpoint does that, so it counts as a commit too.
-      const commits =
-        definition.name === "mvcc.checkpoint.duration"
-          ? metrics.etcd.etcd_disk_backend_commit_duration_seconds
-          : undefined;
+      const others =
+        definition.name === "mvcc.checkpoint.duration" ? checkpointFamilies.map((name) => metrics.etcd[name]) : [];
       return {
         record: (value, labels) => {
           (cell(labels) as HistogramCell).observe(value * factor);
-          commits?.observe(value);
+          for (const other of others) other.observe(value);
         },
       };
     },

@@ -34,6 +34,7 @@ export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): Core
     durations.set(field, cell);
     return cell;
   };
+  let defragmentations = 0;
   return {
     applied: (field, seconds, isDone) => {
       applyDuration(field, isDone).observe(seconds);
@@ -75,6 +76,15 @@ export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): Core
       etcd.etcd_snap_db_fsync_duration_seconds.observe(syncSeconds);
     },
     snapshotInstalling: (isInstalling) => etcd.etcd_server_snapshot_apply_in_progress_total.set(isInstalling ? 1 : 0),
+    maintenanceBegins: (kind) => {
+      if (kind === "hash") return (seconds) => etcd.etcd_mvcc_hash_duration_seconds.observe(seconds);
+      if (kind === "hash-kv") return (seconds) => etcd.etcd_mvcc_hash_rev_duration_seconds.observe(seconds);
+      etcd.etcd_disk_defrag_inflight.set(Math.min(1, ++defragmentations));
+      return (seconds) => {
+        etcd.etcd_disk_defrag_inflight.set(Math.min(1, --defragmentations));
+        etcd.etcd_disk_backend_defrag_duration_seconds.observe(seconds);
+      };
+    },
   };
 }
 

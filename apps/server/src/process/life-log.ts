@@ -43,6 +43,8 @@ export class LifeLog {
 
   /** All sockets are open. */
   listening(member: MemberId): void {
+    for (const plan of this.#config.peerListeners)
+      this.#logger.info("serving peer traffic", { address: addressText(plan) });
     this.#logger.info("now serving peer/client/metrics", { "local-member-id": member, ...this.#urls() });
   }
 

@@ -44,6 +44,22 @@ describe("the metrics that alerts and dashboards ask for", () => {
     expect(await call("KV/Compact", { revision: "2", physical: true })).toBe("response");
     expect(await metric("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count")).toBe(1);
     expect(await metric("etcd_debugging_mvcc_db_compaction_last")).toBeGreaterThan(Date.now() / 1000 - 3600);
+    for (const [method, family] of [
+      ["Defragment", "etcd_disk_backend_defrag_duration_seconds"],
+      ["Hash", "etcd_mvcc_hash_duration_seconds"],
+      ["HashKV", "etcd_mvcc_hash_rev_duration_seconds"],
+    ]) {
+      expect([await call(`Maintenance/${method}`, {}), await metric(`${family}_count`)]).toEqual(["response", 1]);
+    }
+    expect(await metric("etcd_disk_defrag_inflight")).toBe(0);
+  });
+
+  it("come with one log line when an alarm begins, and one when it ends", async () => {
+    for (const action of ["ACTIVATE", "ACTIVATE", "DEACTIVATE"]) {
+      expect(await call("Maintenance/Alarm", { action, memberID: "1", alarm: "NOSPACE" })).toBe("response");
+    }
+    const lines = () => members[0]?.log.match(/alarm (raised|disarmed)/g);
+    await expect.poll(lines, patiently).toEqual(["alarm raised", "alarm disarmed"]);
   });
 
   it("count a stream that fails on a malformed message", async () => {

@@ -23,6 +23,7 @@ import { EntryField, type EntryView, viewEntry, signerOf } from "../wire/entry-c
 import type { RequestIds } from "../wire/request-ids.js";
 import { whenCompacted } from "./answer-compaction.js";
 import { isAuthField } from "./apply-auth.js";
+import { AlarmLog } from "./alarm-log.js";
 import { applyConfChange } from "./apply-conf-change.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { applyRequest } from "./apply-request.js";
@@ -65,6 +66,7 @@ type ApplierParts = Readonly<{
 export class Applier {
   readonly #parts: ApplierParts;
   readonly #options: Pick<CoreOptions, "store" | "limits">;
+  readonly #alarmLog: AlarmLog;
   readonly #ports: CorePorts;
   readonly #queue: ApplyQueue;
   /** Entries up to this one were in the log when the member started. */
@@ -76,6 +78,7 @@ export class Applier {
     this.#parts = parts;
     this.#options = options;
     this.#ports = ports;
+    this.#alarmLog = new AlarmLog(parts.state.alarms, ports);
     const { mvcc } = parts.state;
     this.#lastOfStart = parts.log.lastIndex;
     this.#queue = new ApplyQueue(
@@ -187,7 +190,7 @@ export class Applier {
     if (isAuthField(view.field)) {
       watches.rightsChanged();
       logAuthChange(this.#ports.logger, entry.data, view);
-    }
+    } else if (view.field === EntryField.alarm) this.#alarmLog.applied(state.alarms);
     if (!isAwaited) return;
     if (isOverQuota) {
       spaceAlarm.raise();

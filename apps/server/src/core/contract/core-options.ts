@@ -191,6 +191,8 @@ export interface CoreObserver {
   /** A database was received: how long all of it took, and its last sync. */
   snapshotSaved(took: { totalSeconds: number; syncSeconds: number }): void;
   snapshotInstalling(isInstalling: boolean): void;
+  /** Maintenance that an operator has asked for begins. @returns what to call when it ends. */
+  maintenanceBegins?(kind: "hash" | "hash-kv" | "defragment"): (seconds: number) => void;
 }
 
 /** Counts nothing. */

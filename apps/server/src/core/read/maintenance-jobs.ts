@@ -4,6 +4,7 @@ import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore, SnapshotFormat } from "../contract/core-link.js";
+import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { FrontReport } from "../lead/front-report.js";
@@ -38,6 +39,7 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #observe: CoreObserver;
   readonly #fatal: (error: Error) => void;
   /** Backups that are being sent, and what ends the making of a copy. */
   readonly #snapshots = new Map<number, ClientSnapshot | AbortController>();
@@ -46,12 +48,13 @@ export class MaintenanceJobs implements RequestOwner {
   constructor(
     parts: MaintenanceParts,
     options: Options,
-    ports: { clock: Clock; logger: Logger; fatal: (error: Error) => void },
+    ports: { clock: Clock; logger: Logger; observe: CoreObserver; fatal: (error: Error) => void },
   ) {
     this.#parts = parts;
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
+    this.#observe = ports.observe;
     this.#fatal = ports.fatal;
   }
 
@@ -110,7 +113,7 @@ export class MaintenanceJobs implements RequestOwner {
 
   async #hash(serial: number): Promise<void> {
     const { state, requests, headers } = this.#parts;
-    const hash = await state.mvcc.hash();
+    const hash = await this.#timed("hash", () => state.mvcc.hash());
     requests.reply(serial, [headers.now(), new MessageBuilder().number(2, hash).take()]);
   }
 
@@ -123,7 +126,7 @@ export class MaintenanceJobs implements RequestOwner {
       const body = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: echo });
       return requests.reply(serial, [headers.now(), body]);
     }
-    const result = await mvcc.hashKv(revision);
+    const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision));
     const compactRevision = BigInt(result.compactRevision ?? -1);
     const body = HashKVResponse.encode({
       hash: result.hash,
@@ -137,11 +140,12 @@ export class MaintenanceJobs implements RequestOwner {
     const { state, requests, report } = this.#parts;
     const before = state.mvcc.size();
     const startMs = this.#clock.monotonicMs();
+    this.#logger.info("starting defragment");
     this.#logger.info("defragmenting", {
       "current-db-size-bytes": before.totalBytes,
       "current-db-size-in-use-bytes": before.inUseBytes,
     });
-    await state.mvcc.defragment();
+    await this.#timed("defragment", () => state.mvcc.defragment());
     const after = state.mvcc.size();
     this.#logger.info("finished defragmenting directory", {
       "current-db-size-bytes-diff": after.totalBytes - before.totalBytes,
@@ -151,6 +155,16 @@ export class MaintenanceJobs implements RequestOwner {
     });
     report.tell(); // first: the caller may go on writing at once, and the quota has room again
     requests.reply(serial, [new Uint8Array(0)]);
+  }
+
+  async #timed<Result>(kind: "hash" | "hash-kv" | "defragment", work: () => Promise<Result>): Promise<Result> {
+    const ended = this.#observe.maintenanceBegins?.(kind);
+    const startMs = this.#clock.monotonicMs();
+    try {
+      return await work();
+    } finally {
+      ended?.((this.#clock.monotonicMs() - startMs) / 1000);
+    }
   }
 
   async #openSnapshot(serial: number, format: SnapshotFormat): Promise<void> {

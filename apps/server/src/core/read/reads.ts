@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/common";
+import { type Clock, RefusalLog, type Timer } from "@quorate/common";
 import { type MirrorState, MvccError, type RangeQuery } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
@@ -50,12 +50,17 @@ const noKeys = { get: () => undefined };
 export class Reads {
   readonly #parts: ReadParts;
   readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
+  readonly #timeouts: RefusalLog;
   readonly #ranges: RangeJobs;
   readonly #streams: RangeStreams;
 
   constructor(parts: ReadParts, options: Pick<Limits, "requestBytesMax">, ports: CorePorts) {
     this.#parts = parts;
     this.#ports = ports;
+    this.#timeouts = new RefusalLog(
+      "timed out waiting for read index response (local node might have slow network)",
+      ports,
+    );
     const { mvcc } = parts.state;
     this.#ranges = new RangeJobs({ ...parts, mvcc }, ports);
     this.#streams = new RangeStreams({ ...parts, mvcc }, { chunkBytes: options.requestBytesMax }, ports);
@@ -126,6 +131,7 @@ export class Reads {
   timedOut(read: GatedRead): void {
     this.takeBack(read);
     this.#ports.observe.readIndexSlow();
+    this.#timeouts.add("etcdserver: request timed out");
     this.#parts.requests.fail(read.serial, { code: "server/timed-out" });
   }
 

@@ -79,6 +79,7 @@ export class InstallSnapshot {
     this.#installing = mvcc
       .install(receivedPath(this.#databasePath, snapshot.index))
       .then(() => {
+        this.#logger.info("applySnapshot: opened snapshot backend", fields);
         this.#reload(snapshot);
         done();
         this.#logger.info("applied snapshot", fields);

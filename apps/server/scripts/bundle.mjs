@@ -35,6 +35,8 @@ const rare = new Set([
     "tls",
     "zlib",
   ].map((name) => `node:${name}`),
+  // Not built for every system. `run-bundled.ts` loads it at the start where it is.
+  "@node-rs/bcrypt",
 ]);
 
 // What libraries bring and we do not use: a client for a gateway of metrics, which loads all of Node's HTTP, and the logger's own outputs.

@@ -137,6 +137,9 @@ export const publicErrors = {
   "auth/no-password-user": inner("auth: authentication failed, password was given for no password user"),
   "auth/password-too-long": inner("bcrypt: password length exceeds 72 bytes"),
   "auth/too-many-logins": inner("etcdserver: too many requests"),
+  "auth/bcrypt-failed": inner(
+    "bcrypt: the library has failed; check that @node-rs/bcrypt is installed for the system of this member",
+  ),
   "auth/cannot-sign": inner("auth: token signing attempted with verify-only key"),
   "auth/invalid-key": inner("auth: invalid auth options"),
   "auth/user-exists": { status: Code.FailedPrecondition, message: "etcdserver: user name already exists" },

@@ -18,6 +18,8 @@ export type AuthFault =
   | { code: "auth/password-too-long"; bytes: number; bytesMax: number }
   /** As many passwords as allowed wait to be hashed or compared. */
   | { code: "auth/too-many-logins" }
+  /** The bcrypt library has failed, as it does on a system for which its native code is not installed. */
+  | { code: "auth/bcrypt-failed" }
   /** The keys at hand verify tokens and cannot sign any. */
   | { code: "auth/cannot-sign" }
   /** Tokens are switched off. */

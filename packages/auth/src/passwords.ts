@@ -43,7 +43,7 @@ export class Passwords {
     this.#options = { ...defaults, ...options };
   }
 
-  /** @throws AuthError "auth/password-too-long", "auth/too-many-logins". */
+  /** @throws AuthError "auth/password-too-long", "auth/too-many-logins", "auth/bcrypt-failed". */
   async hash(password: string): Promise<string> {
     const fault = findPasswordFault(password);
     if (fault !== undefined) throw new AuthError(fault);
@@ -52,7 +52,7 @@ export class Passwords {
 
   /**
    * True when the hash was made of this password. Clients that come back together with the same password are answered by one comparison.
-   * @throws AuthError "auth/too-many-logins".
+   * @throws AuthError "auth/too-many-logins", "auth/bcrypt-failed".
    */
   async matches(password: string, passwordHash: string): Promise<boolean> {
     const key = `${passwordHash} ${password}`;
@@ -75,6 +75,8 @@ export class Passwords {
     } else this.#working++;
     try {
       return await work();
+    } catch (cause) {
+      throw new AuthError({ code: "auth/bcrypt-failed" }, { cause });
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#working--;

@@ -44,10 +44,11 @@ export function runBundled(file: string): void {
     holdInstalledFiles([import.meta.dirname, consoleDirectory]),
   );
   checkPlatform(outside);
+  preload(outside, "@node-rs/bcrypt");
   const { started } = code.run(file) as { started: Promise<boolean> };
   void started.then((isServing) => {
     if (!isServing) return;
-    setTimeout(() => preloadKoffi(outside), keepAfterMs).unref();
+    setTimeout(() => preload(outside, "koffi"), keepAfterMs).unref();
     if (!code.hasNew) return tuneForServing();
     setTimeout(() => {
       code.keep();
@@ -74,12 +75,12 @@ function checkPlatform(require: (id: string) => unknown): void {
   }
 }
 
-/** It returns free memory to the system, for the first time perhaps when its files are gone. */
-function preloadKoffi(require: (id: string) => unknown): void {
+/** Loads a package whose first use may come when its files are gone. */
+function preload(require: (id: string) => unknown, id: string): void {
   try {
-    require("koffi");
+    require(id);
   } catch {
-    // It is optional.
+    // A member runs without it, and what needs it reports the failure.
   }
 }
 

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
@@ -121,6 +121,18 @@ describe("an installed member", { timeout: limitMs }, () => {
       .map((entry) => readFileSync(join(entry.parentPath, entry.name), "latin1"));
     expect(cached.length).toBeGreaterThan(0);
     expect([...shown, ...member.lines, ...cached].filter((one) => one.includes(password))).toEqual([]);
+  });
+
+  it("refuses passwords, and serves all else, where bcrypt has no native library", async () => {
+    const copy = new InstalledCopy();
+    const scope = join(copy.root, "node_modules/@node-rs");
+    for (const name of readdirSync(scope))
+      if (name.startsWith("bcrypt-")) rmSync(join(scope, name), { recursive: true });
+    const endpoints = `--endpoints=${(await startMember(copy)).url}`;
+    expect(() => copy.command("quoratectl", endpoints, "user", "add", "a:b")).toThrow(
+      "check that @node-rs/bcrypt is installed",
+    );
+    expect(copy.command("quoratectl", endpoints, "put", "a", "1")).toBe("OK\n");
   });
 
   // Some systems do not let users create namespaces.

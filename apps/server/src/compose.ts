@@ -17,7 +17,14 @@ import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
 import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
-import { discoveryFailed, fatal, panic, type StartFailure, withAdvice } from "./failure/start-failure.js";
+import {
+  bootstrapFailed,
+  discoveryFailed,
+  fatal,
+  panic,
+  type StartFailure,
+  withAdvice,
+} from "./failure/start-failure.js";
 import { codeOf, reasonOf } from "./failure/system-error.js";
 import type { Readiness } from "./front/health-service.js";
 import { strayCallPage } from "./gateway/gateway.js";
@@ -173,9 +180,20 @@ class ServingMember implements RunningMember {
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
     life.listening(member.id);
     void member.core.cluster.removed.then(() => this.#removed());
-    member.ready.then(() => this.#serve(member, "ready")).catch(this.#context.crash);
+    member.ready
+      .then(
+        () => this.#serve(member, "ready"),
+        (error: Error) => this.#refuseToServe(error),
+      )
+      .catch(this.#context.crash);
     this.#awaitQuorum(member);
     return undefined;
+  }
+
+  async #refuseToServe({ message }: Error): Promise<void> {
+    if (this.#isEnding) return;
+    await this.close();
+    this.#tellEnded(bootstrapFailed(message));
   }
 
   /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */

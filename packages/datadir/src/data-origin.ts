@@ -15,6 +15,10 @@ export type Fingerprint = Readonly<{ digest: string; revision: number }>;
 export type DataOrigin = Readonly<{
   /** Absent: the data was imported from an etcd member that had run. */
   snapshot?: Fingerprint | undefined;
+  /** The log index that the restored database stood for. */
+  restoredIndex?: number | undefined;
+  /** Tells apart clusters that were restored from the same snapshot. Absent until this one has served. */
+  generation?: string | undefined;
   /** The cluster has had a member of a release that records no origin. */
   isMixed?: boolean | undefined;
   /** Members whose data is still to be compared. Absent until a quorum has the same data. */

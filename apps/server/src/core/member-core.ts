@@ -37,6 +37,7 @@ import { LeaseRequests } from "./lease/lease-requests.js";
 import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
 import { AutoCompaction } from "./maintain/auto-compaction.js";
 import { CorruptionCheck } from "./maintain/corruption-check.js";
+import { OriginCheck, type OriginRecord } from "./maintain/origin-check.js";
 import { ChangeMembers } from "./members/change-members.js";
 import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
@@ -76,6 +77,7 @@ export type CoreParts = Readonly<{
   ids: RequestIds;
   /** The last snapshot that the log has a record of; 0 when there is none. */
   markedIndex: LogIndex;
+  origin: OriginRecord;
 }>;
 
 /**
@@ -109,7 +111,7 @@ export class MemberCore implements CoreLink {
   readonly #leaseRequests: LeaseRequests;
   readonly #changeMembers: ChangeMembers;
   readonly #promoteLearner: PromoteLearner;
-  readonly #publishMember: PublishMember;
+  readonly #ready: Promise<void>;
   readonly #downgrade: Downgrade;
   readonly #autoCompaction: AutoCompaction;
   /** Compares the data of this member with that of the others. */
@@ -176,8 +178,9 @@ export class MemberCore implements CoreLink {
 
     const questions = new PeerQuestions();
     const others = new OtherMembers(state, ports);
+    const origins = new OriginCheck({ state, log, progress, proposals, others, origin: given.origin }, options, ports);
     const peers = new Peers(
-      { state, raft, inbox, proposals, questions, spans, heartbeats, snapshotSender, snapshotReceiver },
+      { state, raft, inbox, proposals, questions, origins, spans, heartbeats, snapshotSender, snapshotReceiver },
       ports,
     );
 
@@ -334,7 +337,7 @@ export class MemberCore implements CoreLink {
     this.#leaseRequests = leaseRequests;
     this.#changeMembers = changeMembers;
     this.#promoteLearner = promoteLearner;
-    this.#publishMember = publishMember;
+    this.#ready = origins.passedAfter(publishMember.published);
     this.#downgrade = downgrade;
     this.#autoCompaction = autoCompaction;
     this.corruptionCheck = corruptionCheck;
@@ -373,6 +376,7 @@ export class MemberCore implements CoreLink {
       downgrade,
       autoCompaction,
       corruptionCheck,
+      origins,
       requestTraces,
       leaveSlowDisk,
       logCompaction,
@@ -385,10 +389,10 @@ export class MemberCore implements CoreLink {
 
   /**
    * Resolves when there is a leader and the cluster knows this member's name and URLs: clients may
-   * be served.
+   * be served. Rejects when its data differs from that of the others.
    */
   get ready(): Promise<void> {
-    return this.#publishMember.published;
+    return this.#ready;
   }
 
   /** Open watch streams. */

@@ -1,9 +1,10 @@
 import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
+import type { OriginRecord } from "../core/maintain/origin-check.js";
 import type { MemberState } from "../core/state/replicated-state.js";
 import { EntryField, fieldOf } from "../core/wire/entry-codec.js";
 
-type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog }>;
+type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 
 /**
  * Whether a member that is not ready may answer clients from its own data, as it would if it had
@@ -13,6 +14,8 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog }>;
 export function canServeLocally(parts: Parts): boolean {
   const { state, raft } = parts;
   if (raft.leader !== undefined) return false;
+  // Imported data is not served before it has been compared with that of a quorum.
+  if (parts.origin.found !== undefined && parts.origin.found.unverified === undefined) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
   const hasReplayed = state.mvcc.applied.index >= raft.status().commit;
   return hasServedBefore && hasReplayed && !isAuthenticationPending(parts);

@@ -15,12 +15,14 @@ import {
   type Snapshot,
 } from "@quorate/raft";
 import { openWal, type Recovered, type Wal } from "@quorate/wal";
+import type { OriginRecord } from "../core/maintain/origin-check.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { loadConfState } from "../core/state/conf-state-json.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { adoptReceived } from "./adopt-received.js";
 import { checkSuspect, isUnusable, setAside } from "./damaged-database.js";
 import { forceNewCluster } from "./force-new-cluster.js";
+import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
@@ -33,6 +35,7 @@ export type RecoveredMember = Readonly<{
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
   /** The last snapshot that the log knows of; 0 when there is none. */
   markedIndex: LogIndex;
+  origin: OriginRecord;
   /** Members that a forced start has removed, in entries that are not applied yet. */
   expelled: readonly MemberId[];
 }>;
@@ -100,6 +103,7 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
     adoptReceived(settings.databasePath, mark, ports);
     checkSuspect(settings.databasePath, ports);
+    const origin = loadOrigin(settings.databasePath, recovered, mark);
     const { headBytesMax } = settings.store;
     const mvcc = openMvcc(
       {
@@ -114,7 +118,7 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
-      const parts = { wal, mvcc, recovered, mark, expelled: [] };
+      const parts = { wal, mvcc, recovered, mark, origin, expelled: [] };
       if (settings.bootstrap.forcesNewCluster !== true) return assemble(settings, ports, parts);
       // Nothing is appended to a log that does not fit its database.
       checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
@@ -152,9 +156,9 @@ function entriesOf(found: FoundLog): readonly Entry[] {
 function assemble(
   settings: MemberSettings,
   ports: MemberPorts,
-  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "expelled">,
+  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin" | "expelled">,
 ): RecoveredMember {
-  const { wal, mvcc, recovered, mark, expelled } = parts;
+  const { wal, mvcc, recovered, mark, origin, expelled } = parts;
   const identity = identityOf(recovered);
   const entries = entriesOf(parts);
   // Raft only needs to know which entry a snapshot would cover. The copy itself is made when it is
@@ -178,7 +182,7 @@ function assemble(
     },
     { random: ports.random, log },
   );
-  return { wal, mvcc, raft, log, identity, expelled, markedIndex: mark?.index ?? (0 as LogIndex) };
+  return { wal, mvcc, raft, log, identity, origin, expelled, markedIndex: mark?.index ?? (0 as LogIndex) };
 }
 
 /**

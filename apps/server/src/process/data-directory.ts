@@ -1,5 +1,6 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { unfinishedRestoreIn } from "@quorate/datadir";
 import type { LogLine } from "../config/log-line.js";
 import { repairPath } from "../failure/advice.js";
 import { bootstrapFailed, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -31,6 +32,11 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
     const operation = codeOf(error) === "ENOTDIR" ? "readdirent" : "open";
     const fields = { dir: path, error: `${operation} ${path}: ${reasonOf(error)}` };
     return withAdvice(fatal("failed to list data directory", fields), repairPath(path, reasonOf(error)));
+  }
+  const unfinished = unfinishedRestoreIn(names);
+  if (unfinished !== undefined) {
+    const advice = "if it is not still running, run the same command again before you start the member";
+    return bootstrapFailed(`${join(path, unfinished)} belongs to a restore or import that has not finished: ${advice}`);
   }
   const lines: LogLine[] = names
     .filter((name) => name !== "member" && name !== "proxy")

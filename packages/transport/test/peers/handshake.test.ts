@@ -21,6 +21,22 @@ function admitted(sender: { server?: string; minCluster?: string }, isRemoved = 
 }
 
 describe("admit", () => {
+  it("lets the member judge the origin of a caller's data, and logs its reason", () => {
+    const judge = (own: string) => ({
+      claim: () => own,
+      refusal: (_from: MemberId, claim: string | undefined) => (claim === own ? undefined : `not ${claim}`),
+    });
+    const admitFrom = (origin: string | undefined) => {
+      const headers = callHeaders({ self: one, cluster, version }, two, origin === undefined ? origin : judge(origin));
+      const peer = { remoteAddress: "10.0.0.1", remotePort: 5, isTls: false, commonName: undefined };
+      const call = { metadata: new Metadata(headers), peer } as Partial<CallInfo> as CallInfo;
+      return admit(call, receiver, () => false, judge("a"));
+    };
+    expect(admitFrom("a")).toEqual({ kind: "admitted", from: one });
+    expect(admitFrom("b")).toMatchObject({ refusal: "origin", fields: { error: "not b" } });
+    expect(admitFrom(undefined)).toMatchObject({ fields: { error: "not undefined" } });
+  });
+
   it("knows ids of all 64 bits", () => {
     expect(admitted({})).toBe(one);
   });

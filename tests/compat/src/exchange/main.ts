@@ -8,6 +8,7 @@ import { programPaths } from "../ctl/ctl-replay.js";
 import { MemberProcess } from "../member/member-process.js";
 import { Asked } from "./ask.js";
 import { fillStore, passwordOf } from "./fill-store.js";
+import { incidents } from "./incidents.js";
 import { differences, readStore, type StoreFacts } from "./read-store.js";
 
 const etcd = process.env.ETCD_BINARY ?? "/usr/bin/etcd";
@@ -50,12 +51,26 @@ class Exchange {
       await this.#atEtcd("back-2", wanted, "back to etcd after the import");
       // etcd 3.4 keeps members of the cluster before the restore in its database.
       await this.#atQuorate("again", wanted, "by import to Quorate once more");
+      for (const [title, incident] of Object.entries(incidents({ etcd, etcdctl, quorateutl }))) {
+        await this.#attempt(title, incident);
+      }
     } finally {
       await first.dispose();
       rmSync(this.#directory, { recursive: true, force: true });
     }
     console.log(`${this.#passed} passed, ${this.#failed} failed, 0 skipped`);
     process.exitCode = this.#failed === 0 ? 0 : 1;
+  }
+
+  async #attempt(title: string, incident: () => Promise<void>): Promise<void> {
+    try {
+      await incident();
+      console.log(`  ${title}`);
+      this.#passed++;
+    } catch (error) {
+      console.log(`FAILED ${title}\n${error instanceof Error ? error.stack : String(error)}`);
+      this.#failed++;
+    }
   }
 
   /** @returns the snapshot that was taken there. */
@@ -166,5 +181,5 @@ class Exchange {
 if (isInstalled(etcd) && isInstalled(etcdctl)) await new Exchange().run();
 else {
   console.log("SKIPPED: etcd and etcdctl are not both installed");
-  console.log("0 passed, 0 failed, 10 skipped");
+  console.log("0 passed, 0 failed, 15 skipped");
 }

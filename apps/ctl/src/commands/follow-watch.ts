@@ -17,7 +17,7 @@ export function openWatch(session: Session, words: WatchWords, flags: WatchValue
   const end = words.rangeEnd === undefined ? undefined : argumentBytes(words.rangeEnd);
   const target = flags.prefix ? prefix(key) : end === undefined ? key : between(key, end);
   return session.client.bytes.watch(target, {
-    startRevision: flags.rev > 0n ? flags.rev : undefined,
+    startRevision: flags.rev === 0n ? undefined : flags.rev,
     previous: flags["prev-kv"],
     progress: flags["progress-notify"] || flags.interactive,
     hasLeader: true,

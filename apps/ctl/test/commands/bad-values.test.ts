@@ -86,6 +86,16 @@ async function check(argv: readonly string[]): Promise<void> {
   if (run.exitCode !== 0) expect(run.stderr.trim(), shown).not.toBe("");
 }
 
+describe("an unsigned flag", () => {
+  it("refuses a negative number as Go does", async () => {
+    const run = await runFake(["make-mirror", "--max-txn-ops=-1", "other:2379"]);
+    expect([run.exitCode, run.stderr.split("\n")[0]]).toEqual([
+      1,
+      'Error: invalid argument "-1" for "--max-txn-ops" flag: strconv.ParseUint: parsing "-1": invalid syntax',
+    ]);
+  });
+});
+
 describe("bad values", () => {
   for (const { name, words, command } of everyCommand()) {
     it(`of the flags of ${name} end in a sentence`, async () => {

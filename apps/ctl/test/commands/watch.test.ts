@@ -46,6 +46,12 @@ describe("watch", () => {
     expect(run.stdout).toBe('PUT\na\nv "5"\n');
   });
 
+  it("leaves a negative revision to the member, which refuses it", async () => {
+    const creates: WatchRequest[] = [];
+    await runFake(["watch", "a", "--rev=-1"], member(true, creates));
+    expect(creates[0]?.requestUnion).toMatchObject({ value: { startRevision: -1n } });
+  });
+
   it("ends with exit code 5 when a member ends it, and says why", async () => {
     const run = await runFake(["watch", "a"], member(true));
     expect(run.exitCode).toBe(5);

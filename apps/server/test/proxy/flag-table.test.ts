@@ -28,6 +28,16 @@ describe("readFlags", () => {
     ],
     ["one dash", ["-debug"], '"-debug" is not a flag'],
     [
+      "a sign where there is none",
+      ["--self-signed-cert-validity=-1"],
+      'invalid argument "-1" for "--self-signed-cert-validity" flag: strconv.ParseUint: parsing "-1": invalid syntax',
+    ],
+    [
+      "a number of more than 32 bits",
+      ["--max-concurrent-streams=4294967296"],
+      'invalid argument "4294967296" for "--max-concurrent-streams" flag: strconv.ParseUint: parsing "4294967296": value out of range',
+    ],
+    [
       "a number that is none",
       ["--resolver-ttl=x"],
       'invalid argument "x" for "--resolver-ttl" flag: strconv.ParseInt: parsing "x": invalid syntax',

@@ -13,6 +13,8 @@ type Kinds = {
   bool: boolean;
   string: string;
   int: number;
+  uint: number;
+  uint32: number;
   /** Milliseconds. */
   duration: number;
   /** A comma list. Given again, it is added to. */
@@ -29,6 +31,8 @@ export type FlagTable = Readonly<Record<string, Flag>>;
 export type FlagValues<Table extends FlagTable> = { readonly [Name in keyof Table]: Kinds[Table[Name]["kind"]] };
 
 type Value = Kinds[keyof Kinds];
+
+const integerTypes = { int: "int64", uint: "uint64", uint32: "uint32" } as const;
 
 /** The values of all flags, or what is wrong with them, in one line; `help` was asked for. */
 export type ReadFlags<Table extends FlagTable> =
@@ -97,8 +101,10 @@ function parse(flag: Flag, text: string, before: Value | undefined): GoParsed<Va
       return { kind: "value", value: text };
     case "duration":
       return parseGoDuration(text);
-    case "int": {
-      const parsed = parseGoInteger(text, "int64");
+    case "int":
+    case "uint":
+    case "uint32": {
+      const parsed = parseGoInteger(text, integerTypes[flag.kind]);
       return parsed.kind === "value" ? { kind: "value", value: Number(parsed.value) } : parsed;
     }
     case "strings": {
@@ -124,6 +130,8 @@ function defaultText(flag: Flag): string {
     case "string":
       return flag.default === "" ? "" : ` (default ${quoteGoText(flag.default)})`;
     case "int":
+    case "uint":
+    case "uint32":
       return flag.default === 0 ? "" : ` (default ${flag.default})`;
     case "duration":
       return flag.default === 0 ? "" : ` (default ${formatGoDuration(flag.default)})`;

@@ -3,6 +3,8 @@ import type { FlagTable } from "./flag-table.js";
 const bool = (help: string) => ({ kind: "bool", default: false, help }) as const;
 const string = (help: string, value = "") => ({ kind: "string", default: value, help }) as const;
 const int = (help: string, value = 0) => ({ kind: "int", default: value, help }) as const;
+const uint = (help: string, value: number) => ({ kind: "uint", default: value, help }) as const;
+const uint32 = (help: string, value: number) => ({ kind: "uint32", default: value, help }) as const;
 const duration = (help: string, value = 0) => ({ kind: "duration", default: value, help }) as const;
 const strings = (help: string, value: readonly string[] = []) => ({ kind: "strings", default: value, help }) as const;
 
@@ -51,12 +53,12 @@ export const grpcProxyFlags = {
   "listen-cipher-suites": strings("cipher suites for clients; none: the usual ones"),
   "auto-tls": bool("make a certificate for clients"),
   "client-crl-file": string("revoked certificates of clients"),
-  "self-signed-cert-validity": int("years that a certificate of the proxy's own making lasts", 1),
+  "self-signed-cert-validity": uint("years that a certificate of the proxy's own making lasts", 1),
   "tls-min-version": string("lowest version of TLS for clients", "TLS1.2"),
   "tls-max-version": string("highest version of TLS for clients; empty: the newest"),
   "experimental-serializable-ordering": bool("no serializable read shows an older store than an answer before it"),
   "experimental-leasing-prefix": string("not available: reads that need no member, under keys with this prefix"),
   "experimental-enable-grpc-logging": bool("log each call"),
   debug: bool("log more"),
-  "max-concurrent-streams": int("calls that one client can have open at a time", 4_294_967_295),
+  "max-concurrent-streams": uint32("calls that one client can have open at a time", 4_294_967_295),
 } as const satisfies FlagTable;

@@ -11,7 +11,7 @@ import {
   type HttpHandler,
   type ListenerOptions,
   type ListenerPorts,
-  peerListenerLimits,
+  peerLimitsFor,
 } from "@quorate/transport";
 import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
@@ -267,7 +267,10 @@ class ServingMember implements RunningMember {
         cluster: self.cluster,
         version: { server: serverVersion, minCluster: minClusterVersion },
         tls: { ...peerTlsOf(config, { logger }), serverName: this.#prepared?.peerServerName },
-        limits: { keepAliveTimeoutMs: config.raft.writeTimeoutMs },
+        limits: {
+          ...peerLimitsFor(config.limits.requestBytesMax).network,
+          keepAliveTimeoutMs: config.raft.writeTimeoutMs,
+        },
         isRemoved: (member) => this.#member?.state.membership.isGone(member) === true,
         onRemoved: () => this.#member?.core.cluster.wasRemoved(),
       },
@@ -397,7 +400,10 @@ class ServingMember implements RunningMember {
       accepts: "combined",
       rejectedMessage: "rejected connection on peer endpoint",
       room: this.#rooms.others,
-      limits: { ...peerListenerLimits, keepAliveTimeoutMs: raft.readTimeoutMs },
+      limits: {
+        ...peerLimitsFor(this.#context.config.limits.requestBytesMax).listener,
+        keepAliveTimeoutMs: raft.readTimeoutMs,
+      },
     };
   }
 

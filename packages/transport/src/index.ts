@@ -44,7 +44,7 @@ export {
 export { systemPorts } from "./listener/system-ports.js";
 export type { TlsOptions } from "./listener/tls.js";
 export { type PeerTls, peerTarget } from "./peers/peer-client.js";
-export { defaultPeerLimits, type PeerLimits, peerListenerLimits } from "./peers/peer-limits.js";
+export { defaultPeerLimits, type PeerLimits, peerLimitsFor, peerListenerLimits } from "./peers/peer-limits.js";
 export {
   createPeerNetwork,
   type GrpcPeerNetwork,

@@ -57,3 +57,14 @@ describe("a client that has gone", () => {
     expect(await harness.must("KV/Range", { key: "b" })).toMatchObject({ count: 1n });
   });
 });
+
+describe("a put that its client has cancelled", () => {
+  it("is ended when it is applied, so that it stops counting against the stream limit", async () => {
+    const harness = await mustStart();
+    const call = harness.begin("KV/Put", { key: "a", value: "1" });
+    call.cancel();
+    expect(call.ends).toBe(0);
+    await harness.settle();
+    expect(call.ends).toBe(1);
+  });
+});

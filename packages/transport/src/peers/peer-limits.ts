@@ -76,3 +76,15 @@ export const peerListenerLimits: Partial<Limits> = {
   keepAliveMinPingMs: 500,
   keepAliveWithoutStreams: true,
 };
+
+/** What the network and its listener need in place of their defaults when a log entry may be as large as `entryBytesMax`. */
+export function peerLimitsFor(
+  entryBytesMax: number,
+): Readonly<{ network: Partial<PeerLimits>; listener: Partial<Limits> }> {
+  const messageBytesMax = Math.max(defaultPeerLimits.messageBytesMax, 2 * entryBytesMax);
+  const maxReceiveBytes = messageBytesMax + defaultPeerLimits.batchBytesMax;
+  return {
+    network: { messageBytesMax, queueBytesMax: Math.max(defaultPeerLimits.queueBytesMax, messageBytesMax) },
+    listener: { ...peerListenerLimits, maxReceiveBytes, heldBytesPerConnection: 2 * messageBytesMax },
+  };
+}

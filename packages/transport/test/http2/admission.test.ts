@@ -1,4 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { silentLogger } from "@quorate/common";
+import type { HttpCall } from "../../src/http/http-call.js";
+import { HttpApplication } from "../../src/http/http2-exchange.js";
 import { FrameType } from "../../src/http2/protocol.js";
 import { type Limits, resolveLimits } from "../../src/limits.js";
 import { EchoService } from "../support/echo-services.js";
@@ -156,6 +159,24 @@ describe("admission of large messages", () => {
     engine.clock.advance(1000);
     client.send(16 * kib);
     expect(client.peer.lines()).toEqual([`WINDOW_UPDATE 0 ${20 * kib}`]);
+  });
+
+  it("admits an HTTP body of a declared length like a message", () => {
+    const calls: HttpCall[] = [];
+    const handle = (call: HttpCall): boolean => {
+      call.readBody({ chunk: () => true, end: () => {}, fail: () => {} });
+      return calls.push(call) > 0;
+    };
+    const httpCalls = { handle, upgrades: () => false, webSocketBytesMax: 0 };
+    const application = new HttpApplication(() => new Response(), { logger: silentLogger }, httpCalls);
+    const peer = new RawPeer(new EchoService().services, scaled, { application }).begin();
+    const updates = (): string[] => peer.lines().filter((line) => line.startsWith("WINDOW_UPDATE"));
+    updates();
+    const extra = [["content-length", "600000"]] as const;
+    peer.send(callHeaders(1, "/v3/kv/put", { extra }), callHeaders(3, "/v3/kv/put", { extra }));
+    expect(updates()).toEqual(["WINDOW_UPDATE 1 600000"]);
+    calls[0]?.answer(200, [], "");
+    expect(updates()).toEqual(["WINDOW_UPDATE 3 600000"]);
   });
 
   it("has memory for the largest message that is allowed", () => {

@@ -1,11 +1,26 @@
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
+import { defaultPeerLimits, peerLimitsFor } from "../../src/peers/peer-limits.js";
 import { introduce, startPeer, startRelay, until, untilLinked } from "./support.js";
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const two = 2n as MemberId;
 
 describe("createPeerNetwork", () => {
+  it("carries an entry above the default limit when the host allows requests that large", async () => {
+    const size = defaultPeerLimits.messageBytesMax + 1_000_000;
+    const { network, listener } = peerLimitsFor(size);
+    const lengths: number[] = [];
+    const receiver = { message: (_: MemberId, { length }: Uint8Array) => void lengths.push(length) };
+    const a = await startPeer(1, { limits: { ...network, keepAliveTimeoutMs: 300_000 } });
+    const b = await startPeer(2, { limits: network, listener: { limits: listener }, receiver });
+    introduce(a, b);
+    await untilLinked(a, b);
+    expect(a.network.send(two, [new Uint8Array(size)])).toBe(true);
+    await until(() => lengths.length > 0);
+    expect(lengths).toEqual([size]);
+  });
+
   it("carries messages in order, in parts, both ways", async () => {
     const [a, b] = [await startPeer(1), await startPeer(2)];
     introduce(a, b);

@@ -18,7 +18,7 @@ type AdmissionParts = Readonly<{
  * Messages that may wait for the entry of their token. Beyond it a token that is unknown is not
  * valid.
  */
-const waitingMax = 1000;
+const waitingMax = 20_000;
 
 /**
  * Looks at what fronts say while authorization is on. Reads that wait for a leader are looked at

@@ -16,6 +16,7 @@ import {
 import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
+import { differentDataAdvice } from "./core/maintain/origin-check.js";
 import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
 import {
   bootstrapFailed,
@@ -193,7 +194,7 @@ class ServingMember implements RunningMember {
   async #refuseToServe({ message }: Error): Promise<void> {
     if (this.#isEnding) return;
     await this.close();
-    this.#tellEnded(bootstrapFailed(message));
+    this.#tellEnded(withAdvice(bootstrapFailed(message), differentDataAdvice));
   }
 
   /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */

@@ -49,7 +49,7 @@ export function fingerprintOf(database: EtcdDatabase): Fingerprint | undefined {
 
 const originPath = (databasePath: string): string => `${databasePath}.origin`;
 
-/** @returns undefined when the database has no record. @throws when the record cannot be read. */
+/** @returns undefined when the database has no record. @throws the system's error. */
 export function readOrigin(databasePath: string): DataOrigin | undefined {
   const path = originPath(databasePath);
   try {
@@ -57,8 +57,9 @@ export function readOrigin(databasePath: string): DataOrigin | undefined {
     return { ...read, unverified: read.unverified?.map((id) => BigInt(`0x${id}`) as MemberId) };
   } catch (error) {
     if ((error as { code?: unknown }).code === "ENOENT") return undefined;
-    const advice = "correct its permissions, or copy the file from another member of the cluster";
-    throw new Error(`${path} cannot be read (${(error as Error).message}): ${advice}`, { cause: error });
+    // A record that is no JSON says nothing of the origin, so the data is compared as after an import.
+    if (error instanceof SyntaxError) return {};
+    throw error;
   }
 }
 

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import {
+  DatadirError,
   type DataOrigin,
   type Fingerprint,
   fingerprintOf,
@@ -42,9 +43,8 @@ function restoredFingerprint(path: string, mark: LogMark): Fingerprint | undefin
     database = new OwnDatabase(path);
     return readMeta(database).appliedIndex === mark.index ? fingerprintOf(database) : undefined;
   } catch (error) {
-    const advice = "restore the snapshot again into an empty data directory";
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new Error(`the restored database ${path} cannot be read (${reason}): ${advice}`, { cause: error });
+    // The store's own error has the advice that fits: a file that cannot be opened is not damaged.
+    throw error instanceof DatadirError ? (error.cause ?? error) : error;
   } finally {
     database?.close();
   }

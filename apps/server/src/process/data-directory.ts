@@ -35,8 +35,11 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
   }
   const unfinished = unfinishedRestoreIn(names);
   if (unfinished !== undefined) {
-    const advice = "if it is not still running, run the same command again before you start the member";
-    return bootstrapFailed(`${join(path, unfinished)} belongs to a restore or import that has not finished: ${advice}`);
+    const failure = bootstrapFailed(`${join(path, unfinished)} belongs to a restore or import that has not finished`);
+    return withAdvice(
+      failure,
+      "Wait for it to end. If it was interrupted, run the same command again before you start the member.",
+    );
   }
   const lines: LogLine[] = names
     .filter((name) => name !== "member" && name !== "proxy")

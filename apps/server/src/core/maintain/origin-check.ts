@@ -26,10 +26,11 @@ type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error
 /** Pause between rounds of comparisons, while clients wait and afterwards, and for a peer that differs. */
 const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
 
-const advice =
-  "stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
-  "directory; or, if a quorum already serves the right data, remove the other member and add it again with an " +
-  "empty data directory";
+/** What an operator does about members with different data. */
+export const differentDataAdvice =
+  "Stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
+  "directory. If a quorum already serves the right data, remove the member that differs instead, and add it again " +
+  "with an empty data directory.";
 
 /**
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
@@ -77,7 +78,7 @@ export class OriginCheck implements OriginJudge {
     if (theirs !== undefined && isConflict(own, theirs)) {
       const other = `member ${this.#nameOf(from)} ${describeClaim(theirs)}`;
       this.#differs(from, other);
-      return this.#explain([other]);
+      return `${this.#explain([other])}. ${differentDataAdvice}`;
     }
     if (own.kind === "empty") this.#inherit(theirs);
     else if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
@@ -166,6 +167,7 @@ export class OriginCheck implements OriginJudge {
     this.#ports.logger.error("found a member with different data", {
       "remote-peer-id": peer.toString(16),
       error: this.#explain([other]),
+      advice: differentDataAdvice,
     });
     this.#unalarmed.add(peer);
     this.#differs(peer, other);
@@ -226,7 +228,7 @@ export class OriginCheck implements OriginJudge {
 
   #explain(others: readonly string[]): string {
     const own = `this member, ${this.#name} (${this.#parts.state.member.toString(16)}), ${describeClaim(this.#own())}`;
-    return `members have different data: ${own}, but ${others.join(", and ")}. To continue, ${advice}`;
+    return `members have different data: ${own}, but ${others.join(", and ")}`;
   }
 
   #nameOf(member: MemberId): string {

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { networkInterfaces } from "node:os";
 import type { Duplex } from "node:stream";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { buildClient, errorOf } from "./build.js";
@@ -81,6 +82,19 @@ describe("an endpoint", () => {
     await once(server.listen(`\0client-test-${process.pid}`), "listening");
     onTestFinished(() => void server.close());
     await using client = buildClient({ url: `unix:@client-test-${process.pid}` });
+    await client.text.put("a", "1");
+    expect(member.store.revision).toBe(2n);
+  });
+
+  it("may have an IPv6 zone", async ({ skip }) => {
+    const interfaces = Object.entries(networkInterfaces());
+    const zone = interfaces.find(([, all]) => all?.some(({ address }) => address === "::1"))?.[0];
+    skip(zone === undefined, "this machine has no ::1");
+    await using member = await FakeMember.start();
+    const server = createServer((client) => carry(client, member));
+    await once(server.listen(0, "::1"), "listening");
+    onTestFinished(() => void server.close());
+    await using client = buildClient({ url: `http://[::1%25${zone}]:${(server.address() as AddressInfo).port}` });
     await client.text.put("a", "1");
     expect(member.store.revision).toBe(2n);
   });

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { promises as fs, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { constants, Script } from "node:vm";
 import type * as Crc32 from "@node-rs/crc32";
@@ -71,17 +71,18 @@ export class KeptCode {
   }
 
   /** Keeps what is compiled by now, for files of which nothing was kept. A directory that cannot be written to only makes starts slower. */
-  keep(): void {
+  async keep(): Promise<void> {
     if (this.#cache === undefined || !this.hasNew) return;
+    // Before the first wait: the caller may change V8's flags next, and code made after that would be rejected.
+    const fresh = [...this.#fresh].map(([file, script]) => ({ file, code: script.createCachedData() }));
+    this.#fresh.clear();
     try {
-      mkdirSync(this.#cache, { recursive: true });
-      for (const [file, script] of this.#fresh)
-        writeCode(`${this.#cache}/${file}.code`, script.createCachedData(), this.#checksum);
-      forgetOldBuilds(this.#cache);
+      await fs.mkdir(this.#cache, { recursive: true });
+      for (const { file, code } of fresh) await writeCode(`${this.#cache}/${file}.code`, code, this.#checksum);
+      await forgetOldBuilds(this.#cache);
     } catch {
       // See above.
     }
-    this.#fresh.clear();
   }
 }
 
@@ -96,22 +97,22 @@ function readCode(path: string, crc32c: Checksum): Buffer | undefined {
 }
 
 /** Others may start at the same time, and find either nothing or all of it. */
-function writeCode(path: string, code: Buffer, crc32c: Checksum): void {
+async function writeCode(path: string, code: Buffer, crc32c: Checksum): Promise<void> {
   const head = Buffer.alloc(headBytes);
   head.writeUInt32LE(crc32c(code), 0);
   const own = `${path}.${process.pid}`;
   try {
-    writeFileSync(own, Buffer.concat([head, code]), { mode: 0o600 });
-    renameSync(own, path);
+    await fs.writeFile(own, Buffer.concat([head, code]), { mode: 0o600 });
+    await fs.rename(own, path);
   } finally {
-    rmSync(own, { force: true }); // what a full disk took of it would stay there
+    await fs.rm(own, { force: true }); // what a full disk took of it would stay there
   }
 }
 
 /** Of files whose names differ in nothing but the hash of their content, the newest ones stay. */
-function forgetOldBuilds(directory: string): void {
+async function forgetOldBuilds(directory: string): Promise<void> {
   const builds = new Map<string, string[]>();
-  for (const name of readdirSync(directory)) {
+  for (const name of await fs.readdir(directory)) {
     const [, stem, ending] = /^(.+)-[\w-]{8}(\..*code)$/.exec(name) ?? [];
     if (stem === undefined) continue;
     const key = stem + ending;
@@ -119,8 +120,8 @@ function forgetOldBuilds(directory: string): void {
   }
   for (const paths of builds.values()) {
     if (paths.length <= buildsMax) continue;
-    const byAge = paths.map((path) => ({ path, writtenMs: statSync(path).mtimeMs }));
+    const byAge = await Promise.all(paths.map(async (path) => ({ path, writtenMs: (await fs.stat(path)).mtimeMs })));
     byAge.sort((a, b) => b.writtenMs - a.writtenMs);
-    for (const { path } of byAge.slice(buildsMax)) rmSync(path, { force: true });
+    for (const { path } of byAge.slice(buildsMax)) await fs.rm(path, { force: true });
   }
 }

@@ -51,7 +51,7 @@ export function runBundled(file: string): void {
     setTimeout(() => preload(outside, "koffi"), keepAfterMs).unref();
     if (!code.hasNew) return tuneForServing();
     setTimeout(() => {
-      code.keep();
+      void code.keep();
       tuneForServing();
     }, keepAfterMs).unref();
   });

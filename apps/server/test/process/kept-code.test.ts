@@ -20,7 +20,7 @@ function buildBundle(): string {
 }
 
 /** Runs the bundle in the way a start does. @returns what it says. */
-function start(directory: string, cache: string | undefined): string {
+async function start(directory: string, cache: string | undefined): Promise<string> {
   const code = new KeptCode({
     directory,
     read: (file) => readFileSync(join(directory, file), "latin1"),
@@ -28,7 +28,7 @@ function start(directory: string, cache: string | undefined): string {
     cache,
   });
   const said = (code.run("main.js") as { text(): string }).text();
-  code.keep();
+  await code.keep();
   return said;
 }
 
@@ -44,42 +44,45 @@ function keptIn(cache: string): Map<string, { bytes: Buffer; inode: number }> {
 }
 
 describe("KeptCode", () => {
-  it("runs files that ask for each other and for Node's modules", () => {
+  it("runs files that ask for each other and for Node's modules", async () => {
     const directory = buildBundle();
-    expect(start(directory, undefined)).toBe(`part of main/${join(directory, "main.js")}`);
+    expect(await start(directory, undefined)).toBe(`part of main/${join(directory, "main.js")}`);
   });
 
-  it("runs a file of megabytes, and a short one after it", () => {
+  it("runs a file of megabytes, and a short one after it", async () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
     const main = `exports.name = "${"x".repeat(3e6)}".length; exports.text = () => require("./part.js").name();`;
     writeFileSync(join(directory, "main.js"), main);
-    expect([start(directory, cache), start(directory, cache)]).toEqual(["part of 3000000", "part of 3000000"]);
+    expect([await start(directory, cache), await start(directory, cache)]).toEqual([
+      "part of 3000000",
+      "part of 3000000",
+    ]);
   });
 
-  it("keeps the compiled code of the first start for the next ones", () => {
+  it("keeps the compiled code of the first start for the next ones", async () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
-    const said = start(directory, cache);
+    const said = await start(directory, cache);
     const kept = keptIn(cache);
     expect([...kept.keys()].map((path) => path.split("/").at(-1))).toEqual(["main.js.code", "part.js.code"]);
-    expect(start(directory, cache)).toBe(said);
+    expect(await start(directory, cache)).toBe(said);
     expect(keptIn(cache)).toEqual(kept);
   });
 
-  it("does without code that was damaged or that V8 does not take, and keeps it anew", () => {
+  it("does without code that was damaged or that V8 does not take, and keeps it anew", async () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
-    const said = start(directory, cache);
+    const said = await start(directory, cache);
     const kept = keptIn(cache);
     const [main = "", part = ""] = kept.keys();
     const bytes = kept.get(main)?.bytes ?? Buffer.alloc(0);
     writeFileSync(main, bytes.fill(7, bytes.length >> 1, (bytes.length >> 1) + 8));
     writeFileSync(part, "");
-    expect(start(directory, cache)).toBe(said);
+    expect(await start(directory, cache)).toBe(said);
     const mended = keptIn(cache);
     expect(mended.get(main)?.bytes).not.toEqual(bytes);
     expect(mended.get(part)?.bytes.length).toBeGreaterThan(8);
   });
 
-  it("forgets the code of all but the last four builds, and of nothing else", () => {
+  it("forgets the code of all but the last four builds, and of nothing else", async () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
     const kept = join(cache, `${process.version}-${process.arch}`);
     mkdirSync(kept);
@@ -90,7 +93,7 @@ describe("KeptCode", () => {
     for (let age = 0; age < 6; age++) put(`remote-pages-_${age}-abcde.js.code`, age);
     for (const name of ["remote-12345678.js.code", "ctl-12345678.cjs.code", "ctl-12345678.cjs.frequent.code"])
       put(name, 9);
-    start(directory, cache);
+    await start(directory, cache);
     expect(readdirSync(kept).sort()).toEqual([
       "ctl-12345678.cjs.code",
       "ctl-12345678.cjs.frequent.code",
@@ -101,16 +104,16 @@ describe("KeptCode", () => {
     ]);
   });
 
-  it("leaves nothing behind when it cannot keep the code", () => {
+  it("leaves nothing behind when it cannot keep the code", async () => {
     const [directory, cache] = [buildBundle(), scratchDirectory()];
     const kept = join(cache, `${process.version}-${process.arch}`);
     mkdirSync(join(kept, "main.js.code"), { recursive: true }); // where the file should go
-    expect(start(directory, cache)).toContain("part of main");
+    expect(await start(directory, cache)).toContain("part of main");
     expect(readdirSync(kept)).toEqual(["main.js.code"]);
   });
 
-  it("runs where nothing can be kept", () => {
+  it("runs where nothing can be kept", async () => {
     const directory = buildBundle();
-    expect(start(directory, "/dev/null/nowhere")).toContain("part of main");
+    expect(await start(directory, "/dev/null/nowhere")).toContain("part of main");
   });
 });

@@ -23,7 +23,7 @@ if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 export const started = run();
 
 async function run(): Promise<boolean> {
-  const world = realProcess();
+  const world = { ...realProcess(), defersLog: true };
   const program = otherPrograms.find((name) => name === world.argv[0]);
   if (program !== undefined) {
     const { runProgram } = await import("./proxy/run-program.js");

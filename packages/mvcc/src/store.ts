@@ -6,6 +6,7 @@ import { BlockCache } from "./block-cache.js";
 import type { BlockFile } from "./block-file.js";
 import { BlockGathering } from "./block-gathering.js";
 import { type Consequence, failureFault } from "./body/failures.js";
+import { isRemoval } from "./body/file-identity.js";
 import type { Body, BodyJob, BodyResult, BodySize } from "./body/jobs.js";
 import type { BodyReader } from "./body/reader.js";
 import { BodyView } from "./body-view.js";
@@ -170,7 +171,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler = new Scheduler(parts.body, ports.clock, urgent, {
       changed: (result, kind) => this.#takeChanged(result, kind),
       failed: (kind, consequence, cause) => this.#takeFailed(kind, consequence, cause),
-      fatal: parts.fatal,
+      // Whoever closes a store after deleting its files has no use for the last checkpoint.
+      fatal: (cause) =>
+        this.#isClosed && isRemoval(cause)
+          ? this.fail(new MvccError({ code: "mvcc/closed" }, { cause }))
+          : parts.fatal(cause),
     });
     this.#pins = new Pins(() => this.#scheduler.pump());
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
@@ -414,7 +419,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
       // What cannot be written for want of room is in the log, and the next start writes it.
-      if (!isPassing(error)) throw error;
+      if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
     }
     this.#failure ??= new MvccError({ code: "mvcc/closed" });
     this.#flusher.stop();

@@ -87,6 +87,14 @@ describe("a database that is taken away", () => {
     await store.close();
   });
 
+  it("can still be closed", async () => {
+    const path = `${scratchDirectory()}/db`;
+    const store = mustOpen({ path });
+    put(store, "a", "1");
+    rmSync(path);
+    await expect(store.close()).resolves.toBeUndefined();
+  });
+
   it("is noticed by an idle store thread", async () => {
     const { path, store, failed } = open(true);
     await store.flush();

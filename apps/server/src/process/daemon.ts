@@ -39,6 +39,8 @@ export type ProcessWorld = ConfigInput &
     askPeer: AskPeer;
     /** Where `--log-outputs=systemd/journal` goes. */
     journal?: LogOutputPorts["journal"];
+    /** Log files are written in the thread pool while the member serves, so that a stalled disk does not block it. */
+    defersLog?: boolean | undefined;
     signals: SignalPort;
     /** Tells the init system; absent when it did not ask. */
     notifyInit?: NotifyInit | undefined;
@@ -118,7 +120,7 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
     return fail(world, logger, member);
   }
   const isOver = supervise(world, context, member);
-  isServing = () => !isOver();
+  isServing = () => world.defersLog === true && !isOver();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
   if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
 }
@@ -197,12 +199,15 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
     return stopped;
   };
   const deadlineMs = config.limits.requestTimeoutMs + stopMarginMs;
-  stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger });
+  // The last lines may still be queued behind a deferred write.
+  const beforeEnd = (): void => (world.defersLog === true ? logger.close() : undefined);
+  stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger, beforeEnd });
   const ended = async (): Promise<void> => {
     const failure = await member.ended;
     if (stopped !== undefined) return; // the signal that asked for it ends the process
     if (failure === undefined) {
       await stop();
+      beforeEnd();
       return world.end(exitCodes.ok);
     }
     isFailed = true;

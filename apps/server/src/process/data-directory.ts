@@ -1,5 +1,6 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isNoSpace } from "@quorate/common";
 import { unfinishedRestoreIn } from "@quorate/datadir";
 import type { LogLine } from "../config/log-line.js";
 import { repairPath } from "../failure/advice.js";
@@ -113,6 +114,9 @@ function touchDirectory(path: string): { lines: readonly LogLine[]; error: strin
     rmSync(probe, { force: true });
     return { lines, error: undefined };
   } catch (error) {
+    // A directory without free inodes is still writable: the files that are there may be all a start needs.
+    if (error instanceof OperationError && isNoSpace(error.cause) && existsSync(path))
+      return { lines, error: undefined };
     return { lines, error: error instanceof OperationError ? error.message : reasonOf(error) };
   }
 }

@@ -31,7 +31,7 @@ const goNames: Readonly<Record<StopSignal, string>> = {
 export function stopOnSignals(
   stop: () => Promise<void>,
   options: { deadlineMs: number },
-  ports: { process: SignalPort; clock: Clock; logger: Logger },
+  ports: { process: SignalPort; clock: Clock; logger: Logger; beforeEnd?: () => void },
 ): void {
   const { process, clock, logger } = ports;
   let isStopping = false;
@@ -57,6 +57,7 @@ export function stopOnSignals(
   const end = (signal: StopSignal): void => {
     if (isEnding) return;
     isEnding = true;
+    ports.beforeEnd?.();
     for (const handler of handlers) process.off(handler.signal, handler.run);
     // The kernel does not deliver signals without a handler to the first process.
     if (process.pid === 1) process.end(0);

@@ -3,6 +3,13 @@ import { identifyFile } from "./files.js";
 /** What the names of the database and of its SQLite log led to when they were opened. */
 export type FileIdentities = readonly Readonly<{ path: string; identity: string }>[];
 
+const removedCode = "FILE_REMOVED";
+
+/** Whether an error is that of `checkIdentities`, also after it has crossed threads. */
+export function isRemoval(error: unknown): boolean {
+  return (error as { code?: unknown } | undefined)?.code === removedCode;
+}
+
 /** To be called while a connection has the database open, which keeps the inode numbers from being reused. */
 export function identifyDatabase(path: string): FileIdentities {
   return [path, `${path}-wal`].flatMap((file) => {
@@ -18,10 +25,11 @@ export function identifyDatabase(path: string): FileIdentities {
 export function checkIdentities(files: FileIdentities): void {
   for (const { path, identity } of files) {
     if (!isGone(path, identity)) continue;
-    throw new Error(
+    const error = new Error(
       `${path} or its directory was removed, renamed, replaced or unmounted while it was in use; ` +
         "put it back before the next start, or else replace the member or restore a snapshot",
     );
+    throw Object.assign(error, { code: removedCode });
   }
 }
 

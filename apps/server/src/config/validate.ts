@@ -133,6 +133,10 @@ const rules: readonly Rule[] = [
     const ms = settings["compact-hash-check-time"];
     return ms > 0 ? undefined : `--compact-hash-check-time must be >0 (set to ${formatGoDuration(ms)})`;
   },
+  (settings) => {
+    const ms = settings["corrupt-check-time"];
+    return ms >= 0 ? undefined : `--corrupt-check-time must be >=0 (set to ${formatGoDuration(ms)})`;
+  },
   checkTlsVersions,
   (settings) => {
     const ms = settings["metrics-export-interval"];

@@ -276,6 +276,7 @@ max-snapshots: 0
       '1 warn failed to verify flags: --initial-advertise-peer-urls "http://:1" must be "host:port" (unexpected empty host (http://:1))',
     ],
     [["--election-timeout=0"], "1 warn failed to verify flags: --election-timeout must be >0 (set to 0ms)"],
+    [["--corrupt-check-time=-1s"], "1 warn failed to verify flags: --corrupt-check-time must be >=0 (set to -1s)"],
     [
       ["--election-timeout=499"],
       "1 warn failed to verify flags: --election-timeout[499ms] should be at least as 5 times as --heartbeat-interval[100ms]",

@@ -113,6 +113,7 @@ describe("a start from leftover state", () => {
     const warnings = async (flags: readonly string[]): Promise<number> => {
       rmSync(join(directory, "log"));
       const member = await serve(flags, { directory }); // at another peer port each time
+      await expect.poll(() => member.log().map(({ msg }) => msg)).toContain("ready to serve client requests");
       await member.stop();
       return member.log().filter(({ advice }) => advice?.includes("quoratectl member update")).length;
     };

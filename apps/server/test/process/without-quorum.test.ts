@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, type ClientOptions, createClient, rpcs } from "@quorate/client";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -36,7 +36,7 @@ describe("a member that is restarted without a quorum", () => {
       const first = await Promise.all([serve([...fast, ...at(own), cluster], one), serve(flagsOfTwo, two)]);
       await clientOf(first[0]).text.put("colour", "crimson");
       for (const member of first) await member.stop();
-      const before = messages(first[0]).length;
+      rmSync(join(one.directory, "log"));
 
       const flags = [...fast, ...at(own), cluster, `--front-threads=${threads}`];
       const survivor = await serve(flags, { ...one, awaitsReadiness: false });
@@ -52,13 +52,14 @@ describe("a member that is restarted without a quorum", () => {
       const paths = ["/livez", "/metrics", "/version", "/health"];
       expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503]);
       expect(await client.maintenance.isServing()).toBe(false);
-      expect(messages(survivor).slice(before)).not.toContain("ready to serve client requests");
-      expect(messages(survivor).slice(before)).not.toContain("notifying init daemon");
+      await expect.poll(() => messages(survivor).join()).toContain("no leader is reachable");
+      expect(messages(survivor)).not.toContain("ready to serve client requests");
+      expect(messages(survivor)).not.toContain("notifying init daemon");
 
       await serve(flagsOfTwo, two);
       await survivor.running?.ready;
       await expect.poll(() => client.maintenance.isServing()).toBe(true);
-      expect(messages(survivor).slice(before)).toContain("ready to serve client requests");
+      await expect.poll(() => messages(survivor)).toContain("ready to serve client requests");
     },
   );
 

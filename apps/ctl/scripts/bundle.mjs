@@ -1,18 +1,13 @@
 // Makes what the launchers start: for each program a file that begins, one with what most of its commands need, and perhaps another with the rest.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { rolldown } from "rolldown";
-import { requiredWhenUsed } from "./required-when-used.mjs";
+import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
+import { licencesOf } from "../../../scripts/bundler/licences.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const directory = `${root}dist/bundle`;
 rmSync(directory, { recursive: true, force: true });
 mkdirSync(directory);
-
-/** V8 keeps a text with one letter beyond Latin-1 in twice the memory. Without comments such letters stand only where an escape means the same. */
-function inAscii(code) {
-  return code.replaceAll(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
 
 /** The commands are clients: nothing of the server in `packages/transport` may come along and be loaded by each of them. */
 function checkTransport(modules) {
@@ -21,9 +16,7 @@ function checkTransport(modules) {
   if (strange.length > 0) throw new Error(`the bundle has a part of the server in it: ${strange.join(", ")}`);
 }
 
-const starter = await rolldown({ input: `${root}dist/process/code-cache.js`, platform: "node" });
-const { output: loader } = await starter.generate({ format: "cjs", comments: false });
-await starter.close();
+const [loader] = await bundle({ input: `${root}dist/process/code-cache.js` });
 
 const frequentCommands = /\/dist\/commands\/(get|put|del|key-range|lease-id)\.js$/;
 const rareParts = [
@@ -48,47 +41,40 @@ const globalProcess = {
   load: (id) => (id === "\0process" ? "export default process;" : undefined),
 };
 
-/** The directories of what the programs have taken in from others. */
-const packages = new Set();
+/** The modules that the programs have taken in. */
+const bundled = [];
 
 async function bundleProgram(name, { input, start, groups }) {
-  const bundle = await rolldown({
+  const options = {
     input: { [name]: `${root}dist/${input}` },
-    platform: "node",
     // The client's own transport is not used here, and grpc-js takes as long to load as all the rest together.
     resolve: { alias: { "@grpc/grpc-js": `${root}scripts/no-grpc.mjs` } },
     // Compiled code stays where the package manager has put it.
     external: [/^better-sqlite3$/, /^@node-rs\//],
     preserveEntrySignatures: "allow-extension",
     plugins: [globalProcess],
-  });
+  };
   const names = `${name}-[hash].cjs`;
-  const { output } = await bundle.generate({
-    format: "cjs",
-    comments: false,
+  const output = await bundle(options, {
     entryFileNames: names,
     chunkFileNames: `${name}-[name]-[hash].cjs`,
     codeSplitting: groups === undefined ? false : { includeDependenciesRecursively: false, groups },
   });
-  await bundle.close();
   const helpers = output.find((file) => file.name === "rolldown-runtime");
   for (const { fileName, code, isEntry, modules } of output) {
     const used = Object.keys(modules).filter((id) => modules[id].renderedLength > 0);
     checkTransport(used);
-    for (const id of used) {
-      const [path] = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [];
-      if (path !== undefined) packages.add(path);
-    }
+    bundled.push(...used);
     if (fileName === helpers?.fileName) continue;
     writeFileSync(
       `${directory}/${fileName}`,
-      inAscii(requiredWhenUsed(withHelpers(code, helpers), (id) => id.startsWith("node:") || isEntry)),
+      finalText(withHelpers(code, helpers), (id) => id.startsWith("node:") || isEntry),
     );
   }
   const main = output.find((file) => file.isEntry);
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
   const run = `useCodeCache(${cache});\nrequire("./${main.fileName}").run();\n`;
-  writeFileSync(`${directory}/${start}`, `${inAscii(loader[0].code)}${run}`);
+  writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${run}`);
 }
 
 /** A few lines are not worth a file of their own, which each start would have to find and read. */
@@ -110,9 +96,4 @@ await bundleProgram("quoratectl", {
 });
 await bundleProgram("quorateutl", { input: "offline-main.js", start: "start-offline.cjs" });
 
-// Their licences ask to go along with every copy.
-const licences = [...packages].sort().map((path) => {
-  const { name, version, license } = JSON.parse(readFileSync(`${path}/package.json`, "utf8"));
-  return `${name} ${version}: ${license}\n\n${readFileSync(`${path}/LICENSE`, "utf8")}`;
-});
-writeFileSync(`${directory}/LICENSES.txt`, licences.join(`\n${"-".repeat(80)}\n\n`));
+writeFileSync(`${directory}/LICENSES.txt`, licencesOf(bundled));

@@ -3,10 +3,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
-import { rolldown } from "rolldown";
+import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
+import { licencesOf } from "../../../scripts/bundler/licences.ts";
 import { sqliteAddon } from "../dist/process/native-addons.js";
-import { loadWhenUsed } from "./load-when-used.mjs";
-import { licencesOf } from "./licences-of.mjs";
 import { placesOf } from "./places-of.mjs";
 
 const beside = (name, file) => fileURLToPath(new URL(file, import.meta.resolve(name)));
@@ -43,12 +42,11 @@ const rare = new Set([
 const unused = ["/prom-client/lib/pushgateway.js", "/sonic-boom/index.js", "/thread-stream/index.js"];
 const leftOut = 'module.exports = class { constructor() { throw new Error("left out of the bundle"); } };';
 
-const bundle = await rolldown({
+const input = {
   input: {
     daemon: `${root}dist/main.js`,
     ...threads,
   },
-  platform: "node",
   plugins: [
     {
       name: "unused-parts",
@@ -73,28 +71,21 @@ const bundle = await rolldown({
   ],
   // Compiled code stays where its package manager has put it.
   external: [/^@node-rs\//, sqliteAddon],
-});
-const { output: parts } = await bundle.write({
+};
+const parts = await bundle(input, {
   dir: directory,
-  // As ES modules the same files take a thread 30 ms more, and each import of one of Node's modules loads whatever that could export.
-  format: "cjs",
-  comments: false,
   // What V8 has compiled of a file is found by its name, which therefore changes with the text.
   entryFileNames: ({ name }) => (name === "daemon" ? "[name]-[hash].js" : "[name].js"),
   chunkFileNames: "[name]-[hash].js",
   sourcemap: true,
   cleanDir: true,
 });
-await bundle.close();
 
 // What runs the other files from memory is one file that requires none of them, since each thread begins with its text.
-const loader = await rolldown({
-  input: { program: `${root}dist/process/run-bundled.js` },
-  platform: "node",
-  treeshake: { moduleSideEffects: false },
-});
-const { output: loaderParts } = await loader.write({ dir: directory, format: "cjs", comments: false, sourcemap: true });
-await loader.close();
+const loaderParts = await bundle(
+  { input: { program: `${root}dist/process/run-bundled.js` }, treeshake: { moduleSideEffects: false } },
+  { dir: directory, sourcemap: true },
+);
 const output = [...parts, ...loaderParts];
 
 const daemon = output.find(({ name, isEntry }) => isEntry && name === "daemon");
@@ -115,13 +106,10 @@ for (const name of new Set(
   throw new Error(`${name} stays outside of the bundle, so apps/server/package.json has to name it`);
 }
 for (const { fileName, map, code } of output) {
-  if (!fileName.endsWith(".js")) continue;
-  // V8 keeps a text with one letter beyond Latin-1 in twice the memory. Without comments such letters stand only where an escape means the same.
-  const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
   writeFileSync(
     `${directory}/${fileName}`,
-    loadWhenUsed(code, (name) => rare.has(name)).replaceAll(/[^\0-\x7f]/g, escaped),
+    finalText(code, (name) => rare.has(name)),
   );
   if (map) writeFileSync(`${directory}/${fileName}.places.json`, JSON.stringify(placesOf(code, map)));
 }
-writeFileSync(`${directory}/LICENSES.txt`, licencesOf(output));
+writeFileSync(`${directory}/LICENSES.txt`, licencesOf(output.flatMap(({ moduleIds }) => moduleIds)));

@@ -91,6 +91,8 @@ function checkRelative(file, directory, { specifier, line }, report) {
   const target = resolveRelative(file, specifier);
   // Test settings are the workspace's, like tsconfig.base.json.
   if (file === `${directory}/vitest.config.ts` && target === "scripts/testing/shared-config.mjs") return;
+  // So is the bundler set-up.
+  if (file.startsWith(`${directory}/scripts/`) && target.startsWith("scripts/bundler/")) return;
   if (directory !== undefined && !target.startsWith(`${directory}/`)) {
     report(file, line, "deep-import", `${specifier} leaves the package: import it by its name`);
   } else if (directory === undefined && /^(packages|apps|tests)\/[^/]+\/(src|test)\//.test(target)) {

@@ -3,15 +3,15 @@
 /**
  * Changes a file of a bundle in CommonJS so that it loads some modules where they are first used, and not at its start. Lines keep their numbers. What is handed
  * on as a whole, and not only asked for one of its exports, is loaded as before.
- * @param isRare says of a module that stays outside of the bundle whether it is to wait. Packages inside of it wait if they are CommonJS.
+ * @param isRare says of a required module whether it is to wait. Packages inside of the file wait if they are CommonJS.
  */
-export function loadWhenUsed(code, isRare) {
+export function loadWhenUsed(code: string, isRare: (module: string) => boolean): string {
   let changed = code;
-  for (const [line, name, module] of code.matchAll(/^let (\w+) = require\("([^".][^"]*)"\);$/gm)) {
+  for (const [line, name = "", module = ""] of code.matchAll(/^(?:let|const) (\w+) = require\("([^"]+)"\);$/gm)) {
     if (!isRare(module)) continue;
     changed = replaceUses(changed.replace(line, ""), name, `(require("${module}")).`) ?? changed;
   }
-  for (const [begin, name] of code.matchAll(/^var (import_\w+) = (?:\w+\.)?__commonJSMin\(.*$/gm)) {
+  for (const [begin, name = ""] of code.matchAll(/^var (import_\w+) = (?:\w+\.)?__commonJSMin\(.*$/gm)) {
     const end = "\n}))();\n";
     const at = changed.indexOf(end, changed.indexOf(begin));
     if (at < 0) continue;
@@ -22,9 +22,9 @@ export function loadWhenUsed(code, isRare) {
 }
 
 /** @returns undefined when something else is done with it than to ask for an export. */
-function replaceUses(code, name, use) {
-  const own = new RegExp(`(?<![\\w$.])${name}(?![\\w$])`, "g");
-  const uses = new RegExp(`(?<![\\w$.])${name}\\.(?=[A-Za-z_])`, "g");
+function replaceUses(code: string, name: string, use: string): string | undefined {
+  const own = new RegExp(`(?<![\\w$."])${name}(?![\\w$])`, "g");
+  const uses = new RegExp(`(?<![\\w$."])${name}\\.(?=[A-Za-z_])`, "g");
   const declared = code.match(new RegExp(`^var ${name} = `, "gm"))?.length ?? 0;
   if ((code.match(own)?.length ?? 0) !== (code.match(uses)?.length ?? 0) + declared) return undefined;
   return code.replaceAll(uses, use);

@@ -57,14 +57,16 @@ const ambiguousCodes: ReadonlySet<unknown> = new Set([
 
 /**
  * SQLite does not pass on the system's error number. A test write beside the database tells a lack of space from a broken disk.
- * @returns the system's error when there is no space, otherwise `error`.
+ * @returns an error that says so when there is no space, otherwise `error`.
  */
 export function withSystemCause(path: string, error: unknown, probe: (path: string) => void = probeSpace): unknown {
   if (!ambiguousCodes.has((error as { code?: unknown } | undefined)?.code)) return error;
   try {
     probe(`${path}.probe`);
   } catch (cause) {
-    if (failureKindOf(cause) === "no-space") return cause;
+    // Node's own message for a used-up quota is "unknown error".
+    const message = "no space, inodes or quota left on the disk";
+    if (isNoSpace(cause)) return Object.assign(new Error(message, { cause }), { code: "ENOSPC" });
   }
   return error;
 }

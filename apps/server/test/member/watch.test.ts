@@ -88,6 +88,11 @@ describe("a client that does not read", () => {
     for (const stream of streams) stream.room = 0;
     await putAll(harness, 100, "x".repeat(50_000));
     expect(streams.reduce((sum, { sentBytes }) => sum + sentBytes, 0)).toBeLessThan(140_000_000);
+    const late = open(harness, { ...everything, startRevision: 2n });
+    late.room = 0;
+    await harness.advance(100);
+    expect(late.sentBytes).toBeGreaterThan(50_000);
+    expect(late.sentBytes).toBeLessThan(250_000);
     const other = open(harness, { key: "other" });
     for (let i = 0; i < 5; i++) await harness.must("KV/Put", { key: "other", value: "x".repeat(50_000) });
     expect(revisionsOf(messagesOf(other))).toEqual(numbers(102, 106));

@@ -138,13 +138,14 @@ export class WatchHub<Handle> {
 
   /**
    * Lets those that are behind catch up, at most `slices` history reads long.
+   * @param bytesMax of each read, in place of the option: for a host that is short of memory.
    * @returns "more": call it again at once or soon; "waiting": call it when a sink has room; "idle": all are up to date.
    */
-  advance(slices = 1): WatchProgress {
+  advance(slices = 1, bytesMax: number = this.#options.bytesMax): WatchProgress {
     if (this.#isBusy) return "more";
     this.#enter();
     this.#unblock();
-    for (let i = 0; i < slices && this.#behind.size > 0; i++) this.#advanceSlice();
+    for (let i = 0; i < slices && this.#behind.size > 0; i++) this.#advanceSlice(bytesMax);
     this.#exit();
     if (this.#behind.size > 0) return "more";
     return this.#blocked > 0 ? "waiting" : "idle";
@@ -162,12 +163,12 @@ export class WatchHub<Handle> {
   }
 
   /** One history read, from about where the first in the queue is, for all in the round whose position lies in what was read. */
-  #advanceSlice(): void {
+  #advanceSlice(bytesMax: number): void {
     const { revision } = this.#source;
     const round = this.#takeRound();
     const [first] = round;
     if (first === undefined) return;
-    const { revisionsMax, bytesMax } = this.#options;
+    const { revisionsMax } = this.#options;
     // A little earlier, if that takes others along that are close behind the first.
     const nearby = round.map((watcher) => watcher.next).filter((position) => position > first.next - revisionsMax);
     const from = Math.min(...nearby) as Revision;

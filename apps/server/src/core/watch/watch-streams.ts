@@ -23,8 +23,8 @@ import { planWatch } from "./watch-request.js";
 const inFlightBytesMax = 4_194_304;
 /**
  * While all streams together have more than `inFlightTotalMax` on the way, each gets only
- * `inFlightBytesMin`. Else a few hundred slow readers would exceed what a listener may queue, and be
- * disconnected.
+ * `inFlightBytesMin`, and history is read in pieces of that size. Otherwise a few hundred slow
+ * readers would exceed what a listener may queue, and be disconnected.
  */
 const inFlightTotalMax = 134_217_728;
 const inFlightBytesMin = 65_536;
@@ -194,7 +194,7 @@ export class WatchStreams {
     if (this.#isStopped || this.#catchUp !== undefined) return;
     this.#catchUp = this.#clock.after(delayMs, () => {
       this.#catchUp = undefined;
-      const left = this.#hub.advance();
+      const left = this.#hub.advance(1, this.#inFlightTotal > inFlightTotalMax ? inFlightBytesMin : undefined);
       if (left === "more") this.#moveOn(0);
       else if (left === "waiting") this.#moveOn(retryMs);
     });

@@ -22,6 +22,9 @@ const roundLimit = 5 * time.Minute
 
 var endpoint string
 
+// Multiplies the counts of the most expensive scenarios: 2 in a timed run, 1 in a single round.
+var scale = 1
+
 func main() {
 	if len(os.Args) < 4 {
 		for _, one := range scenarios {
@@ -32,6 +35,9 @@ func main() {
 	endpoint = os.Args[1]
 	seconds, err := strconv.ParseFloat(os.Args[3], 64)
 	must(err)
+	if seconds > 0 {
+		scale = 2
+	}
 	for _, one := range scenarios {
 		if one.name == os.Args[2] {
 			repeat(one, time.Now().Add(time.Duration(seconds*float64(time.Second))))

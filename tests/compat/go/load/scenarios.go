@@ -26,8 +26,8 @@ var scenarios = []scenario{
 	{"watch-churn", watchChurn},
 	{"expired-deadlines", expiredDeadlines},
 	{"keep-alives", keepAlives},
-	{"large-puts", func(ctx context.Context, client *clientv3.Client) { putAll(ctx, client, 150, megabyte) }},
-	{"medium-puts", func(ctx context.Context, client *clientv3.Client) { putAll(ctx, client, 3000, megabyte[:40_000]) }},
+	{"large-puts", func(ctx context.Context, client *clientv3.Client) { putAll(ctx, client, 75*scale, megabyte) }},
+	{"medium-puts", func(ctx context.Context, client *clientv3.Client) { putAll(ctx, client, 1500*scale, megabyte[:40_000]) }},
 	{"large-puts-many-connections", largePutsOnManyConnections},
 	{"large-gets", largeGets},
 	{"slow-readers", slowReaders},
@@ -116,27 +116,26 @@ func keepAlives(ctx context.Context, client *clientv3.Client) {
 }
 
 func largePutsOnManyConnections(ctx context.Context, _ *clientv3.Client) {
-	parallel(50, func(int) {
+	parallel(25*scale, func(int) {
 		client := connect(nil)
 		defer client.Close()
 		putAll(ctx, client, 3, megabyte)
 	})
 }
 
-// The responses together are larger than what a listener may queue.
 func largeGets(ctx context.Context, client *clientv3.Client) {
 	put(ctx, client, "large", megabyte)
-	parallel(1500, func(int) {
+	parallel(750*scale, func(int) {
 		response, err := client.Get(ctx, "load/large")
 		must(err)
 		expect(len(response.Kvs[0].Value) == len(megabyte), "a value was cut")
 	})
 }
 
-// Streams that nobody reads while 4 GB of events are due. A few then read them all; the others must still be open.
+// Streams that nobody reads while 4 MB of events are due for each. A few then read them all; the others must still be open.
 func slowReaders(ctx context.Context, client *clientv3.Client) {
 	const events = 200
-	streams := make([]pb.Watch_WatchClient, 1000)
+	streams := make([]pb.Watch_WatchClient, 500*scale)
 	create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("load/slow")}}
 	parallel(len(streams), func(i int) {
 		stream, err := pb.NewWatchClient(client.ActiveConnection()).Watch(ctx, grpc.MaxCallRecvMsgSize(1<<30))

@@ -215,9 +215,6 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
-      '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
@@ -225,12 +222,15 @@ importers:
         specifier: workspace:*
         version: link:../proto
     devDependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.1
         version: 2.12.1(@opentelemetry/api@1.10.0)
 
   packages/common:
-    dependencies:
+    devDependencies:
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -274,9 +274,6 @@ importers:
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
-      '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
@@ -287,6 +284,9 @@ importers:
         specifier: 13.2.0
         version: 13.2.0
     devDependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.1
         version: 2.12.1(@opentelemetry/api@1.10.0)
@@ -312,9 +312,6 @@ importers:
 
   packages/telemetry:
     dependencies:
-      '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
       '@opentelemetry/core':
         specifier: 3.1.0
         version: 3.1.0(@opentelemetry/api@1.10.0)
@@ -346,6 +343,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
 
   packages/testkit:
     dependencies:
@@ -361,9 +361,6 @@ importers:
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
-      '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
@@ -374,6 +371,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.1
         version: 2.12.1(@opentelemetry/api@1.10.0)
@@ -392,9 +392,6 @@ importers:
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
-      '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
@@ -402,6 +399,9 @@ importers:
         specifier: 13.2.0
         version: 13.2.0
     devDependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.1
         version: 2.12.1(@opentelemetry/api@1.10.0)

@@ -45,6 +45,8 @@ export class SimulatedDisk implements Disk {
   #isDark = false;
   /** Syncs that have taken their time and wait for `resume`; undefined while the disk is not stalled. */
   #stalled: (() => void)[] | undefined;
+  /** While true, creating, writing and allocating fail with ENOSPC, as when another program has taken all free space. */
+  isFull = false;
   #judge: (operation: DiskOperation) => string | undefined = () => undefined;
 
   constructor(options: SimulatedDiskOptions, ports: { clock: Clock; random: SimulatedRandom }) {
@@ -262,6 +264,8 @@ export class SimulatedDisk implements Disk {
     }
     const code = this.#judge(operation);
     if (code !== undefined) throw systemError(code, path);
+    if (this.isFull && (kind === "create" || kind === "write" || kind === "allocate"))
+      throw systemError("ENOSPC", path);
     run();
   }
 

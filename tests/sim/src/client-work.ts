@@ -7,10 +7,6 @@ import {
   DeleteRangeResponse,
   HashKVRequest,
   HashKVResponse,
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
   LeaseRevokeRequest,
   LeaseRevokeResponse,
   MoveLeaderRequest,
@@ -22,6 +18,7 @@ import {
 } from "@quorate/proto";
 import type { Guard, KeyRequest, KeyResult, KeyState } from "@quorate/testkit";
 import type { LeaseBook } from "./lease-book.js";
+import { LeaseWork } from "./lease-work.js";
 import { MemberWork } from "./member-work.js";
 import type { OperationLog } from "./operation-log.js";
 import type { ClientAction } from "./plan.js";
@@ -42,7 +39,8 @@ const revisionOf = (header: ResponseHeader | undefined): number => Number(header
 export class ClientWork {
   readonly #world: SimWorld;
   readonly #log: OperationLog;
-  readonly #leases: LeaseBook;
+  readonly #book: LeaseBook;
+  readonly leases: LeaseWork;
   /** What clients saw last of a key. */
   readonly #seen = new Map<string, KeyState>();
   #compacted = 0;
@@ -53,11 +51,15 @@ export class ClientWork {
     this.#members = new MemberWork(world);
     this.#world = world;
     this.#log = log;
-    this.#leases = leases;
+    this.#book = leases;
+    this.leases = new LeaseWork(world, leases);
   }
 
   run(at: MemberId, action: ClientAction): void {
     this.counts.asked += 1;
+    const countDone = (): void => {
+      this.counts.done += 1;
+    };
     switch (action.kind) {
       case "put":
         return this.#put(at, action);
@@ -68,9 +70,11 @@ export class ClientWork {
       case "swap":
         return this.#swap(at, action);
       case "grant":
-        return this.#grant(at, action);
+        return this.leases.grant(at, leaseId(action.lease), action.ttlSeconds, countDone);
       case "keep-alive":
-        return this.#keepAlive(at, leaseId(action.lease));
+        return this.leases.keepAlive(at, leaseId(action.lease), countDone);
+      case "revoke-and-renew":
+        return this.leases.revokeAndRenew(at);
       case "revoke":
         return this.#revoke(at, leaseId(action.lease));
       case "compact":
@@ -100,6 +104,18 @@ export class ClientWork {
     const request = { kind: "put", key, value: `v${id}`, lease: 0n } as const;
     this.#ask(at, { id, path: "/etcdserverpb.KV/Put", message: encodePut(request), request, read: putAnswer, done });
     return request.value;
+  }
+
+  /** A linearizable read. @param served runs only when it succeeds. */
+  readAt(at: MemberId, key: string, served: () => void): void {
+    const request = { kind: "range", key } as const;
+    const read = (message: Uint8Array): Answer => {
+      const { header, kvs } = RangeResponse.decode(message);
+      served();
+      return { revision: revisionOf(header), result: { kind: "range", keys: kvs.map(keyStateOf) } };
+    };
+    const message = RangeRequest.encode(spanOf(request));
+    this.#ask(at, { id: this.#log.nextId(), path: "/etcdserverpb.KV/Range", message, request, read });
   }
 
   #put(at: MemberId, action: Extract<ClientAction, { kind: "put" }>): void {
@@ -183,36 +199,11 @@ export class ClientWork {
     return { key, relation: "equal", target: { kind: "mod", number: seen?.modRevision ?? 0 } };
   }
 
-  #grant(at: MemberId, action: Extract<ClientAction, { kind: "grant" }>): void {
-    const id = leaseId(action.lease);
-    const askedAtMs = this.#world.nowMs();
-    const message = LeaseGrantRequest.encode({ ID: id, TTL: BigInt(action.ttlSeconds) });
-    this.#world.unary(at, "/etcdserverpb.Lease/LeaseGrant", message, (end) => {
-      if (!("message" in end)) return;
-      this.counts.done += 1;
-      this.#leases.renewed(id, Number(LeaseGrantResponse.decode(end.message).TTL), askedAtMs);
-    });
-  }
-
-  #keepAlive(at: MemberId, id: bigint): void {
-    const askedAtMs = this.#world.nowMs();
-    const stream = this.#world.stream(at, "/etcdserverpb.Lease/LeaseKeepAlive", {
-      message: (message) => {
-        const { TTL } = LeaseKeepAliveResponse.decode(message);
-        if (TTL > 0n) this.#leases.renewed(id, Number(TTL), askedAtMs);
-        this.counts.done += 1;
-        stream.close();
-      },
-      ended: () => {},
-    });
-    stream.write(LeaseKeepAliveRequest.encode({ ID: id }));
-    this.#world.cluster.clock.after(5000, () => stream.close());
-  }
-
   #revoke(at: MemberId, lease: bigint): void {
     const id = this.#log.nextId();
     const read = (message: Uint8Array): Answer => {
       const { header } = LeaseRevokeResponse.decode(message);
+      this.#book.revoked(lease, this.#world.nowMs());
       return { revision: revisionOf(header), result: { kind: "revoke" } };
     };
     const message = LeaseRevokeRequest.encode({ ID: lease });

@@ -8,15 +8,18 @@ export type PlanOptions = Readonly<{ faultsMs?: number | undefined; hasMembershi
 const keyCount = 8;
 const leaseCount = 6;
 
+/** Bad disks are drawn apart from these. */
+type FaultKind = Exclude<WorldAction["kind"], "bad-disk">;
+
 /** Chances of what happens in one run, drawn for each run anew: a run with few kinds of trouble finds other bugs than one with all. */
 type Mood = Readonly<{
   operationsPerSecond: number;
   faultsPerSecond: number;
-  faults: readonly WorldAction["kind"][];
+  faults: readonly FaultKind[];
   actions: readonly ClientAction["kind"][];
 }>;
 
-const faultKinds: readonly WorldAction["kind"][] = [
+const faultKinds: readonly FaultKind[] = [
   "crash",
   "crash-at-write",
   "disk-error",
@@ -56,9 +59,13 @@ const memberActions: readonly ClientAction["kind"][] = ["add-member", "promote",
 export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   const random = new SimulatedRandom(seed);
   const isHunt = random.chance(0.25);
+  // Drawn apart, so that what else a seed stands for does not depend on it.
+  const diskRandom = new SimulatedRandom(seed + 2_000_003);
+  const disks = isHunt ? "healthy" : diskRandom.pick(["healthy", "healthy", "among-others", "alone"] as const);
   const setting = isHunt ? { ...makeSetting(random), ...huntSetting(random) } : makeSetting(random);
   const faultsMs = options.faultsMs ?? 15_000;
-  const mood = isHunt ? huntMood : makeMood(random, options.hasMembershipChanges ?? false);
+  const specialMood = isHunt ? huntMood : disks === "alone" ? diskMood : undefined;
+  const mood = specialMood ?? makeMood(random, options.hasMembershipChanges ?? false);
   const steps: Step[] = [];
   let nextGrant = 0;
   for (let atMs = 0; atMs < faultsMs; atMs += wait(random, mood.operationsPerSecond)) {
@@ -77,8 +84,45 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   }
   const rooms = makeRoomSteps(seed, faultsMs);
   steps.push(...rooms);
+  if (disks !== "healthy") steps.push(...makeDiskSteps(diskRandom, faultsMs));
+  if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
   steps.sort((a, b) => a.atMs - b.atMs);
-  return { seed, setting: { ...setting, ...(rooms.length > 0 ? { hasGuests: true } : {}) }, faultsMs, steps };
+  const extras: Partial<Setting> = {
+    ...(rooms.length > 0 ? { hasGuests: true } : {}),
+    ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
+    ...(disks === "alone" ? { checksProgress: true } : {}),
+  };
+  return { seed, setting: { ...setting, ...extras }, faultsMs, steps };
+}
+
+/** The network is good and no process ends, so that an outage can only be due to a disk. */
+const diskMood: Mood = {
+  operationsPerSecond: 8,
+  faultsPerSecond: 0.1,
+  faults: ["clock-jump"],
+  actions: ["grant", "keep-alive", "revoke", "compact", "defragment"],
+};
+
+/** Most faults begin early, so that a long one outlasts the time that the progress check allows. */
+function makeDiskSteps(random: SimulatedRandom, faultsMs: number): Step[] {
+  return Array.from({ length: random.integer(1, 4) }, (): Step => {
+    const action: WorldAction = {
+      kind: "bad-disk",
+      member: random.chance(0.6) ? "leader" : random.integer(0, 59),
+      under: random.pick(["log", "log", "database", "database", "both"] as const),
+      fault: random.pick(["stalled", "full"] as const),
+      forMs: random.pick([700, 2500, 6000, faultsMs, faultsMs]),
+    };
+    return { atMs: random.integer(0, Math.floor(faultsMs * random.pick([0.2, 0.2, 0.8]))), who: "world", action };
+  });
+}
+
+function makeRevocations(random: SimulatedRandom, faultsMs: number): Step[] {
+  const steps: Step[] = [];
+  for (let atMs = 0; atMs < faultsMs; atMs += wait(random, 2)) {
+    steps.push({ atMs, who: "client", at: random.integer(0, 59), action: { kind: "revoke-and-renew" } });
+  }
+  return steps;
 }
 
 /** In a third of all runs there are guests. Drawn apart, so that what else a seed stands for does not depend on it. */
@@ -191,6 +235,7 @@ function makeAction(kind: ClientAction["kind"], random: SimulatedRandom, grants:
       return { kind, member: random.integer(0, 59) };
     case "add-member":
       return { kind, isLearner: random.chance(0.8) };
+    case "revoke-and-renew":
     case "hash":
     case "defragment":
     case "promote":
@@ -198,7 +243,7 @@ function makeAction(kind: ClientAction["kind"], random: SimulatedRandom, grants:
   }
 }
 
-function makeFault(kind: WorldAction["kind"], random: SimulatedRandom): WorldAction {
+function makeFault(kind: FaultKind, random: SimulatedRandom): WorldAction {
   const member = random.integer(0, 59);
   const forMs = random.pick([100, 500, 1500, 4000]);
   const downMs = random.pick([0, 200, 1000, 3000]);

@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import { BadDisks } from "./bad-disks.js";
 import { LeaderHunt } from "./leader-hunt.js";
 import type { WorldAction } from "./plan.js";
 import type { SimWorld } from "./sim-world.js";
@@ -6,6 +7,7 @@ import type { SimWorld } from "./sim-world.js";
 /** Does to the members what the plan says, and in the end undoes it. */
 export class Nemesis {
   readonly #world: SimWorld;
+  readonly disks: BadDisks;
   readonly #downMs = new Map<MemberId, number>();
   #hunt: LeaderHunt | undefined;
   /** Members with a broken disk, and what comes after that. */
@@ -16,6 +18,7 @@ export class Nemesis {
 
   constructor(world: SimWorld) {
     this.#world = world;
+    this.disks = new BadDisks(world);
     world.onDark = (member) => {
       this.counts.crashes += 1;
       this.#world.note(`${member} lost its power in the middle of a write`);
@@ -89,6 +92,8 @@ export class Nemesis {
         });
         return;
       }
+      case "bad-disk":
+        return this.disks.run(action);
       case "clock-jump":
         return cluster.machine(this.#world.pick(action.member)).life?.jumpWall(action.byMs);
       case "note-database":
@@ -104,6 +109,7 @@ export class Nemesis {
   async end(): Promise<void> {
     this.#isOver = true;
     this.#hunt?.end();
+    this.disks.repairAll();
     const { cluster } = this.#world;
     cluster.network.heal();
     cluster.network.setFaults(this.#world.goodNetwork);
@@ -168,6 +174,7 @@ export class Nemesis {
       if (machine.life !== undefined || machine.disk.isDark) return;
       this.#world.note(`${member} starts`);
       this.#world.start(member).catch((error: unknown) => {
+        if (machine.disk.isFull && isNoSpace(error)) return this.#startLater(member, 500);
         if (!this.#failing.has(member)) throw error;
         this.#world.note(`${member} does not come up because of its disk`);
         this.#repair(member);
@@ -204,4 +211,8 @@ export class Nemesis {
     else if (by === "pause") this.#pause(leader, downMs);
     else this.#partition([leader], downMs);
   }
+}
+
+function isNoSpace(error: unknown): boolean {
+  return error instanceof Error && (error.message.includes("ENOSPC") || isNoSpace(error.cause));
 }

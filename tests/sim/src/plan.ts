@@ -8,6 +8,8 @@ export type ClientAction = Readonly<
   | { kind: "grant"; lease: number; ttlSeconds: number }
   | { kind: "keep-alive"; lease: number }
   | { kind: "revoke"; lease: number }
+  /** Grants a new lease, revokes it, and immediately asks every member to renew it and for its TTL. */
+  | { kind: "revoke-and-renew" }
   | { kind: "compact"; revisionsBack: number }
   | { kind: "hash" }
   | { kind: "defragment" }
@@ -41,6 +43,14 @@ export type WorldAction = Readonly<
   | { kind: "cut"; from: number; to: number; forMs: number }
   | { kind: "network"; drop: number; repeat: number; delayMsMax: number; late: number; forMs: number }
   | { kind: "slow-disk"; member: number; syncMs: number; forMs: number }
+  /** The disk under the log, under the database or under both stalls or is full. */
+  | {
+      kind: "bad-disk";
+      member: number | "leader";
+      under: "log" | "database" | "both";
+      fault: "stalled" | "full";
+      forMs: number;
+    }
   | { kind: "clock-jump"; member: number; byMs: number }
   | { kind: "note-database"; member: number }
   /** Whoever leads, for a time, is struck soon after it begins to lead. */
@@ -78,6 +88,10 @@ export type Setting = Readonly<{
   syncMs: number;
   /** Clients have to say who they are, and guests lose their rights. */
   hasGuests?: boolean | undefined;
+  /** Changes that may wait for the database before apply waits, in bytes. */
+  headBytesMax?: number | undefined;
+  /** Only disks fail in this run, so a healthy quorum has to serve throughout. */
+  checksProgress?: boolean | undefined;
 }>;
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */

@@ -41,6 +41,30 @@ export const plants: Readonly<Record<string, Plant>> = {
     to: "promote(this.#clock.monotonicMs() - 4000, 0)",
     why: "a new leader counts the time of leases from before it led",
   },
+  "renew-before-apply": {
+    file: "/apps/server/dist/core/lease/unapplied-revocations.js",
+    from: "if (applied >= last)",
+    to: "if (true)",
+    why: "a leader that lags behind renews a lease whose revocation another member has acknowledged",
+  },
+  "renew-when-deposed": {
+    file: "/apps/server/dist/core/lead/leader-lease.js",
+    from: "this.#raft.loneReadIndex !== undefined",
+    to: "true",
+    why: "a leader serves leases without knowing that it still leads",
+  },
+  "expire-while-stalled": {
+    file: "/packages/lease/dist/lease-time.js",
+    from: "this.#isSuspended = isSuspended;",
+    to: "",
+    why: "a stalled leader refuses renewals, and then ends the leases",
+  },
+  "lead-while-stalled": {
+    file: "/apps/server/dist/core/milestones.js",
+    from: "stalledLeader.ticked();",
+    to: "",
+    why: "a stalled leader keeps leading although a quorum is healthy",
+  },
   "watch-skips-revision": {
     file: "/packages/mvcc/dist/watch/watcher-state.js",
     from: "request.startRevision ?? after(present)",

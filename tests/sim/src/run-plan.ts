@@ -5,6 +5,7 @@ import { LeaseBook } from "./lease-book.js";
 import { Nemesis } from "./nemesis.js";
 import { OperationLog } from "./operation-log.js";
 import type { Plan } from "./plan.js";
+import { ProgressCheck } from "./progress-check.js";
 import { SimFailure } from "./sim-failure.js";
 import { RoomWork } from "./room-work.js";
 import { SimWorld } from "./sim-world.js";
@@ -22,6 +23,7 @@ export type RunCounts = Readonly<{
   crashes: number;
   pauses: number;
   partitions: number;
+  badDisks: number;
   snapshots: number;
   expirations: number;
   /** What guests were told, and how often they were sent away. */
@@ -104,6 +106,8 @@ class Run {
 
   async #suffer(): Promise<void> {
     const { cluster } = this.#world;
+    const progress = new ProgressCheck({ world: this.#world, work: this.#work, disks: this.#nemesis.disks });
+    if (this.#plan.setting.checksProgress === true) await progress.start();
     const beganMs = this.#world.nowMs();
     for (const watcher of this.#watchers) watcher.start();
     for (const step of this.#plan.steps) {
@@ -113,6 +117,12 @@ class Run {
       else this.#work.run(this.#world.pick(step.at), step.action);
     }
     await this.#advance(Math.max(0, beganMs + this.#plan.faultsMs - cluster.clock.monotonicMs()));
+    if (this.#plan.setting.checksProgress === true) {
+      // An expiry that was proposed during a stall takes effect only now.
+      this.#nemesis.disks.repairAll();
+      await this.#advance(2000);
+    }
+    progress.stop();
   }
 
   async #advance(ms: number): Promise<void> {
@@ -237,6 +247,7 @@ class Run {
       events: this.#watchers.reduce((sum, { events }) => sum + events, 0),
       elections: truth.elections,
       ...this.#nemesis.counts,
+      badDisks: this.#nemesis.disks.count,
       snapshots: cluster.network.counts.snapshots,
       expirations: this.#leases.expirations,
       guestsHeard: this.#rooms.counts.heard,

@@ -18,6 +18,7 @@ const none: SearchCounts = {
   crashes: 0,
   pauses: 0,
   partitions: 0,
+  badDisks: 0,
   snapshots: 0,
   expirations: 0,
   guestsHeard: 0,

@@ -33,7 +33,10 @@ export class SimMember implements SimulatedProcess {
   readonly #services = new GrpcServices();
   readonly #calls = new Set<SimUnary | SimStream>();
 
-  private constructor(member: Member) {
+  readonly #isDatabaseFull: () => boolean;
+
+  private constructor(member: Member, isDatabaseFull: () => boolean) {
+    this.#isDatabaseFull = isDatabaseFull;
     this.member = member;
     member.register(this.#services);
   }
@@ -43,6 +46,7 @@ export class SimMember implements SimulatedProcess {
     const { truth, trace, nowMs } = witness;
     let member: Member | undefined;
     let field = 0;
+    let hasWriteFailed = false;
     const isRemoved = (other: MemberId): boolean => member?.state.membership.isGone(other) === true;
     if (!world.disk.exists("/wal")) world.disk.makeDirectory("/wal");
     member = await openMember(
@@ -52,6 +56,13 @@ export class SimMember implements SimulatedProcess {
         network: {
           ...network,
           receive: (receiver) => network.receive(guarded(id, receiver, { ...witness, isRemoved })),
+        },
+        scheduleWrite: (run, fail) => {
+          hasWriteFailed = false;
+          world.scheduleWrite(run, (error) => {
+            hasWriteFailed = true;
+            fail(error);
+          });
         },
         passwords: plainPasswords,
         logger: silentLogger,
@@ -74,7 +85,7 @@ export class SimMember implements SimulatedProcess {
       },
     );
     void member.core.cluster.removed.then(() => witness.removed(id));
-    return new SimMember(member);
+    return new SimMember(member, () => hasWriteFailed);
   }
 
   databaseMark(): { flushed: number; durable: number } {
@@ -87,7 +98,10 @@ export class SimMember implements SimulatedProcess {
     await this.member.handOver();
     await this.member.stop();
     const { flushed, durable } = this.databaseMark();
-    assert(durable === flushed, "an orderly end leaves the database durable");
+    assert(
+      durable === flushed || this.#isDatabaseFull(),
+      "an orderly end leaves the database durable, if it has space",
+    );
   }
 
   abandon(): Promise<void> {
@@ -133,6 +147,7 @@ export function memberOptions(
     snapshotCount: setting.snapshotCount,
     catchUpEntries: setting.catchUpEntries,
     messageBytesMax: setting.messageBytesMax,
+    headBytesMax: setting.headBytesMax,
   };
 }
 

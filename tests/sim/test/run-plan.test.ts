@@ -65,6 +65,7 @@ describe("makePlan", () => {
     expect([...kinds].sort()).toMatchInlineSnapshot(`
       [
         "add-member",
+        "bad-disk",
         "clock-jump",
         "close-room",
         "compact",
@@ -89,6 +90,7 @@ describe("makePlan", () => {
         "read-room",
         "remove-member",
         "revoke",
+        "revoke-and-renew",
         "slow-disk",
         "stop",
         "swap",

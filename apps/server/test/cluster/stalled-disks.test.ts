@@ -27,7 +27,7 @@ async function withLease(ttl: bigint, given: ClusterHarnessOptions = {}) {
 async function breakDisk(harness: ClusterHarness, member: MemberId, fault: DiskFault, through: MemberId) {
   const machine = harness.cluster.machine(member);
   if (fault === "stalled log") machine.disk.stall();
-  else if (fault === "full log") machine.disk.failWhen(({ kind }) => (kind === "write" ? "ENOSPC" : undefined));
+  else if (fault === "full log") machine.disk.isFull = true;
   else machine.databaseDisk.set(fault === "full database" ? "full" : "stalled");
   for (const value of ["x".repeat(2 * headBytesMax), "y"]) harness.begin(through, "KV/Put", { key: "filler", value });
   await harness.cluster.advance(50);
@@ -35,7 +35,7 @@ async function breakDisk(harness: ClusterHarness, member: MemberId, fault: DiskF
 
 function repair(harness: ClusterHarness, member: MemberId): void {
   harness.cluster.machine(member).disk.resume();
-  harness.cluster.machine(member).disk.failWhen(() => undefined);
+  harness.cluster.machine(member).disk.isFull = false;
   harness.cluster.machine(member).databaseDisk.set("healthy");
 }
 

@@ -91,6 +91,12 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     const sentence = `The disk of member ${name} has hung: one sync took ${shown(syncMaxUs)}, while most take ${shown(syncMedianUs)}.`;
     tell(Severity.NOTE, "slow-disk", [sentence, "Find out what else writes to that disk."], syncs);
   }
+  if (member.diskWaitUs >= stuckSyncUs) {
+    const { diskWaitUs } = member;
+    const sentence = `The disk of member ${name} is stalled: the member has been waiting for it for ${shown(diskWaitUs)}.`;
+    const advice = "Check the device and its free space; the member recovers by itself.";
+    tell(Severity.CRITICAL, "disk-stalled", [sentence, advice], { diskWaitUs });
+  }
   if (member.diskFull) {
     const sentence = `The disk of member ${name} is full: it refuses what adds data.`;
     tell(Severity.CRITICAL, "disk-full", [sentence, "Make room on it; the member goes on by itself."], {});

@@ -38,6 +38,10 @@ describe("a diagnosis", () => {
       "The disk of member two has hung: one sync took 3 s, while most take 0.9 ms.",
       buildEvidence({ two: { syncMaxUs: 3_000_000n } }),
     ],
+    [
+      "The disk of member two is stalled: the member has been waiting for it for 4 s.",
+      buildEvidence({ two: { diskWaitUs: 4_000_000n } }),
+    ],
     ["The disk of member three is full: it refuses what adds data.", buildEvidence({ three: { diskFull: true } })],
     [
       "The store of member one is near its quota: 90 % of 2048 MiB are used.",

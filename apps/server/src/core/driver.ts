@@ -28,6 +28,7 @@ import type { Peers } from "./peers/peers.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { InstallSnapshot } from "./snapshot/install-snapshot.js";
+import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
 import type { LogWrite, Stages } from "./tracing/stages.js";
 
@@ -73,6 +74,7 @@ type DriverParts = Readonly<{
   peers: Peers;
   applier: Applier;
   installSnapshot: InstallSnapshot;
+  logCompaction: Pick<LogCompaction, "isOverLimit">;
   milestones: Milestones;
 }>;
 
@@ -122,9 +124,19 @@ export class Driver {
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
-      else if (this.#parts.restartVotes.delays(input)) continue;
+      else if (this.#parts.restartVotes.delays(input) || this.#isOverflowing(input)) continue;
       else if (isRetryable(this.#raft.step(input))) this.#parts.proposals.hold([input as HeldInput]);
     }
+  }
+
+  /**
+   * Entries stay in memory until they are applied. A follower whose database is stalled drops further
+   * ones, as the network may; the leader sends them again, or a snapshot.
+   */
+  #isOverflowing(input: RaftInput): boolean {
+    const { stall, logCompaction } = this.#parts;
+    if (stall.cause !== "database" || input.kind !== "message") return false;
+    return input.message.kind === "append" && input.message.entries.length > 0 && logCompaction.isOverLimit;
   }
 
   /**

@@ -308,6 +308,7 @@ export class MemberCore implements CoreLink {
         peers,
         applier,
         installSnapshot,
+        logCompaction,
         milestones,
       },
       ports,

@@ -217,6 +217,21 @@ describe.each(faults)("a follower with a %s", (fault) => {
   });
 });
 
+describe("a follower whose database is stalled", () => {
+  it("accepts a bounded amount of entries, and catches up afterwards", async () => {
+    const { harness, leader, follower } = await withLease(200n, { options: { catchUpBytes: 100_000 } });
+    await breakDisk(harness, follower, "stalled database", leader);
+    await harness.cluster.advance(1500);
+    const { disk } = harness.cluster.machine(follower);
+    const before = disk.writtenBytes;
+    for (let i = 0; i < 50; i++) await harness.must(leader, "KV/Put", { key: "a", value: "x".repeat(10_000) });
+    expect(disk.writtenBytes - before).toBeLessThan(200_000);
+    repair(harness, follower);
+    await harness.level();
+    expect(await hasLock(harness, follower)).toBe(true);
+  });
+});
+
 describe("renewals", () => {
   it("do not wait for unapplied entries that concern other leases", async () => {
     const { harness, leader, follower } = await withLease(200n);

@@ -77,6 +77,11 @@ export class LogCompaction {
     this.#trimmedAt = parts.state.mvcc.applied.index;
   }
 
+  /** True when the log in memory is larger than what is kept for members that lag. */
+  get isOverLimit(): boolean {
+    return this.#parts.log.bytes > this.#catchUpBytes;
+  }
+
   /** Entries up to here are applied. */
   applied(index: LogIndex): void {
     if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#keptBytesMax()) this.#trim(index);

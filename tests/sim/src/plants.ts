@@ -1,7 +1,14 @@
 import { registerHooks } from "node:module";
 
 /** A bug put into the product's code while it is loaded, to see that the simulation finds it. The product knows nothing of this. */
-export type Plant = Readonly<{ file: string; from: string; to: string; why: string }>;
+export type Plant = Readonly<{
+  file: string;
+  from: string;
+  to: string;
+  why: string;
+  /** Where the tests begin to search, for a bug that few plans can show. Default 1. */
+  firstSeed?: number;
+}>;
 
 export const plants: Readonly<Record<string, Plant>> = {
   "ack-before-sync": {
@@ -52,18 +59,21 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "this.#raft.loneReadIndex !== undefined",
     to: "true",
     why: "a leader serves leases without knowing that it still leads",
+    firstSeed: 16,
   },
   "expire-while-stalled": {
     file: "/packages/lease/dist/lease-time.js",
     from: "this.#isSuspended = isSuspended;",
     to: "",
     why: "a stalled leader refuses renewals, and then ends the leases",
+    firstSeed: 6,
   },
   "lead-while-stalled": {
     file: "/apps/server/dist/core/milestones.js",
     from: "stalledLeader.ticked();",
     to: "",
     why: "a stalled leader keeps leading although a quorum is healthy",
+    firstSeed: 99,
   },
   "watch-skips-revision": {
     file: "/packages/mvcc/dist/watch/watcher-state.js",

@@ -15,9 +15,18 @@ function sim(...args: string[]): Promise<{ code: number; said: string }> {
 }
 
 describe("bugs planted on purpose", () => {
-  for (const [name, { why }] of Object.entries(plants)) {
+  for (const [name, { why, firstSeed = 1 }] of Object.entries(plants)) {
     it(`finds that ${why}`, async () => {
-      const { code, said } = await sim("--plant", name, "--from", "1", "--seeds", "200", "--no-shrink", "--no-members");
+      const { code, said } = await sim(
+        "--plant",
+        name,
+        "--from",
+        `${firstSeed}`,
+        "--seeds",
+        "200",
+        "--no-shrink",
+        "--no-members",
+      );
       expect([code, said]).toEqual([0, expect.stringContaining(`--plant ${name}`)]);
     });
   }

@@ -90,11 +90,26 @@ describe("Truth", () => {
 });
 
 describe("LeaseBook", () => {
+  it("accepts a renewal that overlaps a revocation, but none that was sent after it", () => {
+    const leases = new LeaseBook(0);
+    leases.revoked(7n, 2000);
+    leases.renewed(7n, 3, 1999);
+    expect(() => leases.renewed(7n, 3, 2001)).toThrow("ended leases stay ended");
+  });
+
+  it("refuses a renewal whose response arrives after the expiry that it should have prevented", () => {
+    const leases = new LeaseBook(0);
+    leases.renewed(7n, 3, 1000);
+    leases.expired(7n, 4000);
+    expect(() => leases.renewed(7n, 3, 3900)).toThrow("leases never early");
+  });
+
   it("counts on nothing but what was promised, from when it was asked for", () => {
     const leases = new LeaseBook(0);
     leases.renewed(7n, 3, 1000);
     expect(leases.lastEndMs(500)).toBe(4500);
-    leases.expired(7n, 4000);
+    leases.renewed(6n, 3, 1000);
+    leases.expired(6n, 4000);
     leases.renewed(7n, 3, 2000);
     expect(() => leases.expired(7n, 4500)).toThrow("promised until 4999");
     leases.renewed(7n, 3, 1500); // an answer that came late

@@ -64,13 +64,14 @@ export class LeaseWork {
   revokeAndRenew(at: MemberId): void {
     const world = this.#world;
     const id = this.#nextId++;
-    this.grant(at, id, 5, () => {
-      const renewAt = world.pick(world.random.integer(0, 59));
-      this.keepAlive(renewAt, id, (renewed) => {
+    const renew = (): void => {
+      this.keepAlive(world.pick(world.random.integer(0, 59)), id, (renewed) => {
         if (renewed === 0) this.#book.seenGone(id, world.nowMs());
         this.#revoke(at, id);
       });
-    });
+    };
+    // Some renewals come late, so that the leader may have changed since the grant.
+    this.grant(at, id, 5, () => world.cluster.clock.after(world.random.pick([0, 0, 3500]), renew));
   }
 
   #revoke(at: MemberId, id: bigint): void {

@@ -45,7 +45,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   "lease-cut-short": {
     file: "/apps/server/dist/core/lease/lease-expiry.js",
     from: "promote(this.#clock.monotonicMs(), extendMs)",
-    to: "promote(this.#clock.monotonicMs() - 4000, 0)",
+    to: "promote(this.#clock.monotonicMs(), -4000)",
     why: "a new leader counts the time of leases from before it led",
   },
   "renew-before-apply": {

@@ -61,6 +61,7 @@ export const floors = {
   "apps/server/src": [
     "main.ts",
     "index.ts",
+    "embed",
     "compose.ts",
     "proxy",
     "proxy/pages",

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
 import { licencesOf } from "../../../scripts/bundler/licences.ts";
 import { sqliteAddon } from "../dist/process/native-addons.js";
+import { embedTypes } from "./embed-types.ts";
 import { placesOf } from "./places-of.mjs";
 
 const beside = (name, file) => fileURLToPath(new URL(file, import.meta.resolve(name)));
@@ -45,6 +46,7 @@ const leftOut = 'module.exports = class { constructor() { throw new Error("left 
 const input = {
   input: {
     daemon: `${root}dist/main.js`,
+    embedded: `${root}dist/embed/member-thread.js`,
     ...threads,
   },
   plugins: [
@@ -75,7 +77,7 @@ const input = {
 const parts = await bundle(input, {
   dir: directory,
   // What V8 has compiled of a file is found by its name, which therefore changes with the text.
-  entryFileNames: ({ name }) => (name === "daemon" ? "[name]-[hash].js" : "[name].js"),
+  entryFileNames: ({ name }) => (name in threads ? "[name].js" : "[name]-[hash].js"),
   chunkFileNames: "[name]-[hash].js",
   sourcemap: true,
   cleanDir: true,
@@ -86,7 +88,18 @@ const loaderParts = await bundle(
   { input: { program: `${root}dist/process/run-bundled.js` }, treeshake: { moduleSideEffects: false } },
   { dir: directory, sourcemap: true },
 );
-const output = [...parts, ...loaderParts];
+
+// What `import "quorate"` loads, and what begins the thread of a member that it starts.
+const embedded = parts.find(({ name, isEntry }) => isEntry && name === "embedded");
+const embedParts = [
+  ...(await bundle({ input: `${root}dist/embed/index.js` }, { dir: directory, entryFileNames: "embed.cjs" })),
+  ...(await bundle(
+    { input: { "embed-thread": `${root}dist/embed/run-thread.js` }, treeshake: { moduleSideEffects: false } },
+    { dir: directory, footer: `exports.runMemberThread("${embedded.fileName}");` },
+  )),
+];
+writeFileSync(`${directory}/embed.d.cts`, embedTypes());
+const output = [...parts, ...loaderParts, ...embedParts];
 
 const daemon = output.find(({ name, isEntry }) => isEntry && name === "daemon");
 const main = `// The size of the heap is set by now. V8 takes no code that was compiled with other flags, Node's own included, so the flag is taken back.

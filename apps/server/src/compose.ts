@@ -61,7 +61,19 @@ import type { Prepared } from "./process/prepare-start.js";
 import { FrontThreads } from "./threads/front-threads.js";
 
 /** The world of a member that a process does not pass on by itself. */
-export type ComposePorts = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessView }>;
+export type ComposePorts = Readonly<{
+  clock: Clock;
+  random: Random;
+  turn: Turn;
+  wait: Wait;
+  process: ProcessView;
+  /** The process is an application's, so its memory is left alone. */
+  sharesProcess?: boolean;
+  /** Absent: `createPeerNetwork`. */
+  createNetwork?: typeof createPeerNetwork;
+  /** Awaited before the client ports open, and again when a member that opened them without a quorum is ready. */
+  beforeServing?: (member: Member) => Promise<void>;
+}>;
 
 const storageVersion = "3.7.0";
 /** The oldest server that this one can be in a cluster with. */
@@ -211,6 +223,7 @@ class ServingMember implements RunningMember {
     const { config, life } = this.#context;
     const isChecked = config.checksDataAtStart && !this.#isEnding;
     const differing = isChecked ? await member.core.corruptionCheck.findDifferences() : [];
+    if (differing.length === 0 && !this.#isEnding) await this.#ports.beforeServing?.(member);
     if (this.#isEnding || this.#isReady) return;
     if (differing.length > 0) {
       await this.close();
@@ -223,10 +236,12 @@ class ServingMember implements RunningMember {
     this.#isReady = true;
     this.#checkPeerUrls(member);
     for (const plan of config.clientListeners) life.servingClients(plan);
-    this.#spareMemory = new SpareMemory(
-      this.#ports,
-      ownMemory(() => member.state.mvcc.releasePages()),
-    );
+    if (this.#ports.sharesProcess !== true) {
+      this.#spareMemory = new SpareMemory(
+        this.#ports,
+        ownMemory(() => member.state.mvcc.releasePages()),
+      );
+    }
     this.#tellReady();
   }
 
@@ -262,7 +277,7 @@ class ServingMember implements RunningMember {
 
   #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>): GrpcPeerNetwork {
     const { config, logger, metrics } = this.#context;
-    const network = createPeerNetwork(
+    const network = (this.#ports.createNetwork ?? createPeerNetwork)(
       {
         self: self.member,
         cluster: self.cluster,

@@ -12,9 +12,10 @@ import {
   type Tracing,
 } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
+import type { LogLine } from "../config/log-line.js";
 import type { LogSettings } from "../config/log-settings.js";
 import { withoutSecrets } from "../config/secrets.js";
-import { type ConfigExit, type ConfigInput, readConfig } from "../config/read-config.js";
+import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../config/read-config.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "./data-directory.js";
@@ -48,6 +49,8 @@ export type ProcessWorld = ConfigInput &
     writeError: (text: string) => void;
     /** Says what to do with an error that nobody caught. */
     onUncaught: (run: (error: Error) => void) => void;
+    /** Gets the lines that say why the member is about to end, wherever its log goes. */
+    onFailure?: (lines: readonly LogLine[]) => void;
     /** Ends a process in which nothing else runs yet. */
     exit: (code: number) => void;
     /** Ends the process at once, whatever its threads do. */
@@ -87,7 +90,11 @@ const stopMarginMs = 2000;
 /** Runs a member from its settings to its end. Returns when it serves, or has failed to. */
 export async function runDaemon(world: ProcessWorld, start: StartMember): Promise<void> {
   const result = readConfig(world);
-  if (result.kind === "exit") return leave(world, result);
+  return result.kind === "exit" ? leave(world, result) : runConfigured(world, result, start);
+}
+
+/** The same for settings that have been read. */
+export async function runConfigured(world: ProcessWorld, result: ConfigRun, start: StartMember): Promise<void> {
   const { config } = result;
   // Around the start and the end of a member, a line must be written before the process goes on.
   let isServing = (): boolean => false;
@@ -97,8 +104,8 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
   logger.info("Running: ", { args: withoutSecrets(world.argv) });
   world.onUncaught((error) => crash(world, { logger, config }, error));
   const directory = identifyDataDirectory(config.dataDir);
+  if (directory.kind === "failure") return fail(world, logger, directory);
   writeLines(logger, directory.lines);
-  if (directory.kind === "failure") return fail(world, logger, { ...directory, lines: [] });
   const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing);
   const metrics = createDaemonMetrics(config, world.runtime.version);
   const sent = config.metrics.export;
@@ -151,12 +158,14 @@ function openLogger(log: LogSettings, world: ProcessWorld, isDeferred?: () => bo
         : `can't find journal (${error.cause === undefined ? fault.reason : reasonOf(error.cause)})`;
     const logger = createLogger({ level: "info", format: "json", outputs: ["default"] }, world);
     logger.warn("failed to verify flags", { error: reason });
+    world.onFailure?.([{ level: "warn", message: "failed to verify flags", fields: { error: reason } }]);
     world.exit(exitCodes.start);
     return undefined;
   }
 }
 
 function fail(world: ProcessWorld, logger: AppLogger, failure: StartFailure): void {
+  world.onFailure?.(failure.lines);
   writeLines(logger, failure.lines);
   logger.close();
   if (failure.stderr !== "") world.writeError(failure.stderr);
@@ -178,7 +187,9 @@ function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logg
   if (error instanceof CodedError && error.fault.code === "raft/log-lost") {
     return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
   }
-  logger.panic("member cannot go on", { ...explanation, cause: String(error.cause ?? ""), stack: error.stack });
+  const fields = { ...explanation, cause: String(error.cause ?? ""), stack: error.stack };
+  world.onFailure?.([{ level: "panic", message: "member cannot go on", fields }]);
+  logger.panic("member cannot go on", fields);
   logger.close();
   world.writeError(`panic: ${error.message}\n`);
   world.end(exitCodes.panic);

@@ -19,20 +19,7 @@ export function realProcess(): ProcessWorld {
   return {
     argv: process.argv.slice(2),
     environment: process.env,
-    readFile: (path) => readFileSync(path),
-    runtime: {
-      version: process.version,
-      platform: platform(),
-      architecture: arch(),
-      processors: availableParallelism(),
-    },
-    defaultHost: findDefaultHost(),
-    clock: new RealClock(),
-    askPeer,
-    resolve: lookUpAddresses,
-    resolveService: lookUpService,
-    // Few members need it, and it takes as long to load as a tenth of a start.
-    openRegistry: async (settings) => (await import("./registry-client.js")).openRegistry(settings),
+    ...realMachine(),
     journal: { open: openJournalSocket, identifier: process.env.QUORATE_PROGRAM ?? "quorate" },
     signals: {
       pid: process.pid,
@@ -57,6 +44,29 @@ export function realProcess(): ProcessWorld {
     },
     exit: (code) => process.exit(code),
     end: endAtOnce,
+  };
+}
+
+/** Files, clock and network: what is the same for a daemon and for an embedded member. */
+export function realMachine(): Pick<
+  ProcessWorld,
+  "readFile" | "runtime" | "defaultHost" | "clock" | "askPeer" | "resolve" | "resolveService" | "openRegistry"
+> {
+  return {
+    readFile: (path) => readFileSync(path),
+    runtime: {
+      version: process.version,
+      platform: platform(),
+      architecture: arch(),
+      processors: availableParallelism(),
+    },
+    defaultHost: findDefaultHost(),
+    clock: new RealClock(),
+    askPeer,
+    resolve: lookUpAddresses,
+    resolveService: lookUpService,
+    // Few members need it, and it takes as long to load as a tenth of a start.
+    openRegistry: async (settings) => (await import("./registry-client.js")).openRegistry(settings),
   };
 }
 

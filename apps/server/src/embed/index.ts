@@ -1,0 +1,64 @@
+// What `import "quorate"` gives. This side loads nothing of the server: that runs in each member's thread.
+import { join } from "node:path";
+import type { Cluster, ClusterOptions, Member, MemberOptions } from "./api.js";
+import { readPeerUrls, writePeerUrls } from "./cluster-directory.js";
+import { EmbeddedCluster } from "./embedded-cluster.js";
+import { EmbeddedMember } from "./embedded-member.js";
+import { initialClusterOf } from "./member-place.js";
+
+/**
+ * Starts a member and resolves when it serves clients. By default it has free ports on 127.0.0.1
+ * and a temporary directory, and logs nothing.
+ */
+export async function startMember(options: MemberOptions = {}): Promise<Member> {
+  checkNode();
+  const member = await EmbeddedMember.place(options);
+  try {
+    await member.start();
+    return member;
+  } catch (error) {
+    await member.stop();
+    throw error;
+  }
+}
+
+/** Starts the members of one cluster, and resolves when all of them serve clients and follow one leader. */
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  checkNode();
+  const { size = 3, member: optionsOf, ...common } = options;
+  if (!Number.isInteger(size) || size < 1) throw new RangeError(`size must be a positive integer, not ${size}`);
+  const root = common.dataDir ? String(common.dataDir) : undefined;
+  const known = root === undefined ? undefined : await readPeerUrls(root);
+  if (known !== undefined && known.length !== size) {
+    throw new RangeError(`${root} holds a cluster of ${known.length} members, not ${size}`);
+  }
+  const members: EmbeddedMember[] = [];
+  try {
+    for (let index = 0; index < size; index++) {
+      const name = `member-${index}`;
+      const below = (directory: unknown): string | undefined => (directory ? join(String(directory), name) : undefined);
+      const own = { name, dataDir: below(root), walDir: below(common.walDir) };
+      const listenPeerUrls = known?.[index] ?? common.listenPeerUrls;
+      members.push(await EmbeddedMember.place({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
+    }
+    await Promise.all(members.map((member) => member.start(initialClusterOf(members))));
+    if (root !== undefined && known === undefined)
+      await writePeerUrls(
+        root,
+        members.map(({ peerUrls }) => peerUrls),
+      );
+    const cluster = new EmbeddedCluster(members);
+    await cluster.leader();
+    return cluster;
+  } catch (error) {
+    await Promise.all(members.map((member) => member.kill().then(() => member.stop())));
+    throw error;
+  }
+}
+
+/** An older Node crashes in the SQLite addon, and would take the application with it. */
+function checkNode(): void {
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  if (major >= 24 || (major === 22 && minor >= 15)) return;
+  throw new Error(`quorate needs Node 22.15 or later in the 22 line, or 24 and later; this is ${process.version}`);
+}

@@ -1,0 +1,104 @@
+// The thread of an embedded member: the daemon, with this thread in the place of its process.
+import { type MessagePort, parentPort, workerData } from "node:worker_threads";
+import { RealClock } from "@quorate/common";
+import { memberStarter } from "../compose.js";
+import type { LogLine } from "../config/log-line.js";
+import { readConfig } from "../config/read-config.js";
+import type { Member } from "../member/member.js";
+import { RealRandom } from "../ports/real-random.js";
+import { realTurn } from "../ports/turn.js";
+import { type ProcessWorld, runConfigured, type StartMember } from "../process/daemon.js";
+import { realMachine, realProcessView, realWait } from "../process/real-process.js";
+import { enableAuth } from "./enable-auth.js";
+import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
+import { Partition } from "./partition.js";
+import { flagsOf } from "./setting-options.js";
+
+const host = parentPort as MessagePort;
+const { settings, rootPassword, unreachable } = workerData as ThreadData;
+const partition = new Partition(unreachable);
+const ports = { clock: new RealClock(), random: new RealRandom(), turn: realTurn, wait: realWait };
+let member: Member | undefined;
+let failure: ThreadFailure | undefined;
+let stop = (): void => end(undefined);
+
+function tell(message: FromThread): void {
+  host.postMessage(message);
+}
+
+/** Blocks until the application's thread terminates this one: after a failed sync nothing may be acknowledged. */
+function end(cause: ThreadFailure | undefined): never {
+  tell({ kind: "ended", failure: cause });
+  for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+}
+
+/** The cause and the advice in the last lines that the daemon logs. */
+function failureOf(lines: readonly LogLine[], stderr = ""): ThreadFailure {
+  const line = lines.findLast(({ fields }) => fields?.error !== undefined) ?? lines.at(-1);
+  const cause = stderr.split("\n")[0] || String(line?.fields?.error ?? line?.message);
+  const { advice, stack } = lines.at(-1)?.fields ?? {};
+  return { reason: advice === undefined ? cause : `${cause}. ${advice}`, stack: stack as string | undefined };
+}
+
+function viewOf({ core, state }: Member): RaftView {
+  return { leader: core.facts().leader, voters: state.membership.list().filter(({ isLearner }) => !isLearner).length };
+}
+
+function threadWorld(argv: readonly string[]): ProcessWorld {
+  const removed = { reason: "the member has been permanently removed from the cluster", isRemoved: true };
+  return {
+    ...realMachine(),
+    argv,
+    environment: {},
+    defersLog: true,
+    // A request to stop takes the path of SIGTERM, with its deadline.
+    signals: {
+      pid: 0,
+      outlivesTerminal: false,
+      on: (signal, run) => {
+        if (signal === "SIGTERM") stop = run;
+      },
+      off: () => {},
+      raise: () => end(undefined),
+      end: () => end(undefined),
+    },
+    // A worker has its own `process` object: these listeners see only the errors of this thread.
+    onUncaught: (run) => {
+      process.on("uncaughtException", run);
+      process.on("unhandledRejection", (reason) => run(reason instanceof Error ? reason : new Error(String(reason))));
+    },
+    onFailure: (lines) => {
+      failure ??= failureOf(lines);
+    },
+    writeOut: () => {},
+    writeError: () => {},
+    exit: () => end(failure),
+    // The only end without a failure or a signal is the removal from the cluster.
+    end: () => end(failure ?? removed),
+  };
+}
+
+const start: StartMember = (context) =>
+  memberStarter({
+    ...ports,
+    process: { ...realProcessView, argv: [] },
+    sharesProcess: true,
+    createNetwork: partition.createNetwork,
+    beforeServing: async (serving) => {
+      if (member !== undefined) return;
+      if (rootPassword !== undefined) await enableAuth(serving, rootPassword, { ...ports, logger: context.logger });
+      member = serving;
+      tell({ kind: "serving", id: serving.id });
+    },
+  })(context);
+
+host.on("message", (message: ToThread) => {
+  if (message.kind === "stop") return stop();
+  if (message.kind === "partition") partition.set(message.unreachable);
+  tell({ kind: "view", view: member && viewOf(member) });
+});
+
+const flags = flagsOf(settings);
+const world = threadWorld(typeof flags === "string" ? end({ reason: flags }) : flags);
+const result = readConfig(world);
+void runConfigured(world, result.kind === "exit" ? end(failureOf(result.lines, result.stderr)) : result, start);

@@ -1,0 +1,26 @@
+import type { SettingOptions } from "./setting-options.js";
+
+/** What the thread of a member is started with. */
+export type ThreadData = Readonly<{
+  settings: SettingOptions;
+  rootPassword: string | undefined;
+  /** Peer URLs that the member cannot reach. */
+  unreachable: readonly string[];
+}>;
+
+/** A member's view of its cluster. */
+export type RaftView = Readonly<{ leader: bigint | undefined; voters: number }>;
+
+/** From the application's thread. Each but `stop` gets one `view` in response, in order. */
+export type ToThread =
+  | Readonly<{ kind: "stop" }>
+  | Readonly<{ kind: "view" }>
+  | Readonly<{ kind: "partition"; unreachable: readonly string[] }>;
+
+/** From the member's thread. After `ended` it runs no more code, and waits to be terminated. */
+export type FromThread =
+  | Readonly<{ kind: "serving"; id: bigint }>
+  | Readonly<{ kind: "view"; view: RaftView | undefined }>
+  | Readonly<{ kind: "ended"; failure: ThreadFailure | undefined }>;
+
+export type ThreadFailure = Readonly<{ reason: string; stack?: string | undefined; isRemoved?: boolean }>;

@@ -1,0 +1,20 @@
+import { explainAddonFailure } from "@quorate/common";
+import { consoleDirectory } from "../ports/console-files.js";
+import { holdInstalledFiles } from "../ports/installation.js";
+import { openBundle } from "../process/bundle-loader.js";
+import { sqliteAddon } from "../process/native-addons.js";
+
+/**
+ * Runs the bundled `member-thread.ts` in this thread. The build writes the line that calls this.
+ * Unlike the daemon's `runBundled`, it changes nothing that other threads share.
+ */
+export function runMemberThread(file: string): void {
+  const directory = import.meta.dirname;
+  const { code, outside } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));
+  try {
+    outside(sqliteAddon);
+  } catch (error) {
+    throw new Error(explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`);
+  }
+  code.run(file);
+}

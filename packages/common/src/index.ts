@@ -6,6 +6,8 @@ export { compareBytes, equalBytes, prefixEnd } from "./bytes.js";
 export type { Clock, Random, Timer } from "./clock.js";
 export { CodedError, type CodedFault, describeFault } from "./coded-error.js";
 export type { Disk, DiskFile } from "./disk.js";
+export { RealRandom } from "./real-random.js";
+export { withDefaultPorts } from "./default-ports.js";
 export { isNoSpace } from "./no-space.js";
 export {
   formatGoBytes,

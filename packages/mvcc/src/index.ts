@@ -1,5 +1,15 @@
 export type { CopyProgram, CopyRequest } from "./body/copy.js";
 export { lowerThreadPriority } from "./body/thread-priority.js";
+export {
+  type DecodedEvent,
+  type DecodedRange,
+  decodeChange,
+  decodeEvents,
+  decodeRecord,
+  type KeyValue,
+  readKey,
+  readRange,
+} from "./decoded.js";
 export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./inspect-database.js";
 export { type KeyRange, keyRangeFromWire } from "./key-range.js";
 export { arrangeRecords, recordsNeeded } from "./range.js";

@@ -1,3 +1,4 @@
+import { withDefaultPorts } from "@quorate/common";
 import { Backups } from "./backup.js";
 import { failureFault } from "./body/failures.js";
 import { BlockFile, blockFileBytesMax } from "./block-file.js";
@@ -17,9 +18,11 @@ const mebibyte = 1024 * 1024;
 
 /**
  * Opens the store, or makes a new one. Reads a few thousand rows whatever the number of keys.
+ * @param given ports that are left out are the machine's; the default `fatal` ends the process.
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path.
  */
-export function openMvcc(options: MvccOptions, ports: MvccPorts): Mvcc {
+export function openMvcc(options: MvccOptions, given: Partial<MvccPorts> = {}): Mvcc {
+  const ports = withDefaultPorts(given);
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);
   const backups = new Backups({ path, usesThread: options.storeThread !== false, telemetry, clock: ports.clock });

@@ -1,25 +1,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { type LogIndex, type Revision, silentLogger, silentMeter, type Term } from "@quorate/common";
-import { keyRangeFromWire, type MvccPorts, openMvcc } from "../src/index.js";
+import type { LogIndex, Revision, Term } from "@quorate/common";
+import { decodeChange, keyRangeFromWire, openMvcc, readKey, readRange } from "../src/index.js";
 
 const directory = mkdtempSync(`${tmpdir()}/store-`);
-const clock = {
-  monotonicMs: () => performance.now(),
-  wallMs: () => Date.now(),
-  after: (delayMs: number, run: () => void) => {
-    const timer = setTimeout(run, delayMs);
-    return { cancel: () => clearTimeout(timer) };
-  },
-};
-const fatal = (error: Error): void => {
-  console.error(error);
-  process.exit(1); // the log has everything: a restart begins at `applied`
-};
-const ports: MvccPorts = { clock, logger: silentLogger, meter: silentMeter, fatal };
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const text = (bytes?: Uint8Array): string => new TextDecoder().decode(bytes);
 
-const store = openMvcc({ path: `${directory}/db` }, ports);
+const store = openMvcc({ path: `${directory}/db` });
 let index = store.applied.index as number;
 const nextEntry = () => ({ index: ++index as LogIndex, term: 1 as Term });
 
@@ -34,17 +22,11 @@ const second = store.begin(nextEntry());
 second.deleteRange(keyRangeFromWire(bytes("fruit/pear"), bytes("")), { wantPrevious: false });
 second.commit();
 
-// Records are encoded mvccpb.KeyValue messages, ready to be put into a reply.
 const fruit = keyRangeFromWire(bytes("fruit/"), bytes("fruit0"));
-console.log("now", store.range({ range: fruit, limit: 10 }).count);
-console.log("before", store.range({ range: fruit, revision: 2 as Revision }).count);
-console.log(
-  "since",
-  store
-    .history(2 as Revision, { revisionsMax: 10, bytesMax: 1e6 })
-    .changes.map((change) => change.kind)
-    .join(),
-);
+console.log("now", readRange(store, { range: fruit, limit: 10 }).count);
+console.log("before", text(readKey(store, bytes("fruit/pear"), 2 as Revision)?.value));
+const events = store.history(2 as Revision, { revisionsMax: 10, bytesMax: 1e6 }).changes.map(decodeChange);
+console.log("since", events.map((event) => `${event.kind} ${text(event.key)}`).join());
 
 await store.checkpoint(); // up to here the log may be dropped
 console.log("durable", store.durable.index);

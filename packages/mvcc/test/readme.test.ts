@@ -12,8 +12,8 @@ it("the example in the README is the one that is compiled and run here", async (
   expect(log.mock.calls).toEqual([
     ["revision", 2, "changes", 2],
     ["now", 1],
-    ["before", 2],
-    ["since", "put,put,delete"],
+    ["before", "green"],
+    ["since", "put fruit/apple,put fruit/pear,delete fruit/pear"],
     ["durable", 2],
   ]);
 });

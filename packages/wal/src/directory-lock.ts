@@ -1,5 +1,5 @@
 import { chmodSync } from "node:fs";
-import type { Clock, Logger } from "@quorate/common";
+import { type Clock, type Logger, withDefaultPorts } from "@quorate/common";
 import Database from "better-sqlite3";
 import { WalError } from "./wal-error.js";
 
@@ -33,9 +33,10 @@ export type LockOptions = Readonly<{
  */
 export function lockDirectory(
   directory: string,
-  ports: { clock: Clock; logger: Logger },
+  given: { clock?: Clock; logger?: Logger } = {},
   options: LockOptions = {},
 ): Promise<DirectoryLock> {
+  const ports = withDefaultPorts(given);
   const path = `${directory}/${lockFileName}`;
   const { signal } = options;
   const startedMs = ports.clock.monotonicMs();

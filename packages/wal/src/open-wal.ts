@@ -1,6 +1,5 @@
-import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
-import { assert, type Disk, type DiskFile, type LogIndex } from "@quorate/common";
+import { assert, type Disk, type DiskFile, type LogIndex, RealRandom, withDefaultPorts } from "@quorate/common";
 import { logSpaceChange, noSpaceRetryMs } from "./disk-space.js";
 import { encodeSegmentHeader, putBatchHead, segmentHeaderBytes, segmentName } from "./format.js";
 import { InlineWal } from "./inline-wal.js";
@@ -23,11 +22,15 @@ const defaultPendingBytesMax = 256 * 1024 * 1024;
 /**
  * Opens the log in a directory, or makes one. A batch that was torn off at its end is cut away; everything that is returned has been
  * written anew where that was in doubt, and synced, so that it cannot be lost after it was acted on.
+ * @param given ports that are left out are the machine's; the default `fatal` ends the process.
  * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/no-space", "wal/io".
  */
-export async function openWal(options: WalOptions, ports: WalPorts): Promise<{ wal: Wal; recovered: Recovered }> {
-  const disk = options.thread === true ? new RealDisk() : ports.disk;
-  assert(disk !== undefined, "a log without its own thread is given a disk");
+export async function openWal(
+  options: WalOptions,
+  given: Partial<WalPorts> = {},
+): Promise<{ wal: Wal; recovered: Recovered }> {
+  const ports = withDefaultPorts(given);
+  const disk = options.thread === true ? new RealDisk() : (ports.disk ?? new RealDisk());
   const { directory, metadata } = options;
   const settings = {
     directory,
@@ -37,7 +40,7 @@ export async function openWal(options: WalOptions, ports: WalPorts): Promise<{ w
     fillAhead: options.thread === true,
     pendingBytesMax: options.pendingBytesMax ?? defaultPendingBytesMax,
   };
-  const drawn = ports.random?.integer(0, 0xffffffff) ?? randomBytes(4).readUInt32LE();
+  const drawn = drawSalt(ports);
   const reading = readLog({ directory, isWhole: options.isWhole }, { disk, logger: ports.logger });
   const opened =
     reading === undefined
@@ -52,6 +55,10 @@ export async function openWal(options: WalOptions, ports: WalPorts): Promise<{ w
     repairedBytes: reading?.torn?.bytes ?? 0,
   };
   return { wal: start(settings, ports, disk, opened), recovered };
+}
+
+function drawSalt({ random = new RealRandom() }: WalPorts): number {
+  return random.integer(0, 0xffffffff);
 }
 
 type Opened = { tail: LogTail; file: DiskFile };
@@ -70,7 +77,7 @@ function start(
     file.close(); // The thread opens it again.
     return new ThreadedWal(settings, { tail, spaceUpTo }, { ...ports, instruments });
   }
-  const randomUint32 = (): number => ports.random?.integer(0, 0xffffffff) ?? randomBytes(4).readUInt32LE();
+  const randomUint32 = (): number => drawSalt(ports);
   const failed = (error: Error): void => {
     wal.fail();
     ports.fatal(error);

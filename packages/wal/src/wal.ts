@@ -63,7 +63,7 @@ export type WalOptions = Readonly<{
 }>;
 
 export type WalPorts = Readonly<{
-  /** Needed unless the log has its own thread. */
+  /** Not used by a log with its own thread. Default: the machine's disk. */
   disk?: Disk | undefined;
   clock: Clock;
   logger: Logger;

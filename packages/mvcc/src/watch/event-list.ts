@@ -5,9 +5,9 @@ import type { WatchBatch } from "./watch-types.js";
 
 // Tags of etcdserverpb.WatchResponse.events (11) and of mvccpb.Event.
 const eventsTag = 0x5a;
-const typeTag = 0x08;
-const kvTag = 0x12;
-const prevKvTag = 0x1a;
+export const typeTag = 0x08;
+export const kvTag = 0x12;
+export const prevKvTag = 0x1a;
 const deleteType = 1;
 
 /** One change on its way to watchers. Encoded when the first watcher wants it, once with and once without the previous record. */

@@ -1,9 +1,9 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, RealRandom } from "@quorate/common";
 import { emptyConfState, type Envelope, MemoryLog, RaftNode, type Ready } from "../src/index.js";
 
 const ids = [1n, 2n, 3n] as MemberId[];
 const confState = { ...emptyConfState, voters: ids };
-const random = { integer: (min: number) => min }; // a real one draws evenly from min to max
+const random = new RealRandom(); // members must draw different election timeouts
 const inbox: Envelope[] = [];
 
 const members = ids.map((id) => {

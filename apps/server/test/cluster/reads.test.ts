@@ -212,7 +212,8 @@ describe("serializable reads at a revision that another member has told", () => 
     const call = harness.begin(behind, "KV/Range", { ...range, revision });
     harness.cluster.enter(behind, () => call.cancel());
     await harness.cluster.advance(2000);
-    expect(call.ends).toBe(0);
+    // It is ended once, without a response, which frees its place among the streams of its connection.
+    expect([call.message, call.status?.message, call.ends]).toEqual([undefined, "context canceled", 1]);
   });
 });
 

@@ -1,4 +1,5 @@
-import { afterEach, describe, expect, it } from "vitest";
+import Database from "better-sqlite3";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Body, BodyJob, BodyResult } from "../../src/body/jobs.js";
 import { openThreadBody } from "../../src/body/thread-body.js";
 import { openMvcc } from "../../src/index.js";
@@ -17,11 +18,20 @@ async function run(body: Body, job: BodyJob): Promise<{ isAtOnce: boolean; resul
   return ran;
 }
 
+/** Like the store, it keeps a reader open: SQLite would delete its log when the body changes threads. */
+function openBody(): { body: Body; failures: Error[] } {
+  const settings = { path: `${scratchDirectory()}/db`, pageBytes: 4096, cacheBytes: 1 << 20 };
+  const failures: Error[] = [];
+  const body = openThreadBody(settings, { fatal: (error) => failures.push(error) });
+  const reader = new Database(settings.path, { readonly: true });
+  reader.pragma("schema_version");
+  onTestFinished(() => void reader.close());
+  return { body, failures };
+}
+
 describe("openThreadBody", () => {
   it("runs no job in the caller's thread, however small", async () => {
-    const settings = { path: `${scratchDirectory()}/db`, pageBytes: 4096, cacheBytes: 1 << 20 };
-    const failures: Error[] = [];
-    const body = openThreadBody(settings, { fatal: (error) => failures.push(error) });
+    const { body, failures } = openBody();
     const checkpoint: BodyJob = { kind: "checkpoint" };
     expect(await run(body, checkpoint)).toMatchObject({ isAtOnce: false, result: { isComplete: true } });
     expect(await run(body, { kind: "release-pages" })).toMatchObject({ isAtOnce: false });
@@ -33,9 +43,7 @@ describe("openThreadBody", () => {
   });
 
   it("can be closed while its thread starts", async () => {
-    const settings = { path: `${scratchDirectory()}/db`, pageBytes: 4096, cacheBytes: 1 << 20 };
-    const failures: Error[] = [];
-    const body = openThreadBody(settings, { fatal: (error) => failures.push(error) });
+    const { body, failures } = openBody();
     body.run(
       { kind: "vacuum", pages: 1 },
       () => {},

@@ -11,7 +11,7 @@ import { badArguments } from "./message-forms.js";
 const flags = {
   after: { kind: "string", help: "go on behind this request, the last one of the list before" },
   failed: { kind: "bool", help: "only requests that failed" },
-  limit: { kind: "int", default: 20n, help: "most requests to list" },
+  limit: { kind: "uint", default: 20n, help: "most requests to list" },
   method: { kind: "string", help: "only this method, as etcdserverpb.KV/Put" },
   "min-duration": { kind: "duration", help: "only requests that took at least this long" },
   newest: { kind: "bool", help: "the newest first, not the slowest" },

@@ -1,3 +1,7 @@
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-export default sharedConfig({ fileParallelism: false, setupFiles: ["test/end-members.ts"] });
+export default sharedConfig({
+  long: ["test/crash-loop.test.ts"],
+  fileParallelism: false,
+  setupFiles: ["test/end-members.ts"],
+});

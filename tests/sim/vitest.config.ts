@@ -1,3 +1,3 @@
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-export default sharedConfig({ fileParallelism: false });
+export default sharedConfig({ long: ["test/{plants,found,shrink}.test.ts"], fileParallelism: false });

@@ -9,21 +9,27 @@ import {
   type Tracer,
   trace,
 } from "@opentelemetry/api";
+import { RpcConventions } from "@quorate/common";
 import type { ClientError } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 
 /** The span of one call, and the headers that make the member's spans its children. */
 export type TracedCall = { readonly span: Span; readonly headers: ReadonlyMap<string, string> };
 
+const conventions = new RpcConventions(globalThis.process?.env ?? {});
+
 const setter = { set: (carrier: Map<string, string>, name: string, value: string) => carrier.set(name, value) };
 
-/** Starts the span of a call under the caller's active one. Conventions: OpenTelemetry's for RPC clients. */
+/** Starts the span of a call under the caller's active one. Conventions: OpenTelemetry's for RPC and database clients. */
 export function startCall(tracer: Tracer, path: string): TracedCall {
   const [, service = "", method = ""] = path.split("/");
   const parent = context.active();
   const span = tracer.startSpan(
     `${service}/${method}`,
-    { kind: SpanKind.CLIENT, attributes: { "rpc.system": "grpc", "rpc.service": service, "rpc.method": method } },
+    {
+      kind: SpanKind.CLIENT,
+      attributes: { ...conventions.call(service, method), "db.system.name": "etcd", "db.operation.name": method },
+    },
     parent,
   );
   return { span, headers: headersOf(trace.setSpan(parent, span)) };
@@ -54,9 +60,10 @@ export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): v
 
 /** Ends the span. A refusal is named and is no failure of the span; a broken connection or a lost answer is. */
 export function endCall(span: Span, error: ClientError | undefined): void {
-  if (error === undefined) span.setAttribute("rpc.grpc.status_code", 0);
+  if (error === undefined) span.setAttributes(conventions.status(0));
   else {
-    if (error.status !== undefined) span.setAttribute("rpc.grpc.status_code", error.status);
+    if (error.status !== undefined)
+      span.setAttributes({ ...conventions.status(error.status), "db.response.status_code": String(error.status) });
     span.setAttribute("error.type", error.code);
     if (error.mayHaveRun || error.code === "client/unreachable") {
       span.setStatus({ code: SpanStatusCode.ERROR, message: error.message });

@@ -54,6 +54,10 @@ describe("a call's span", () => {
       name: "etcdserverpb.KV/Put",
       kind: 2,
       attributes: {
+        "db.system.name": "etcd",
+        "db.operation.name": "Put",
+        "rpc.system.name": "grpc",
+        "rpc.status_code": "OK",
         "rpc.system": "grpc",
         "rpc.service": "etcdserverpb.KV",
         "rpc.method": "Put",

@@ -79,6 +79,8 @@ export {
 } from "./tls-files.js";
 export { RealClock } from "./real-clock.js";
 export { ByteSlab } from "./byte-slab.js";
+export { RpcConventions } from "./rpc-conventions.js";
+export type { SamplingTracer } from "./sampling-tracer.js";
 export { grpcCodes } from "./grpc-codes.js";
 export { varintLength, writeVarint } from "./varint.js";
 export { free, giveAway } from "./spent-memory.js";

@@ -1,20 +1,12 @@
-import process from "node:process";
 import { ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
-import { W3CTraceContextPropagator } from "@opentelemetry/core";
-import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-grpc";
-import { resourceFromAttributes } from "@opentelemetry/resources";
-import {
-  AlwaysOffSampler,
-  BatchSpanProcessor,
-  ParentBasedSampler,
-  type Sampler,
-  TraceIdRatioBasedSampler,
-  TracerProvider,
-} from "@opentelemetry/sdk-trace";
-import { prepareCollectorUrl } from "./collector-url.js";
+import { getNumberFromEnv, W3CTraceContextPropagator } from "@opentelemetry/core";
+import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
+import type { Logger } from "@quorate/common";
+import { serviceResource } from "./service-resource.js";
+import { openSpanExporter } from "./span-exporter.js";
+import { TraceSampler } from "./trace-sampler.js";
 import type { Tracing, TracingOptions } from "./tracing.js";
 
-const million = 1_000_000;
 /** Spans that wait for the collector; more are dropped. */
 const queueMax = 8192;
 const batchMax = 512;
@@ -26,28 +18,24 @@ type HeaderSource = (name: string) => string | undefined;
 const headers: TextMapGetter<HeaderSource> = { get: (source, name) => source(name), keys: () => [] };
 
 /** The part of tracing that needs the exporter; `startTracing` loads it. */
-export function startExport(options: TracingOptions): Tracing {
-  const url = prepareCollectorUrl(options.address, process.env);
-  const exporter = new OTLPTraceExporter({ url, timeoutMillis: exportTimeoutMs });
+export async function startExport(options: TracingOptions, logger: Logger): Promise<Tracing> {
+  const sampler = new TraceSampler(options.samplingPerMillion, logger);
   const provider = new TracerProvider({
-    sampler: new ParentBasedSampler({ root: rootSampler(options.samplingPerMillion) }),
-    resource: resourceFromAttributes({
-      "service.name": options.serviceName,
-      ...(options.instanceId === "" ? {} : { "service.instance.id": options.instanceId }),
-    }),
+    sampler,
+    resource: serviceResource(options),
     spanProcessors: [
       new BatchSpanProcessor({
-        exporter,
-        maxQueueSize: queueMax,
-        maxExportBatchSize: batchMax,
-        scheduledDelayMillis: batchDelayMs,
-        exportTimeoutMillis: exportTimeoutMs,
+        exporter: await openSpanExporter(options.address, logger),
+        maxQueueSize: batchSetting("MAX_QUEUE_SIZE", queueMax),
+        maxExportBatchSize: batchSetting("MAX_EXPORT_BATCH_SIZE", batchMax),
+        scheduledDelayMillis: batchSetting("SCHEDULE_DELAY", batchDelayMs),
+        exportTimeoutMillis: batchSetting("EXPORT_TIMEOUT", exportTimeoutMs),
       }),
     ],
   });
   const propagator = new W3CTraceContextPropagator();
   return {
-    tracer: (name) => provider.getTracer(name),
+    tracer: (name) => Object.assign(provider.getTracer(name), { sample: sampler.sample.bind(sampler) }),
     propagator,
     contextOf: (get) => propagator.extract(ROOT_CONTEXT, get, headers),
     flush: () => provider.forceFlush(),
@@ -56,8 +44,7 @@ export function startExport(options: TracingOptions): Tracing {
   };
 }
 
-function rootSampler(perMillion: number): Sampler {
-  return perMillion > 0
-    ? new TraceIdRatioBasedSampler(Math.min(perMillion, million) / million)
-    : new AlwaysOffSampler();
+function batchSetting(name: string, fallback: number): number {
+  const value = getNumberFromEnv(`OTEL_BSP_${name}`);
+  return value !== undefined && Number.isInteger(value) && value > 0 ? value : fallback;
 }

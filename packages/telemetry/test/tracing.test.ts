@@ -1,11 +1,16 @@
+import { createServer, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { type LogFields, type Logger, silentLogger } from "@quorate/common";
 import { type Attributes, SpanKind, trace } from "@opentelemetry/api";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { startTracing, type Tracing, type TracingOptions } from "../src/index.js";
 
 const ended: (() => Promise<void> | void)[] = [];
 
 afterEach(async () => {
+  vi.unstubAllEnvs();
   for (const end of ended.splice(0).reverse()) await end();
 });
 
@@ -43,13 +48,8 @@ async function startCollector(): Promise<{ address: string; received: Buffer[] }
   return { address: `127.0.0.1:${port}`, received };
 }
 
-async function start(options: Partial<TracingOptions> & { address: string }): Promise<Tracing> {
-  const tracing = await startTracing({
-    serviceName: "etcd",
-    instanceId: "",
-    samplingPerMillion: 1_000_000,
-    ...options,
-  });
+async function start(options: Partial<TracingOptions>, logger: Logger = silentLogger): Promise<Tracing> {
+  const tracing = await startTracing({ instanceId: "", samplingPerMillion: 1_000_000, ...options }, { logger });
   ended.push(() => tracing.shutdown());
   return tracing;
 }
@@ -60,6 +60,18 @@ function makeSpan(tracing: Tracing, name: string, attributes: Attributes = {}, t
   const isRecording = span.isRecording();
   span.end();
   return isRecording;
+}
+
+/** A collector for OTLP over HTTP that responds with this status. */
+async function startHttpCollector(status = 200) {
+  const received: { request: IncomingMessage; body: string }[] = [];
+  const server = createServer(async (request, response) => {
+    received.push({ request, body: (await buffer(request)).toString("latin1") });
+    response.writeHead(status, { connection: "close" }).end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  ended.push(() => void server.close());
+  return { address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, received };
 }
 
 const traceId = "4bf92f3577b34da6a3ce929d0e0e4736";
@@ -130,9 +142,125 @@ describe("startTracing", () => {
     expect(trace.getSpanContext(context)?.isRemote).toBe(true);
   });
 
+  it("logs a failed export once in ten seconds", async () => {
+    const { address } = await startHttpCollector(400);
+    vi.stubEnv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf");
+    const lines: LogFields[] = [];
+    const tracing = await start(
+      { address },
+      { ...silentLogger, warn: (message, fields) => lines.push({ message, ...fields }) },
+    );
+    for (let i = 0; i < 3; i++) {
+      makeSpan(tracing, "lost");
+      await expect(tracing.flush()).rejects.toBeDefined();
+    }
+    expect(lines).toMatchObject([
+      { message: "failed to export spans", collector: address, error: expect.stringContaining("Bad Request") },
+    ]);
+  });
+
+  it("keeps elections at a rate of 0", async () => {
+    const { address } = await startCollector();
+    expect(makeSpan(await start({ address, samplingPerMillion: 0 }), "raft.election")).toBe(true);
+  });
+
+  it("takes the address as a URL", async () => {
+    const { address, received } = await startCollector();
+    const tracing = await start({ address: `http://${address}` });
+    makeSpan(tracing, "by.url");
+    await tracing.flush();
+    expect(Buffer.concat(received).toString("latin1")).toContain("by.url");
+  });
+
   it("shuts down although no collector answers", async () => {
     const tracing = await start({ address: "127.0.0.1:1" });
     makeSpan(tracing, "lost");
     await expect(tracing.shutdown()).resolves.toBeUndefined();
   });
+});
+
+describe("the standard variables", () => {
+  it("name the collector for gRPC", async () => {
+    const { address, received } = await startCollector();
+    vi.stubEnv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", `http://${address}`);
+    const tracing = await start({});
+    makeSpan(tracing, "by.variable");
+    await tracing.flush();
+    expect(Buffer.concat(received).toString("latin1")).toContain("by.variable");
+  });
+
+  it.each([
+    ["http/protobuf", "application/x-protobuf"],
+    ["http/json", "application/json"],
+  ])("choose %s, its endpoint and its headers", async (protocol, type) => {
+    const { address, received } = await startHttpCollector();
+    vi.stubEnv("OTEL_EXPORTER_OTLP_PROTOCOL", protocol);
+    vi.stubEnv("OTEL_EXPORTER_OTLP_ENDPOINT", address);
+    vi.stubEnv("OTEL_EXPORTER_OTLP_HEADERS", "x-tenant=seven");
+    const tracing = await start({});
+    makeSpan(tracing, "by.http");
+    await tracing.flush();
+    expect(received[0]?.request).toMatchObject({
+      url: "/v1/traces",
+      headers: { "content-type": type, "x-tenant": "seven" },
+    });
+    expect(received[0]?.body).toContain("by.http");
+  });
+
+  const attributes = "k8s.pod.name=pod-7,service.instance.id=from-variable";
+  it.each([
+    ["", "", {}, { "service.name": "etcd", "service.instance.id": "member" }],
+    [
+      "store",
+      attributes,
+      {},
+      { "service.name": "store", "service.instance.id": "from-variable", "k8s.pod.name": "pod-7" },
+    ],
+    [
+      "store",
+      attributes,
+      { serviceName: "a", instanceId: "b" },
+      { "service.name": "a", "service.instance.id": "b", "k8s.pod.name": "pod-7" },
+    ],
+  ])("describe the resource: '%s', '%s' and the options %j", async (name, given, options, expected) => {
+    const { address, received } = await startHttpCollector();
+    vi.stubEnv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json");
+    vi.stubEnv("OTEL_SERVICE_NAME", name);
+    vi.stubEnv("OTEL_RESOURCE_ATTRIBUTES", given);
+    const tracing = await start({ address, defaultInstanceId: "member", ...options });
+    makeSpan(tracing, "a");
+    await tracing.flush();
+    const pairs: { key: string; value: { stringValue: string } }[] = JSON.parse(received[0]?.body ?? "")
+      .resourceSpans[0].resource.attributes;
+    expect(Object.fromEntries(pairs.map(({ key, value }) => [key, value.stringValue]))).toEqual(expected);
+  });
+
+  it.each([
+    ["always_on", "", [true, true, true]],
+    ["always_off", "", [false, false, false]],
+    ["traceidratio", "0.0001", [false, false, false]],
+    ["parentbased_always_on", "", [true, true, false]],
+    ["parentbased_traceidratio", "0", [false, true, false]],
+    ["parentbased_traceidratio", "1", [true, true, false]],
+    ["unknown", "", [false, true, false]],
+  ])(
+    "sample by %s %s: requests without a parent, with a sampled one, with an unsampled one",
+    async (sampler, argument, expected) => {
+      vi.stubEnv("OTEL_TRACES_SAMPLER", sampler);
+      vi.stubEnv("OTEL_TRACES_SAMPLER_ARG", argument);
+      const random = vi.spyOn(Math, "random").mockReturnValue(0.5);
+      ended.push(() => random.mockRestore());
+      const { address } = await startCollector();
+      const tracer = (await start({ address, samplingPerMillion: 0 })).tracer("@quorate/transport");
+      const parents = [
+        undefined,
+        ...[1, 0].map((traceFlags) => ({ traceId, spanId: parentId, traceFlags, isRemote: true })),
+      ];
+      const sampled = parents.map((parent) => {
+        const context = tracer.sample?.(parent);
+        return context !== undefined && tracer.startSpan("call", { kind: SpanKind.SERVER }, context).isRecording();
+      });
+      expect(sampled).toEqual(expected);
+    },
+  );
 });

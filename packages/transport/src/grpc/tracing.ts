@@ -7,7 +7,7 @@ import {
   SpanStatusCode,
   trace,
 } from "@opentelemetry/api";
-import type { Tracer } from "@quorate/common";
+import { type Context, RpcConventions, type SamplingTracer } from "@quorate/common";
 import type { CallInfo } from "./call.js";
 import type { Route } from "./registry.js";
 import { Code } from "./status.js";
@@ -28,33 +28,31 @@ const failures: ReadonlySet<number> = new Set([
   Code.DataLoss,
 ]);
 
-const codeNames = new Map(Object.entries(Code).map(([name, code]) => [code as number, name]));
-
 /**
  * Server spans of gRPC calls, by OpenTelemetry's RPC conventions. A call gets a span when its `traceparent` says that the caller's trace
  * is sampled; without one, only when `tracesRoots` leaves the choice to the tracer's sampler. Other calls cost one look at their metadata.
+ * A tracer with `sample` makes that decision itself.
  */
 export class CallTracing {
-  private readonly tracer: Tracer;
+  private readonly tracer: SamplingTracer;
+  private readonly conventions = new RpcConventions(process.env);
   private readonly tracesRoots: boolean;
 
-  constructor(options: { tracesRoots: boolean }, ports: { tracer: Tracer }) {
+  constructor(options: { tracesRoots: boolean }, ports: { tracer: SamplingTracer }) {
     this.tracer = ports.tracer;
     this.tracesRoots = options.tracesRoots;
   }
 
   begin(call: TracedCall): void {
     const parent = parseTraceparent(call.metadata.get("traceparent"), call.metadata.get("tracestate"));
-    if (parent === undefined ? !this.tracesRoots : (parent.traceFlags & 1) === 0) return;
+    const context = this.tracer.sample === undefined ? this.contextOf(parent) : this.tracer.sample(parent);
+    if (context === undefined) return;
     const { peer, route } = call;
     const attributes = {
-      "rpc.system": "grpc",
-      "rpc.service": route.service,
-      "rpc.method": route.method,
+      ...this.conventions.call(route.service, route.method),
       "network.peer.address": peer.remoteAddress,
       "network.peer.port": peer.remotePort,
     };
-    const context = parent === undefined ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, parent);
     call.span = this.tracer.startSpan(
       `${route.service}/${route.method}`,
       { kind: SpanKind.SERVER, attributes },
@@ -65,10 +63,15 @@ export class CallTracing {
   end(call: TracedCall, code: number): void {
     const { span } = call;
     if (span === undefined) return;
-    span.setAttribute("rpc.grpc.status_code", code);
-    if (code !== Code.OK) span.setAttribute("error.type", codeNames.get(code) ?? String(code));
+    span.setAttributes(this.conventions.status(code));
+    if (code !== Code.OK) span.setAttribute("error.type", this.conventions.errorType(code));
     if (failures.has(code)) span.setStatus({ code: SpanStatusCode.ERROR });
     span.end();
+  }
+
+  private contextOf(parent: SpanContext | undefined): Context | undefined {
+    if (parent === undefined) return this.tracesRoots ? ROOT_CONTEXT : undefined;
+    return (parent.traceFlags & 1) === 0 ? undefined : trace.setSpanContext(ROOT_CONTEXT, parent);
   }
 }
 

@@ -67,6 +67,8 @@ describe("server spans", () => {
     expect(span?.name).toBe("t.S/Echo");
     expect(span?.kind).toBe(SpanKind.SERVER);
     expect(span?.attributes).toEqual({
+      "rpc.system.name": "grpc",
+      "rpc.status_code": "OK",
       "rpc.system": "grpc",
       "rpc.service": "t.S",
       "rpc.method": "Echo",

@@ -1,0 +1,83 @@
+import {
+  type Context,
+  createContextKey,
+  ROOT_CONTEXT,
+  type SpanContext,
+  SpanKind,
+  TraceFlags,
+  trace,
+} from "@opentelemetry/api";
+import { getStringFromEnv } from "@opentelemetry/core";
+import {
+  AlwaysOnSampler,
+  ParentBasedSampler,
+  type Sampler,
+  type SamplingResult,
+  TraceIdRatioBasedSampler,
+} from "@opentelemetry/sdk-trace";
+import type { Logger } from "@quorate/common";
+
+const million = 1_000_000;
+const chosenKey = createContextKey("quorate: this request was chosen as the root of a trace");
+const chosen = ROOT_CONTEXT.setValue(chosenKey, true);
+const always = new AlwaysOnSampler();
+
+/**
+ * Samples by the rate, or as `OTEL_TRACES_SAMPLER` says. The SDK reads that variable only in `sdk-node`, which registers
+ * global providers, so its names are mapped to the SDK's samplers here.
+ *
+ * A request is decided once, at its server span: inner spans follow their parent, on other members too.
+ */
+export class TraceSampler implements Sampler {
+  readonly #ratio: number;
+  readonly #isParentBased: boolean;
+  readonly #byRatio: Sampler;
+  readonly #byParent: Sampler;
+
+  constructor(perMillion: number, logger: Logger) {
+    const given = { ratio: Math.min(Math.max(perMillion, 0), million) / million, isParentBased: true };
+    const { ratio, isParentBased } = (perMillion > 0 ? undefined : readEnvironment(logger)) ?? given;
+    this.#ratio = ratio;
+    this.#isParentBased = isParentBased;
+    this.#byRatio = new TraceIdRatioBasedSampler(ratio);
+    this.#byParent = new ParentBasedSampler({ root: this.#byRatio });
+  }
+
+  /** `SamplingTracer.sample`. One random number costs far less than the trace id that the SDK decides by. */
+  sample(parent: SpanContext | undefined): Context | undefined {
+    if (parent === undefined) return this.#ratio > 0 && Math.random() < this.#ratio ? chosen : undefined;
+    const isPossible = this.#isParentBased ? (parent.traceFlags & TraceFlags.SAMPLED) !== 0 : this.#ratio > 0;
+    return isPossible ? trace.setSpanContext(ROOT_CONTEXT, parent) : undefined;
+  }
+
+  shouldSample(...span: Parameters<Sampler["shouldSample"]>): SamplingResult {
+    const [context, , name, kind] = span;
+    // Elections are rare, and needed when no request gets through.
+    const isKeptElection = name === "raft.election" && (this.#isParentBased || this.#ratio > 0);
+    if (isKeptElection || context.getValue(chosenKey) === true) return always.shouldSample();
+    return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);
+  }
+
+  toString(): string {
+    return (this.#isParentBased ? this.#byParent : this.#byRatio).toString();
+  }
+}
+
+function readEnvironment(logger: Logger): { ratio: number; isParentBased: boolean } | undefined {
+  const name = getStringFromEnv("OTEL_TRACES_SAMPLER")?.trim().toLowerCase();
+  if (name === undefined) return undefined;
+  const [, prefix, root] = /^(parentbased_)?(always_on|always_off|traceidratio)$/.exec(name) ?? [];
+  if (root === undefined) {
+    logger.warn("ignored unsupported OTEL_TRACES_SAMPLER", { value: name });
+    return undefined;
+  }
+  const ratio = root === "traceidratio" ? readRatio(logger) : root === "always_on" ? 1 : 0;
+  return { ratio, isParentBased: prefix !== undefined };
+}
+
+function readRatio(logger: Logger): number {
+  const value = getStringFromEnv("OTEL_TRACES_SAMPLER_ARG") ?? "1";
+  if (Number(value) >= 0 && Number(value) <= 1) return Number(value);
+  logger.warn("ignored OTEL_TRACES_SAMPLER_ARG: it is not a number from 0 to 1", { value });
+  return 1;
+}

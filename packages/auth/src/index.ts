@@ -1,4 +1,5 @@
 export { AuthError, type AuthFault } from "./auth-error.js";
+export { AuthSpans } from "./auth-spans.js";
 export { AuthStore } from "./auth-store.js";
 export type { Decision } from "./decision.js";
 export { type JwtKeyFiles, type JwtMethod, jwtMethods } from "./jwt-keys.js";

@@ -241,16 +241,19 @@ export interface Mvcc {
   /** The last entry that survived a synced checkpoint: the log may drop entries up to it. */
   readonly durable: EntryId;
   /**
-   * @param link the span of the request behind the entry, if it is sampled: the span of the flush that writes the changes links to it.
+   * @param link the span of the request behind the entry, if it is sampled: `mvcc.txn` is its child, and the flush that writes the changes links to it.
    * @throws AssertionError when another transaction is open or the entry is not later than `applied`.
    */
   begin(entry: EntryId, link?: SpanContext): WriteTransaction;
   /** An entry without effect on the store. */
   markApplied(entry: EntryId): void;
-  /** @throws MvccError "mvcc/compacted", "mvcc/future-revision". */
-  range(query: RangeQuery): RangeResult;
+  /**
+   * @param parent the span of the request, if it is sampled: `mvcc.range` is its child.
+   * @throws MvccError "mvcc/compacted", "mvcc/future-revision".
+   */
+  range(query: RangeQuery, parent?: SpanContext): RangeResult;
   /** Byte order only; `limit`, sort, filters and `keysOnly` are not looked at: see `recordsNeeded` and `arrangeRecords`. @throws as `range`. */
-  openRange(query: RangeQuery): RangeCursor;
+  openRange(query: RangeQuery, parent?: SpanContext): RangeCursor;
   /** @throws as `range`. */
   count(range: KeyRange, revision?: Revision): number;
   /** @throws MvccError "mvcc/compacted" when `from` is below the compacted revision. */

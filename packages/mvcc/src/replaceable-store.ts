@@ -76,12 +76,12 @@ export class ReplaceableStore implements Mvcc {
     this.#store.markApplied(entry);
   }
 
-  range(query: RangeQuery): RangeResult {
-    return this.#store.range(query);
+  range(query: RangeQuery, parent?: SpanContext): RangeResult {
+    return this.#store.range(query, parent);
   }
 
-  openRange(query: RangeQuery): RangeCursor {
-    return this.#store.openRange(query);
+  openRange(query: RangeQuery, parent?: SpanContext): RangeCursor {
+    return this.#store.openRange(query, parent);
   }
 
   count(range: KeyRange, revision?: Revision): number {

@@ -45,6 +45,7 @@ import { ReadView } from "./read-view.js";
 import { RecentKeys } from "./recent-keys.js";
 import { RecordMemory } from "./record-memory.js";
 import { Scheduler } from "./scheduler.js";
+import type { TransactionSpan } from "./request-spans.js";
 import type { MvccTelemetry } from "./telemetry.js";
 import { VacuumTask } from "./vacuum-task.js";
 import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write-transaction.js";
@@ -96,6 +97,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #flusher: Flusher;
   readonly #scheduler: Scheduler;
   readonly #telemetry: MvccTelemetry;
+  #transactionSpan: TransactionSpan | undefined;
   readonly #pins: Pins;
   readonly #compactions: Compactions;
   readonly #hashes: Hashes;
@@ -220,7 +222,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   begin(entry: EntryId, link?: SpanContext): WriteTransaction {
     this.#checkNext(entry);
-    if (link !== undefined) this.head.active.link(link);
+    if (link !== undefined) {
+      this.head.active.link(link);
+      this.#transactionSpan = this.#telemetry.requests?.transaction(entry, link);
+    }
     this.#transaction = new HeadTransaction(this, entry);
     return this.#transaction;
   }
@@ -232,6 +237,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   finish(outcome: TransactionOutcome | undefined): void {
     this.#transaction = undefined;
+    if (this.#transactionSpan !== undefined) {
+      this.#transactionSpan.end(outcome);
+      this.#transactionSpan = undefined;
+    }
     if (outcome === undefined) return;
     const { changes, bucketChanges } = outcome;
     this.#revision = outcome.revision;
@@ -250,12 +259,18 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#setApplied(outcome.entry);
   }
 
-  range(query: RangeQuery): RangeResult {
+  range(query: RangeQuery, parent?: SpanContext): RangeResult {
+    if (parent !== undefined && this.#telemetry.requests !== undefined) {
+      return this.#telemetry.requests.range(this, query, parent);
+    }
     if (query.revision !== undefined) checkReadable(query.revision, this.bounds);
     return readRange(this.view, query, this.#readRevision(query.revision), this.#revision);
   }
 
-  openRange(query: RangeQuery): RangeCursor {
+  openRange(query: RangeQuery, parent?: SpanContext): RangeCursor {
+    if (parent !== undefined && this.#telemetry.requests !== undefined) {
+      return this.#telemetry.requests.openRange(this, query, parent);
+    }
     if (query.revision !== undefined) checkReadable(query.revision, this.bounds);
     const revision = query.revision ?? this.#revision;
     const releases = [this.#pins.add(revision)];

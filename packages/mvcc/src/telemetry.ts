@@ -1,8 +1,9 @@
 import { SpanStatusCode } from "@opentelemetry/api";
 import type { Meter, Span, SpanContext, Tracer } from "@quorate/common";
 import type { BodyJob, BodyResult, BodySize } from "./body/jobs.js";
+import { RequestSpans } from "./request-spans.js";
 
-/** The spans of this package: one for each job of the store thread. */
+/** The background spans of this package: one for each job of the store thread. */
 export type MvccSpanName =
   | "mvcc.flush"
   | "mvcc.checkpoint"
@@ -17,11 +18,13 @@ const backupBuckets = Array.from({ length: 17 }, (_, power) => 0.01 * 2 ** power
 
 /** Spans and metrics of the store. Silent without a tracer. */
 export class MvccTelemetry {
+  readonly requests: RequestSpans | undefined;
   readonly #tracer: Tracer | undefined;
   readonly #metrics: ReturnType<typeof createMetrics>;
 
   constructor(tracer: Tracer | undefined, meter: Meter) {
     this.#tracer = tracer;
+    this.requests = tracer && new RequestSpans(tracer);
     this.#metrics = createMetrics(meter);
   }
 

@@ -80,7 +80,9 @@ export function answerVoteRequest(
   const kind = isPreVote ? "pre-vote-response" : "vote-response";
   const term = isGranted ? request.term : raft.term;
   raft.outbox.sendOncePersisted(raft.id, candidate, { kind, term, isGranted });
-  raft.outbox.events.push({ kind: "vote-answered", term: raft.term, candidate, isGranted, isPreVote });
+  const event = { kind: "vote-answered", term: raft.term, candidate, isGranted, isPreVote } as const;
+  const refusal = isFree ? "log-behind" : raft.vote === undefined ? "leader-known" : "already-voted";
+  raft.outbox.events.push(isGranted ? event : { ...event, refusal });
 }
 
 /** A vote for or against this member, its own included. Only the first one of each counts. */

@@ -50,5 +50,7 @@ export type { RaftEvent } from "./raft-event.js";
 export type { OwnPromise, Persisted, RaftInput } from "./raft-input.js";
 export { RaftNode } from "./raft-node.js";
 export type { RaftOptions, RaftPorts, RaftSettings, RaftStart } from "./raft-options.js";
+export { RaftEventLog } from "./tracing/event-log.js";
+export { RaftSpans } from "./tracing/raft-spans.js";
 export type { MemberProgress, RaftStatus } from "./raft-status.js";
 export type { PersistRequest, ReadState, Ready, RoleKind, SoftState } from "./ready.js";

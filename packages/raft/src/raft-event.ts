@@ -11,7 +11,15 @@ export type RaftEvent =
   | { kind: "leader-changed"; term: Term; leader: MemberId | undefined }
   /** It was this member's turn to campaign and it may not. */
   | { kind: "campaign-skipped"; term: Term; reason: "not-promotable" | "stalled" | "unapplied-conf-change" }
-  | { kind: "vote-answered"; term: Term; candidate: MemberId; isGranted: boolean; isPreVote: boolean }
+  | {
+      kind: "vote-answered";
+      term: Term;
+      candidate: MemberId;
+      isGranted: boolean;
+      isPreVote: boolean;
+      /** Present when the vote is not granted. */
+      refusal?: "already-voted" | "leader-known" | "log-behind";
+    }
   | { kind: "vote-counted"; term: Term; from: MemberId; isGranted: boolean; isPreVote: boolean }
   /** A request for votes that came while a leader is known to be alive. */
   | { kind: "vote-ignored"; term: Term; candidate: MemberId; requestTerm: Term }

@@ -1,4 +1,6 @@
 import { type Clock, formatGoDuration, type Logger, type Meter, type SpanContext, type Tracer } from "@quorate/common";
+import { batchAttributes, TracedAppend } from "./traced-append.js";
+import type { WalBatch } from "./wal.js";
 
 /** What one batch cost. */
 export type BatchReport = Readonly<{ bytes: number; writeMs: number; syncMs: number | undefined }>;
@@ -48,6 +50,12 @@ export class Instruments {
     });
   }
 
+  /** Starts the spans of an append in the traces of its requests. Undefined when it has none. */
+  beginAppend(batch: WalBatch): TracedAppend | undefined {
+    if (this.#tracer === undefined || batch.links === undefined || batch.links.length === 0) return undefined;
+    return new TracedAppend(batch, { tracer: this.#tracer, clock: this.#clock });
+  }
+
   /** Counts a batch, and shows its sync as one span that links to every request inside. */
   recordBatch(
     report: BatchReport,
@@ -70,11 +78,7 @@ export class Instruments {
     if (this.#tracer === undefined) return;
     const links = requests.flatMap((request) => request.links ?? []).map((context) => ({ context }));
     const endTime = this.#clock.wallMs();
-    const attributes = {
-      "wal.batch.bytes": report.bytes,
-      "wal.batch.appends": counts.appends,
-      "wal.batch.entries": counts.entries,
-    };
+    const attributes = batchAttributes(report, counts);
     const startTime = endTime - report.writeMs - report.syncMs;
     this.#tracer.startSpan("wal.sync", { startTime, links, attributes, root: true }).end(endTime);
   }

@@ -1,9 +1,10 @@
 import type { LogIndex } from "@quorate/common";
+import type { TracedAppend } from "./traced-append.js";
 import type { BatchReport, Instruments } from "./instruments.js";
 import type { WalBatch, WalEntry, WalSnapshot } from "./wal.js";
 import { WalError } from "./wal-error.js";
 
-type Pending = { done: () => void; links: WalBatch["links"]; entries: number };
+type Pending = { done: () => void; links: WalBatch["links"]; entries: number; traced: TracedAppend | undefined };
 
 /** Calls that wait for the disk, in order, and the order of entries that they have to keep. */
 export class PendingAppends {
@@ -52,13 +53,14 @@ export class PendingAppends {
   addBatch(batch: WalBatch, done: () => void): void {
     const last = batch.entries.at(-1) ?? batch.reset;
     if (last !== undefined) this.#lastIndex = last.index;
-    this.#waiting.push({ done, links: batch.links, entries: batch.entries.length });
+    const traced = this.#instruments.beginAppend(batch);
+    this.#waiting.push({ done, links: batch.links, entries: batch.entries.length, traced });
   }
 
   /** The snapshot has been taken over. */
   addSnapshot(snapshot: WalSnapshot, done: () => void): void {
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index;
-    this.#waiting.push({ done, links: undefined, entries: 0 });
+    this.#waiting.push({ done, links: undefined, entries: 0, traced: undefined });
   }
 
   /** The oldest `count` calls are as durable as they asked for. */
@@ -70,6 +72,7 @@ export class PendingAppends {
     if (report.syncMs !== undefined) this.#syncs += 1;
     this.#entries += entries;
     this.#bytes += report.bytes;
+    for (const { traced } of completed) traced?.end(report, { appends: count, entries });
     // Those who wait come first; counting can follow.
     for (const pending of completed) pending.done();
     this.#instruments.recordBatch(report, { appends: count, entries }, completed);

@@ -22,7 +22,7 @@ export type WalBatch = Readonly<{
   state?: Uint8Array | undefined;
   /** False: written but not waited for, as the commit index alone may be. */
   mustSync: boolean;
-  /** Spans of the requests inside; the batch's `wal.sync` span links to them. */
+  /** Spans of the requests inside. Each sampled one gets a `wal.append` child; the batch's own `wal.sync` links to all. */
   links?: readonly SpanContext[] | undefined;
 }>;
 

@@ -10,7 +10,7 @@ function buildContext(number: number): SpanContext {
 
 for (const thread of [false, true]) {
   describe(`traces and metrics, ${thread ? "with a thread of its own" : "in the caller's thread"}`, () => {
-    it("show each sync as one span that links to every request in it", async () => {
+    it("show append and sync in each request's trace, and each sync as a root that links to them", async () => {
       const exporter = new InMemorySpanExporter();
       const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
       const { wal } = await mustOpen(
@@ -28,7 +28,15 @@ for (const thread of [false, true]) {
       await new Promise<void>((resolve) => wal.append({ entries: [buildEntry(5)], mustSync: false }, resolve));
       await new Promise<void>((resolve) => wal.append({ entries: [], mustSync: false }, resolve));
       await wal.close();
-      const spans = exporter.getFinishedSpans();
+      const all = exporter.getFinishedSpans();
+      for (const index of [1, 2, 3, 4]) {
+        const { traceId, spanId } = buildContext(index);
+        const [sync, append, ...more] = all.filter((span) => span.spanContext().traceId === traceId);
+        expect([append?.name, append?.parentSpanContext?.spanId, more]).toEqual(["wal.append", spanId, []]);
+        expect(append?.attributes).toEqual({ "wal.index": index, "wal.entries": 1 });
+        expect([sync?.name, sync?.parentSpanContext?.spanId]).toEqual(["wal.sync", append?.spanContext().spanId]);
+      }
+      const spans = all.filter((span) => span.parentSpanContext === undefined);
       const { batches, syncs, bytes } = wal.stats();
       expect(spans.length).toBe(syncs);
       // In one thread the four are one batch; the log thread may take the first before the others have come.
@@ -41,10 +49,7 @@ for (const thread of [false, true]) {
       expect([sum("wal.batch.entries"), sum("wal.batch.appends")]).toEqual([4, 4]);
       expect(sum("wal.batch.bytes")).toBeGreaterThan(0);
       expect(sum("wal.batch.bytes")).toBeLessThan(bytes);
-      for (const span of spans) {
-        expect(span.parentSpanContext).toBeUndefined();
-        expect(span.ended).toBe(true);
-      }
+      expect(all.length).toBe(spans.length + 8);
     });
 
     it("count batches, syncs and bytes", async () => {

@@ -1,0 +1,77 @@
+import { type Attributes, ROOT_CONTEXT, trace } from "@opentelemetry/api";
+import type { LogIndex, MemberId, Span, SpanContext, Tracer } from "@quorate/common";
+import type { Entry } from "../entry.js";
+
+/** The spans of one proposal on one member. */
+export class EntrySpans {
+  /** Ticks since the proposal. */
+  age = 0;
+  readonly #tracer: Tracer;
+  readonly #parent: SpanContext;
+  /** `raft.propose` until the entry is in this member's log, then `raft.commit`. */
+  #phase: Span | undefined;
+  /** By peer; undefined once it has acknowledged. */
+  readonly #replications = new Map<MemberId, Span | undefined>();
+  #index: LogIndex | undefined;
+
+  constructor(tracer: Tracer, parent: SpanContext) {
+    this.#tracer = tracer;
+    this.#parent = parent;
+    this.#phase = this.#start("raft.propose", {});
+  }
+
+  /** True when no span is open. */
+  get isDone(): boolean {
+    return this.#phase === undefined && [...this.#replications.values()].every((span) => span === undefined);
+  }
+
+  forwarded(leader: MemberId): void {
+    if (this.#index === undefined) this.#phase?.setAttribute("raft.leader", leader.toString(16));
+  }
+
+  appended({ index, term, data }: Entry): void {
+    if (this.#index !== undefined) return;
+    this.#index = index;
+    const attributes = { "raft.index": index, "raft.term": term };
+    this.#phase?.setAttributes({ ...attributes, "raft.entry.bytes": data.length }).end();
+    this.#phase = this.#start("raft.commit", attributes);
+  }
+
+  sent(entry: Entry, peer: MemberId): void {
+    this.appended(entry);
+    if (this.#replications.has(peer)) return;
+    const attributes = { "raft.index": entry.index, "raft.peer": peer.toString(16) };
+    this.#replications.set(peer, this.#start("raft.replicate", attributes));
+  }
+
+  acknowledged(peer: MemberId, upTo: LogIndex): void {
+    const span = this.#replications.get(peer);
+    if (span === undefined || !this.#isWithin(upTo)) return;
+    span.end();
+    this.#replications.set(peer, undefined);
+  }
+
+  committed(upTo: LogIndex, by: MemberId | undefined): void {
+    if (!this.#isWithin(upTo)) return;
+    this.#phase?.setAttributes({ "raft.quorum.member": by?.toString(16) }).end();
+    this.#phase = undefined;
+  }
+
+  replaced(from: LogIndex): void {
+    if (this.#index !== undefined && this.#index >= from) this.abandon("raft/entry-replaced");
+  }
+
+  abandon(fault: string): void {
+    for (const span of [this.#phase, ...this.#replications.values()]) span?.setAttribute("error.type", fault).end();
+    this.#phase = undefined;
+    this.#replications.clear();
+  }
+
+  #isWithin(upTo: LogIndex): boolean {
+    return this.#index !== undefined && this.#index <= upTo;
+  }
+
+  #start(name: string, attributes: Attributes): Span {
+    return this.#tracer.startSpan(name, { attributes }, trace.setSpanContext(ROOT_CONTEXT, this.#parent));
+  }
+}

@@ -1,0 +1,128 @@
+import type { LogIndex, MemberId, SpanContext, Tracer } from "@quorate/common";
+import type { Entry, ProposedEntry } from "../entry.js";
+import type { Envelope } from "../message.js";
+import type { RaftEvent } from "../raft-event.js";
+import type { RaftInput } from "../raft-input.js";
+import type { Ready } from "../ready.js";
+import { ElectionSpans } from "./election-spans.js";
+import { EntrySpans } from "./entry-spans.js";
+import { ReadIndexSpans } from "./read-index-spans.js";
+
+/** Proposals traced at once; further ones are not. */
+const tracedMax = 10_000;
+/** Spans that are still open after so many ticks end with `raft/no-response`. */
+const ticksMax = 100;
+
+/**
+ * Turns what goes into a `RaftNode` and what comes out of it into spans. The driver shows it each input and each
+ * `Ready`, and names the requests that are sampled. The node knows nothing of it.
+ */
+export class RaftSpans<Key = string> {
+  readonly #tracer: Tracer;
+  readonly #keyOf: (entry: ProposedEntry) => Key;
+  readonly #entries = new Map<Key, EntrySpans>();
+  readonly #reads: ReadIndexSpans;
+  readonly #elections: ElectionSpans;
+
+  /** @param options `keyOf` finds the key of a proposal, such as its request id, in any entry, also an empty one. */
+  constructor(options: { id: MemberId; keyOf: (entry: ProposedEntry) => Key }, ports: { tracer: Tracer }) {
+    this.#tracer = ports.tracer;
+    this.#keyOf = options.keyOf;
+    this.#reads = new ReadIndexSpans(ports.tracer);
+    this.#elections = new ElectionSpans(ports.tracer, options.id);
+  }
+
+  /** True when no request is traced: `input` need not be called then. */
+  get isQuiet(): boolean {
+    return this.#entries.size === 0 && this.#reads.isQuiet;
+  }
+
+  /** Traces a proposal that is about to be stepped: `raft.propose`, `raft.replicate` for each peer, and `raft.commit`. */
+  proposed(key: Key, parent: SpanContext): void {
+    if (this.#entries.has(key) || this.#entries.size >= tracedMax) return;
+    this.#entries.set(key, new EntrySpans(this.#tracer, parent));
+  }
+
+  /** The driver gives a proposal up. @param fault becomes `error.type`. */
+  dropped(key: Key, fault: string): void {
+    this.#entries.get(key)?.abandon(fault);
+    this.#entries.delete(key);
+  }
+
+  /**
+   * Traces a ReadIndex request that is about to be stepped: one `raft.read-index` for each read that shares it.
+   * @param from the member that has sent it, when it came as a message.
+   */
+  readRequested(context: Uint8Array, parents: readonly SpanContext[], from?: MemberId): void {
+    this.#reads.asked(context, parents, { "raft.peer": from?.toString(16) });
+  }
+
+  /** The spans of a ReadIndex request. A driver sends them along with its message, as parents for the leader's spans. */
+  readContexts(context: Uint8Array): readonly SpanContext[] {
+    return this.#reads.contextsOf(context);
+  }
+
+  /** Traces a read that `RaftNode.loneReadIndex` has allowed without a request. */
+  readAlone(parent: SpanContext, index: LogIndex): void {
+    this.#reads.start(parent, { "raft.index": index }).end();
+  }
+
+  /** An input is about to be stepped. */
+  input(input: RaftInput): void {
+    if (this.isQuiet) return;
+    if (input.kind === "tick") {
+      this.#reads.ticked(ticksMax);
+      for (const [key, spans] of this.#entries) if (++spans.age > ticksMax) this.dropped(key, "raft/no-response");
+    } else if (input.kind === "message" && input.message.kind === "append-response") {
+      const { index, rejection } = input.message;
+      if (rejection === undefined) this.#each((spans) => spans.acknowledged(input.from, index));
+    }
+  }
+
+  /** A `Ready` has been taken, and none of its messages has been sent yet. */
+  ready(ready: Ready): void {
+    for (const event of ready.events) this.#elections.note(event);
+    if (this.isQuiet) return;
+    for (const event of ready.events) if (event.kind === "entries-replaced") this.#noteEvent(event);
+    for (const entry of ready.persist?.entries ?? []) this.#find(entry)?.appended(entry);
+    for (const envelope of ready.sendNow) this.#noteMessage(envelope);
+    for (const envelope of ready.sendAfterPersist) this.#noteMessage(envelope);
+    for (const event of ready.events) if (event.kind !== "entries-replaced") this.#noteEvent(event);
+    const last: Entry | undefined = ready.committed.at(-1);
+    if (last !== undefined) this.#each((spans) => spans.committed(last.index, undefined));
+    for (const { context, index } of ready.readStates) this.#reads.end(context, { "raft.index": index });
+    for (const fault of ready.refused) {
+      if (fault.code === "raft/read-dropped") this.#reads.end(fault.context, { "error.type": fault.code });
+    }
+  }
+
+  /** Ends all open spans, so that they are exported. */
+  stop(): void {
+    this.#elections.end("stopped");
+    this.#reads.abandon("raft/stopped");
+    this.#each((spans) => spans.abandon("raft/stopped"));
+  }
+
+  #noteEvent(event: RaftEvent): void {
+    if (event.kind === "commit-advanced") this.#each((spans) => spans.committed(event.commit, event.by));
+    else if (event.kind === "entries-replaced") this.#each((spans) => spans.replaced(event.from));
+    else if (event.kind === "leader-changed") this.#reads.abandon("raft/leader-changed");
+  }
+
+  #noteMessage({ to, message }: Envelope): void {
+    if (message.kind === "append") for (const entry of message.entries) this.#find(entry)?.sent(entry, to);
+    else if (message.kind === "propose") for (const entry of message.entries) this.#find(entry)?.forwarded(to);
+    else if (message.kind === "read-index-response") this.#reads.end(message.context, { "raft.index": message.index });
+  }
+
+  #find(entry: ProposedEntry): EntrySpans | undefined {
+    return this.#entries.size === 0 ? undefined : this.#entries.get(this.#keyOf(entry));
+  }
+
+  #each(visit: (spans: EntrySpans) => void): void {
+    for (const [key, spans] of this.#entries) {
+      visit(spans);
+      if (spans.isDone) this.#entries.delete(key);
+    }
+  }
+}

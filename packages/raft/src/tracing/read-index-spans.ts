@@ -1,0 +1,53 @@
+import { type Attributes, ROOT_CONTEXT, trace } from "@opentelemetry/api";
+import type { Span, SpanContext, Tracer } from "@quorate/common";
+
+/** Requests traced at once; further ones are not. */
+const tracedMax = 10_000;
+
+/** The `raft.read-index` spans of requests that wait for their index, by their context. */
+export class ReadIndexSpans {
+  readonly #tracer: Tracer;
+  readonly #waiting = new Map<string, { age: number; readonly spans: readonly Span[] }>();
+
+  constructor(tracer: Tracer) {
+    this.#tracer = tracer;
+  }
+
+  get isQuiet(): boolean {
+    return this.#waiting.size === 0;
+  }
+
+  start(parent: SpanContext, attributes: Attributes): Span {
+    return this.#tracer.startSpan("raft.read-index", { attributes }, trace.setSpanContext(ROOT_CONTEXT, parent));
+  }
+
+  /** A request that is repeated keeps its spans. */
+  asked(context: Uint8Array, parents: readonly SpanContext[], attributes: Attributes): void {
+    const key = context.join();
+    if (this.#waiting.has(key) || this.#waiting.size >= tracedMax) return;
+    this.#waiting.set(key, { age: 0, spans: parents.map((parent) => this.start(parent, attributes)) });
+  }
+
+  contextsOf(context: Uint8Array): readonly SpanContext[] {
+    return this.#waiting.get(context.join())?.spans.map((span) => span.spanContext()) ?? [];
+  }
+
+  end(context: Uint8Array, attributes: Attributes): void {
+    this.#end(context.join(), attributes);
+  }
+
+  ticked(ticksMax: number): void {
+    for (const [key, waiting] of this.#waiting) {
+      if (++waiting.age > ticksMax) this.#end(key, { "error.type": "raft/no-response" });
+    }
+  }
+
+  abandon(fault: string): void {
+    for (const key of this.#waiting.keys()) this.#end(key, { "error.type": fault });
+  }
+
+  #end(key: string, attributes: Attributes): void {
+    for (const span of this.#waiting.get(key)?.spans ?? []) span.setAttributes(attributes).end();
+    this.#waiting.delete(key);
+  }
+}

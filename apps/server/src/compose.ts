@@ -161,6 +161,7 @@ class ServingMember implements RunningMember {
       meter: createMeter(metrics),
       observe: observeCore(metrics.etcd, prefixes),
       tracer: this.#context.tracing?.tracer("@quorate/server"),
+      tracerOf: this.#context.tracing?.tracer,
       fatal: this.#context.crash,
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),

@@ -17,26 +17,38 @@ async function tracedPut(member: ChaosMember): Promise<ExportedSpan> {
   const [span] = exporter.getFinishedSpans();
   if (span === undefined) throw new Error("the client made no span");
   const { traceId, spanId } = span.spanContext();
-  return { at: "client", traceId, spanId, parentId: "", name: span.name, attributes: new Map(), links: [] };
+  return {
+    at: "client",
+    scope: "test",
+    traceId,
+    spanId,
+    parentId: "",
+    name: span.name,
+    attributes: new Map(),
+    links: [],
+  };
 }
 
-/** Three members that export all they do, with elections that a busy machine does not cause. */
-function startTraced(collector: SpanCollector): Promise<ChaosCluster> {
+/** Three members that export their spans, with elections that a busy machine does not cause. */
+function startTraced(collector: SpanCollector, samplingPerMillion: number): Promise<ChaosCluster> {
   const flags = [
     "--enable-distributed-tracing",
     `--distributed-tracing-address=${collector.address}`,
-    "--distributed-tracing-sampling-rate=1000000",
+    `--distributed-tracing-sampling-rate=${samplingPerMillion}`,
     "--heartbeat-interval=500",
     "--election-timeout=5000",
   ];
-  return ChaosCluster.start({ size: 3, flags, flagsOf: (name) => [`--distributed-tracing-instance-id=${name}`] });
+  return ChaosCluster.start({ size: 3, flags });
 }
 
-/** The spans below this one as lines, children under their parents. A span that was made twice (an entry that was sent again) is told once. */
+/** The server's spans below this one as lines, children under their parents. A span that was made twice (an entry that was sent again) is told once. */
 function treeOf(spans: readonly ExportedSpan[], root: ExportedSpan, roleOf: (at: string) => string): string[] {
   const line = ({ name, at }: ExportedSpan, depth: number): string => `${"  ".repeat(depth)}${name} @${roleOf(at)}`;
   const below = (parent: ExportedSpan, depth: number): string[] => {
-    const children = spans.filter(({ traceId, parentId }) => traceId === root.traceId && parentId === parent.spanId);
+    const children = spans.filter(
+      ({ traceId, parentId, name }) =>
+        traceId === root.traceId && parentId === parent.spanId && /^(core|etcd)/.test(name),
+    );
     const parts = children.map((child) => [line(child, depth), ...below(child, depth + 1)]);
     const unique = new Map(parts.map((part) => [part.join("\n"), part]));
     return [...unique].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, part]) => part);
@@ -81,7 +93,7 @@ async function traceAt(
 
 it("shows a put at the leader as one tree over all members, and who completed its quorum", async () => {
   using collector = await SpanCollector.start();
-  await using cluster = await startTraced(collector);
+  await using cluster = await startTraced(collector, 1_000_000);
   const { leader } = await cluster.waitForLeader();
   const followers = cluster.members.filter((member) => member !== leader).map(({ name }) => name);
   const roleOf = (at: string): string =>
@@ -113,11 +125,15 @@ it("shows a put at the leader as one tree over all members, and who completed it
   const replicate = spans.find(({ traceId, name }) => traceId === root.traceId && name === "core.replicate");
   const ids = await idsOf(cluster);
   expect([...ids.values()]).toContain(replicate?.attributes.get("raft.quorum.member"));
+  // These requests came without a trace context, so the members have sampled them by the rate.
+  const isOwnRoot = ({ name, parentId }: ExportedSpan): boolean => name.endsWith("/Status") && parentId === "";
+  await collector.waitFor((all) => all.some(isOwnRoot));
+  expect(spans.some(isOwnRoot)).toBe(true);
 });
 
-it("shows a put at a follower as one tree, with the leader's part below what the follower asked", async () => {
+it("shows a put at a follower as one tree through all layers, when only the caller samples", async () => {
   using collector = await SpanCollector.start();
-  await using cluster = await startTraced(collector);
+  await using cluster = await startTraced(collector, 0);
   const { leader } = await cluster.waitForLeader();
   const [asked, other] = cluster.members.filter((member) => member !== leader) as [ChaosMember, ChaosMember];
   const roles = new Map([
@@ -142,5 +158,23 @@ it("shows a put at a follower as one tree, with the leader's part below what the
     "        core.sync @asked",
     "        core.sync @other",
   ];
-  await traceAt(collector, asked, { roleOf: (at) => roles.get(at) ?? "nobody", tree, stored: 2 });
+  const root = await traceAt(collector, asked, { roleOf: (at) => roles.get(at) ?? "nobody", tree, stored: 0 });
+  const layersAt = ({ name }: ChaosMember): string[] => {
+    const own = collector.spans.filter(({ at, traceId }) => at === name && traceId === root.traceId);
+    return [
+      ...new Set(own.filter(({ scope }) => scope !== "@quorate/server").map((span) => `${span.scope} ${span.name}`)),
+    ].sort();
+  };
+  const stored = ["@quorate/mvcc mvcc.txn", "@quorate/wal wal.append", "@quorate/wal wal.sync"];
+  const agreed = [...stored, "@quorate/raft raft.commit", "@quorate/raft raft.propose"];
+  const expected = [
+    [...agreed, "@quorate/transport etcdserverpb.KV/Put"].sort(),
+    [...agreed, "@quorate/raft raft.replicate"].sort(),
+    stored,
+  ];
+  await collector.waitFor(() => [asked, leader, other].map(layersAt).join() === expected.join());
+  expect([asked, leader, other].map(layersAt)).toEqual(expected);
+  const isWon = ({ name, at, attributes }: ExportedSpan): boolean =>
+    name === "raft.election" && at === leader.name && attributes.get("raft.election.outcome") === "won";
+  expect(collector.spans.some(isWon)).toBe(true);
 });

@@ -245,10 +245,14 @@ function metricsConfig(settings: Settings): Config["metrics"] {
 
 function tracingConfig(settings: Settings): Config["tracing"] {
   if (!settings["enable-distributed-tracing"]) return undefined;
+  const address = settings["distributed-tracing-address"];
+  const serviceName = settings["distributed-tracing-service-name"];
+  // A setting that has its default leaves the choice to the OTEL_* variables.
   return {
-    address: settings["distributed-tracing-address"],
-    serviceName: settings["distributed-tracing-service-name"],
+    address: address === "localhost:4317" ? undefined : address,
+    serviceName: serviceName === "etcd" ? undefined : serviceName,
     instanceId: settings["distributed-tracing-instance-id"],
+    defaultInstanceId: settings.name,
     samplingPerMillion: settings["distributed-tracing-sampling-rate"],
   };
 }

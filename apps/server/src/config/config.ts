@@ -5,6 +5,7 @@ import type {
   ReconfigOptions,
   StoreOptions,
 } from "../core/contract/core-options.js";
+import type { TracingOptions } from "@quorate/telemetry";
 import type { MemberUrl } from "@quorate/datadir";
 import type { OwnCertificate } from "../listen/certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
@@ -149,9 +150,7 @@ export type Config = Readonly<{
     /** Where metrics are sent to; undefined: they are only read. */
     export: Readonly<{ address: string; intervalMs: number; serviceName: string; instanceId: string }> | undefined;
   }>;
-  tracing:
-    | Readonly<{ address: string; serviceName: string; instanceId: string; samplingPerMillion: number }>
-    | undefined;
+  tracing: TracingOptions | undefined;
   maintenance: MaintenanceOptions;
   /** Compare the data with that of the other members before clients are served. */
   checksDataAtStart: boolean;

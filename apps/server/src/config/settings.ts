@@ -253,9 +253,12 @@ const monitoring = {
     "Time duration after which a warning is logged if a unary request takes longer.",
   ),
   "enable-distributed-tracing": flag(false, "Enable distributed tracing with OpenTelemetry."),
-  "distributed-tracing-address": text("localhost:4317", "Address of the collector that spans are sent to, over gRPC."),
+  "distributed-tracing-address": text(
+    "localhost:4317",
+    "Address of the collector that spans are sent to: host:port or a URL.",
+  ),
   "distributed-tracing-service-name": text("etcd", "Service name of the spans."),
-  "distributed-tracing-instance-id": text("", "Service instance id of the spans."),
+  "distributed-tracing-instance-id": text("", "Service instance id of the spans. Default: the name of the member."),
   "distributed-tracing-sampling-rate": integer(0, "int", "Number of samples to collect per million spans."),
 };
 

@@ -9,6 +9,7 @@ import {
   type MemoryLog,
   type PersistRequest,
   type RaftEvent,
+  RaftEventLog,
   type RaftFault,
   type RaftInput,
   type RaftNode,
@@ -87,7 +88,7 @@ export class Driver {
   readonly #parts: DriverParts;
   readonly #raft: RaftNode;
   readonly #clock: Clock;
-  readonly #logger: Logger;
+  readonly #eventLog: RaftEventLog;
   readonly #observe: Pick<CoreObserver, "committed">;
   readonly #encoder = new EntryEncoder();
   readonly #commitRecord: CommitRecord;
@@ -102,7 +103,7 @@ export class Driver {
     this.#parts = parts;
     this.#raft = parts.raft;
     this.#clock = ports.clock;
-    this.#logger = ports.logger;
+    this.#eventLog = new RaftEventLog(ports);
     this.#observe = ports.observe;
     this.#commitRecord = new CommitRecord(parts.wal, ports);
     const take = (inputs: readonly RaftInput[]): boolean => {
@@ -121,6 +122,7 @@ export class Driver {
 
   #stepAll(inputs: readonly RaftInput[]): void {
     if (inputs.length > 0) this.#parts.stages.turn();
+    this.#parts.spans.stepping(inputs);
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
@@ -167,6 +169,7 @@ export class Driver {
     const ready = this.#raft.takeReady();
     if (ready === undefined) return false;
     const { milestones, proposals, peers, spans, gate, leaderLease } = this.#parts;
+    spans.ready(ready);
     if (ready.softState !== undefined) milestones.leaderChanged(ready.softState);
     for (const event of ready.events) this.#note(event);
     for (const fault of ready.refused) proposals.refused(fault);
@@ -199,8 +202,10 @@ export class Driver {
       this.#parts.progress.commit = event.commit;
       this.#parts.spans.committed(event.commit, event.by);
       this.#parts.stages.committed(event.commit, event.by);
-    } else if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
-    else if (event.kind === "became-leader") this.#logger.info("became leader", { "raft.term": event.term });
+      return; // It comes with every write, so it is not logged.
+    }
+    if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
+    this.#eventLog.write(event);
   }
 
   #apply(entries: readonly Entry[]): void {

@@ -58,6 +58,7 @@ import { LogCompaction } from "./snapshot/log-compaction.js";
 import { SnapshotReceiver } from "./snapshot/snapshot-receiver.js";
 import { SnapshotSender } from "./snapshot/snapshot-sender.js";
 import type { MemberState } from "./state/replicated-state.js";
+import { layerTracer } from "./tracing/layer-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";
@@ -145,13 +146,18 @@ export class MemberCore implements CoreLink {
     const progress = new Progress(state.mvcc.applied, ports);
     const requests = new Requests(emit);
     const headers = new AnswerHeaders({ state, progress });
-    const spans = new ProposalSpans(ports.tracer, { proposer: ids.proposer });
+    const spans = new ProposalSpans(
+      ports.tracer,
+      { proposer: ids.proposer },
+      { id: member, tracer: layerTracer(ports, "raft") },
+    );
+    const readSpans = new ReadSpans(ports.tracer, spans.raft);
     const stages = new Stages(ports);
 
     const access = new Access(state);
     const admission = new Admission({ access, progress, requests, core: this }, options);
 
-    const gate = new ReadGate({ raft, inbox, progress }, ports);
+    const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
     const leadership = new Leadership({ member, raft, inbox }, options, ports);
     const leaderLease = new LeaderLease({ raft, inbox }, options.raft, ports);
     const restartVotes = new RestartVotes({ raft, inbox }, options.raft, ports);
@@ -165,7 +171,7 @@ export class MemberCore implements CoreLink {
     );
 
     const proposals = new Proposals({ ids, inbox, requests, leadership, spans }, options.limits, ports);
-    const logins = new Logins({ state, ids, gate, requests, proposals, core: this }, options, ports);
+    const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core: this }, options, ports);
     const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
 
     const snapshotSender = new SnapshotSender({ state, log, raft, inbox }, ports);
@@ -209,7 +215,18 @@ export class MemberCore implements CoreLink {
     );
     const revocations = new UnappliedRevocations({ raft, log, progress });
     const leaseForwarding = new LeaseForwarding(
-      { member, raft, progress, leadership, leaderLease, stall, revocations, leaseExpiry, questions },
+      {
+        member,
+        raft,
+        progress,
+        leadership,
+        leaderLease,
+        stall,
+        revocations,
+        leaseExpiry,
+        questions,
+        spans: state.leaseSpans,
+      },
       options.limits,
       ports,
     );
@@ -217,7 +234,7 @@ export class MemberCore implements CoreLink {
 
     const watches = new WatchStreams({ hub, state, headers, access, emit }, options.limits, ports);
     const reads = new Reads(
-      { state, gate, requests, headers, access, stages, spans: new ReadSpans(ports.tracer) },
+      { state, gate, requests, headers, access, stages, spans: readSpans },
       options.limits,
       ports,
     );
@@ -385,6 +402,7 @@ export class MemberCore implements CoreLink {
       keepNotes,
       driver,
       inbox,
+      spans,
     ];
   }
 
@@ -447,7 +465,7 @@ export class MemberCore implements CoreLink {
       case "login":
         return this.#logins.request(message);
       case "set-password":
-        return this.#logins.setPassword(message.serial, message.caller, message.change);
+        return this.#logins.setPassword(message.serial, message.caller, message.change, message.trace);
       case "range":
       case "range-stream":
       case "read-txn":

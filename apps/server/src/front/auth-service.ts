@@ -58,7 +58,8 @@ export function registerAuth(services: GrpcServices, front: Front): void {
     const request = decodeRequest(call, AuthenticateRequest, message);
     if (request === undefined) return;
     const serial = expectPatiently(front, call);
-    front.link.send({ kind: "login", serial, user: request.name, password: request.password });
+    const trace = call.span?.spanContext();
+    front.link.send({ kind: "login", serial, user: request.name, password: request.password, trace });
   });
   services.unary(`${service}UserAdd`, (call, message) => {
     const request = decodeRequest(call, AuthUserAddRequest, message);
@@ -80,6 +81,7 @@ function setPassword(front: Front, call: UnaryCall, change: PasswordChange): voi
     serial: expectPatiently(front, call),
     caller: callerOf(front, call),
     change,
+    trace: call.span?.spanContext(),
   });
 }
 

@@ -55,8 +55,9 @@ function rangeStream(front: Front, call: StreamCall, message: Uint8Array): void 
   if (fault !== undefined) return streamChunks.fail(call, fault);
   const query = rangeQueryFromWire(request);
   const caller = callerOf(front, call);
+  const trace = call.span?.spanContext();
   streamChunks.open(front, call, (serial) => {
-    front.link.send({ kind: "range-stream", serial, caller, query, serializable: request.serializable });
+    front.link.send({ kind: "range-stream", serial, caller, query, serializable: request.serializable, trace });
   });
 }
 

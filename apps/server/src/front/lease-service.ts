@@ -51,13 +51,14 @@ function timeToLive(front: Front, call: UnaryCall, message: Uint8Array): void {
   const serial = front.expectLong(call); // the core has its own deadline, and says why
   front.link.send({
     ...{ kind: "lease-time-to-live", serial, caller: callerOf(front, call) },
-    ...{ lease: request.ID as LeaseId, keys: request.keys },
+    ...{ lease: request.ID as LeaseId, keys: request.keys, trace: call.span?.spanContext() },
   });
 }
 
 function list(front: Front, call: UnaryCall, message: Uint8Array): void {
   if (decodeRequest(call, LeaseLeasesRequest, message) === undefined) return;
-  front.link.send({ kind: "lease-list", serial: front.expect(call), caller: callerOf(front, call) });
+  const trace = call.span?.spanContext();
+  front.link.send({ kind: "lease-list", serial: front.expect(call), caller: callerOf(front, call), trace });
 }
 
 /**
@@ -150,7 +151,8 @@ class KeepAliveStream {
     });
     const renewal: Renewal = { serial, outcome: undefined };
     this.#asked.push(renewal);
-    this.#front.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#front, this.#call), lease });
+    const trace = this.#call.span?.spanContext();
+    this.#front.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#front, this.#call), lease, trace });
   }
 
   /** Nothing is asked or answered any more. */

@@ -48,6 +48,8 @@ export type MemberPorts = Readonly<{
   meter: Meter;
   observe: CoreObserver;
   tracer?: Tracer | undefined;
+  /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
+  tracerOf?: ((scope: string) => Tracer) | undefined;
   /** Makes and knows the tokens of logins; simple ones with etcd's defaults when absent. */
   tokens?: TokenProvider | undefined;
   /** Hashes and compares passwords; bcrypt with etcd's cost when absent. */

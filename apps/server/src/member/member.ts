@@ -1,6 +1,6 @@
-import { AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
+import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, MemberId } from "@quorate/common";
-import { Lessor } from "@quorate/lease";
+import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
 import type { FromCore } from "../core/contract/core-link.js";
@@ -11,6 +11,7 @@ import { Membership } from "../core/state/membership.js";
 import { type MemberState, loadLessor } from "../core/state/replicated-state.js";
 import { loadAuth } from "../core/state/stored-auth.js";
 import type { Watch } from "../core/watch/watch-streams.js";
+import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { HeaderWriter } from "../core/wire/message-builder.js";
 import { RequestIds } from "../core/wire/request-ids.js";
 import { Front } from "../front/front.js";
@@ -141,7 +142,9 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   const { heartbeatMs, electionTicks } = settings.raft;
   const minTtlSeconds = Math.ceil((heartbeatMs * Math.floor((3 * electionTicks) / 2)) / 1000);
   const gapMaxMs = pauseMs(heartbeatMs * electionTicks);
-  const lessor = new Lessor({ minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs });
+  const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
+  const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);
+  const lessor = new Lessor({ minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs }, leaseSpans);
   loadLessor(lessor, mvcc);
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
   auth.restore(loadAuth(mvcc));
@@ -155,5 +158,7 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     alarms: new AlarmTable(mvcc),
     membership,
     headers: new HeaderWriter(identity.cluster, identity.member),
+    authSpans: authTracer && new AuthSpans(authTracer),
+    leaseSpans,
   };
 }

@@ -19,6 +19,7 @@ import type { OriginRecord } from "../core/maintain/origin-check.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { loadConfState } from "../core/state/conf-state-json.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
+import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { adoptReceived } from "./adopt-received.js";
 import { checkSuspect, isUnusable, setAside } from "./damaged-database.js";
 import { forceNewCluster } from "./force-new-cluster.js";
@@ -88,7 +89,7 @@ function openLog(settings: MemberSettings, ports: MemberPorts, { isWhole }: { is
       unsafeNoSync: settings.store.unsafeNoSync,
       isWhole,
     },
-    ports,
+    { ...ports, tracer: layerTracer(ports, "wal") },
   );
 }
 
@@ -114,7 +115,7 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
         compactionBatchLimit: settings.store.compactionBatchLimit,
         compactionSleepMs: settings.store.compactionSleepMs,
       },
-      ports,
+      { ...ports, tracer: layerTracer(ports, "mvcc") },
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);

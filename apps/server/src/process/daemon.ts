@@ -106,7 +106,7 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
   const directory = identifyDataDirectory(config.dataDir);
   if (directory.kind === "failure") return fail(world, logger, directory);
   writeLines(logger, directory.lines);
-  const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing);
+  const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger });
   const metrics = createDaemonMetrics(config, world.runtime.version);
   const sent = config.metrics.export;
   const context: StartContext = {

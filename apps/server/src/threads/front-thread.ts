@@ -66,7 +66,8 @@ class FrontThread {
 
   async listen(): Promise<void> {
     const { config, plans, room } = this.#data;
-    this.#tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing);
+    this.#tracing =
+      config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger: this.#logger });
     this.#clients = new ClientSide(config, {
       clock: this.#clock,
       random: new RealRandom(),

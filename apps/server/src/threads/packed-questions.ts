@@ -147,7 +147,7 @@ export class QuestionUnpacker {
       case Kind.range:
         return readRange(unpacker, caller, trace);
       case Kind.leaseRenew:
-        return { kind: "lease-renew", serial: unpacker.number(), caller, lease: unpacker.identity() as LeaseId };
+        return { kind: "lease-renew", serial: unpacker.number(), caller, lease: unpacker.identity() as LeaseId, trace };
       default: {
         const message = deserialize(unpacker.bytes()) as ToCore;
         return trace === undefined ? message : ({ ...message, trace } as ToCore);

@@ -79,7 +79,7 @@ describe("a trace that a member remembers", () => {
     expect(silentMembers).toEqual([]);
     const tree = treeOf(spans.map(lineOf));
     expect(tree.length).toBe(13);
-    expect(tree).toEqual(treeOf(exported).filter((line) => !/^(wal|mvcc)/.test(line)));
+    expect(tree).toEqual(treeOf(exported).filter((line) => !/^ *(wal|mvcc|raft)\./.test(line)));
   });
 
   it("is found from every member, and says which disk a majority has waited for", async () => {

@@ -6,9 +6,12 @@ import {
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-base";
 import type { MemberId } from "@quorate/common";
+import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
+import { encodeRequest, pathOf } from "../support/method-codec.js";
+import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
 
@@ -75,16 +78,29 @@ describe("a put whose caller is traced, in a cluster", () => {
     expect(treeOf(spans, roleOf)).toEqual([
       "KV/Put @leader",
       "  core.apply @leader",
+      "    mvcc.txn @leader",
       "  core.propose @leader",
+      "    wal.append @leader",
+      "      wal.sync @leader",
       "  core.replicate @leader",
       "    core.acknowledge @follower1",
       "    core.acknowledge @follower2",
       "    core.apply @follower1",
+      "      mvcc.txn @follower1",
       "    core.apply @follower2",
+      "      mvcc.txn @follower2",
       "    core.receive @follower1",
       "    core.receive @follower2",
       "    core.sync @follower1",
+      "      wal.append @follower1",
+      "        wal.sync @follower1",
       "    core.sync @follower2",
+      "      wal.append @follower2",
+      "        wal.sync @follower2",
+      "  raft.commit @leader",
+      "  raft.propose @leader",
+      "  raft.replicate @leader",
+      "  raft.replicate @leader",
     ]);
     const replicate = spans.find(({ span }) => span.name === "core.replicate")?.span;
     expect(followers.map((id) => id.toString(16))).toContain(replicate?.attributes["raft.quorum.member"]);
@@ -103,7 +119,7 @@ describe("a put whose caller is traced, in a cluster", () => {
     await put(harness, at, root);
     const spans = spansOf(exporters);
     const roleOf = (id: MemberId): string => (id === leader ? "leader" : id === at ? "asked" : "other");
-    expect(treeOf(spans, roleOf)).toEqual([
+    expect(treeOf(spans, roleOf).filter((line) => !/(wal|mvcc)\./.test(line))).toEqual([
       "KV/Put @asked",
       "  core.apply @asked",
       "  core.propose @asked",
@@ -117,6 +133,12 @@ describe("a put whose caller is traced, in a cluster", () => {
       "      core.receive @other",
       "      core.sync @asked",
       "      core.sync @other",
+      "    raft.commit @leader",
+      "    raft.propose @leader",
+      "    raft.replicate @leader",
+      "    raft.replicate @leader",
+      "  raft.commit @asked",
+      "  raft.propose @asked",
     ]);
   });
 
@@ -127,5 +149,105 @@ describe("a put whose caller is traced, in a cluster", () => {
     await harness.level();
     const names = spansOf(exporters).map(({ span }) => span.name);
     expect(names.filter((name) => name.startsWith("core."))).toEqual([]);
+  });
+});
+
+/** A traced cluster, with requests made at a follower. */
+async function atFollower() {
+  const { harness, exporters, tracerOf } = await tracedCluster();
+  const leader = await harness.led();
+  const at = harness.founders.find((id) => id !== leader) as MemberId;
+  const roleOf = (id: MemberId): string => (id === leader ? "leader" : id === at ? "asked" : "other");
+  const spansIn = (root: Span): Spans =>
+    spansOf(exporters).filter(({ span }) => span.spanContext().traceId === root.spanContext().traceId);
+  const treeIn = (root: Span): string[] => treeOf(spansIn(root), roleOf);
+  const start = (name: string): Span => tracerOf(at).startSpan(name, { kind: SpanKind.SERVER }, ROOT_CONTEXT);
+  const ask = async (method: string, request: PlainMessage, metadata?: Metadata) => {
+    const span = start(method);
+    const response = await harness.must(at, method, request, { span, metadata });
+    await harness.level();
+    return {
+      span,
+      response,
+      lines: (layer: string) =>
+        treeIn(span)
+          .map((line) => line.trim())
+          .filter((line) => line.startsWith(layer)),
+    };
+  };
+  return { harness, exporters, leader, at, spansIn, treeIn, start, ask };
+}
+
+describe("a traced request at a follower", () => {
+  it("to read shows ReadIndex at the leader too", async () => {
+    const { ask, treeIn } = await atFollower();
+    expect(treeIn((await ask("KV/Range", { key: "a" })).span)).toEqual([
+      "KV/Range @asked",
+      "  core.range @asked",
+      "    mvcc.range @asked",
+      "  core.read-index @asked",
+      "    raft.read-index @asked",
+      "      raft.read-index @leader",
+    ]);
+  });
+
+  it("shows a lease's grant, the hop of its renewal to the leader, and its expiry", async () => {
+    const { harness, at, ask, start, treeIn } = await atFollower();
+    const grant = await ask("Lease/LeaseGrant", { ID: 7n, TTL: 5n });
+    const span = start("Lease/LeaseKeepAlive");
+    const stream = harness.stream(at, pathOf("Lease/LeaseKeepAlive"), undefined, { span });
+    stream.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+    await harness.cluster.until(() => stream.take().length > 0);
+    span.end();
+    expect(treeIn(span)).toEqual([
+      "Lease/LeaseKeepAlive @asked",
+      "  lease.renew @asked",
+      "    lease.forward @asked",
+      "      lease.renew @leader",
+    ]);
+    await harness.cluster.advance(7000);
+    expect(grant.lines("lease.").sort()).toEqual([
+      "lease.expire @leader",
+      "lease.grant @asked",
+      "lease.grant @leader",
+      "lease.grant @other",
+    ]);
+  });
+
+  it("shows password, token and permission checks, and none of their secrets", async () => {
+    const { harness, at, ask, spansIn } = await atFollower();
+    const added = await ask("Auth/UserAdd", { name: "root", password: "secret" });
+    expect(added.lines("auth.")).toEqual(["auth.password @asked"]);
+    await harness.must(at, "Auth/UserGrantRole", { user: "root", role: "root" });
+    await harness.must(at, "Auth/AuthEnable", {});
+    const login = await ask("Auth/Authenticate", { name: "root", password: "secret" });
+    expect(login.lines("auth.")).toEqual(expect.arrayContaining(["auth.password @asked", "auth.token @asked"]));
+    expect(login.lines("raft.")).toEqual(expect.arrayContaining(["raft.read-index @leader", "raft.commit @leader"]));
+    const token = String(login.response.token);
+    const metadata = Metadata.fromWire([["token", token]]);
+    const written = await ask("KV/Put", { key: "secret" }, metadata);
+    expect(written.lines("auth.").sort()).toEqual([
+      "auth.permission @asked",
+      "auth.permission @leader",
+      "auth.permission @other",
+      "auth.token @asked",
+    ]);
+    const read = await ask("KV/Range", { key: "secret" }, metadata);
+    expect(read.lines("auth.")).toEqual(["auth.permission @asked", "auth.token @asked"]);
+    const told = JSON.stringify(
+      [added, login, written, read].flatMap(({ span }) => spansIn(span).map((one) => one.span.attributes)),
+    );
+    for (const secret of ["secret", "root", token]) expect(told).not.toContain(secret);
+  });
+});
+
+describe("an election", () => {
+  it("is one span at the member that wins it", async () => {
+    const { harness, exporters, leader, at } = await atFollower();
+    await harness.must(leader, "Maintenance/MoveLeader", { targetID: at });
+    const elections = spansOf(exporters).filter(({ span }) => span.name === "raft.election");
+    expect(elections.map((one) => [one.at, one.span.attributes])).toMatchObject([
+      [at, { "raft.election.outcome": "won", "raft.election.reason": "leadership-transfer" }],
+    ]);
   });
 });

@@ -79,8 +79,13 @@ describe("a request whose caller is traced", () => {
     const spans = exporter.getFinishedSpans();
     expect(treeOf(spans, mustFind(spans, "KV/Put"))).toEqual([
       "KV/Put",
+      "  raft.propose",
       "  core.propose",
+      "    wal.append",
+      "      wal.sync",
+      "  raft.commit",
       "  core.apply",
+      "    mvcc.txn",
       "(wal.sync -> core.propose)",
       "(mvcc.flush -> core.apply)",
     ]);
@@ -101,7 +106,7 @@ describe("a request whose caller is traced", () => {
     for (const name of names) harness.begin("KV/Put", { key: name }, { span: serverSpan(tracer, name) });
     harness.begin("KV/Put", { key: "untraced" });
     await harness.advance(200);
-    const spans = exporter.getFinishedSpans();
+    const spans = exporter.getFinishedSpans().filter(({ parentSpanContext }) => parentSpanContext === undefined);
     const linked = (name: string): string[] => {
       const ids = mustFind(spans, name).links.map(({ context }) => context.traceId);
       return names.filter((root) => ids.includes(mustFind(spans, root).spanContext().traceId));
@@ -121,9 +126,10 @@ describe("a request whose caller is traced", () => {
     await traced(harness, tracer, "KV/Txn", { success: [read] });
     const spans = exporter.getFinishedSpans();
     const [first, second] = spans.filter(({ name }) => name === "KV/Range");
-    expect(treeOf(spans, first as ReadableSpan)).toEqual(["KV/Range", "  core.read-index", "  core.range"]);
-    expect(treeOf(spans, second as ReadableSpan)).toEqual(["KV/Range", "  core.range"]);
-    expect(treeOf(spans, mustFind(spans, "KV/Txn"))).toEqual(["KV/Txn", "  core.read-index", "  core.read-txn"]);
+    const wait = ["  core.read-index", "    raft.read-index"];
+    expect(treeOf(spans, first as ReadableSpan)).toEqual(["KV/Range", ...wait, "  core.range", "    mvcc.range"]);
+    expect(treeOf(spans, second as ReadableSpan)).toEqual(["KV/Range", "  core.range", "    mvcc.range"]);
+    expect(treeOf(spans, mustFind(spans, "KV/Txn"))).toEqual(["KV/Txn", ...wait, "  core.read-txn", "    mvcc.range"]);
   });
 
   it("shows the watchers its event went to, linked to their streams", async () => {
@@ -140,8 +146,13 @@ describe("a request whose caller is traced", () => {
     const spans = exporter.getFinishedSpans();
     expect(treeOf(spans, mustFind(spans, "KV/Put"))).toEqual([
       "KV/Put",
+      "  raft.propose",
       "  core.propose",
+      "    wal.append",
+      "      wal.sync",
+      "  raft.commit",
       "  core.apply",
+      "    mvcc.txn",
       "    core.watch -> Watch/Watch",
       "(wal.sync -> core.propose)",
       "(mvcc.flush -> core.apply)",
@@ -184,8 +195,13 @@ describe("a call over a socket", () => {
     expect([root.spanContext().traceId, root.parentSpanContext?.spanId]).toEqual([traceId, "b7ad6b7169203331"]);
     expect(treeOf(spans, root)).toEqual([
       "etcdserverpb.KV/Put",
+      "  raft.propose",
       "  core.propose",
+      "    wal.append",
+      "      wal.sync",
+      "  raft.commit",
       "  core.apply",
+      "    mvcc.txn",
       "(wal.sync -> core.propose)",
       "(mvcc.flush -> core.apply)",
     ]);
@@ -209,8 +225,15 @@ describe("the end of leases", () => {
     const spans = exporter.getFinishedSpans();
     expect(treeOf(spans, mustFind(spans, "core.lease-expiry"))).toEqual([
       "core.lease-expiry",
+      "  raft.propose",
       "  core.propose",
+      "    wal.append",
+      "      wal.sync",
+      "  raft.commit",
       "  core.apply",
+      "    lease.revoke",
+      "    lease.revoke",
+      "    mvcc.txn",
       "    core.watch",
       "(wal.sync -> core.propose)",
       "(mvcc.flush -> core.apply)",

@@ -2,6 +2,8 @@
 export type ExportedSpan = Readonly<{
   /** `service.instance.id` of who made it. */
   at: string;
+  /** The name of its instrumentation scope. */
+  scope: string;
   traceId: string;
   spanId: string;
   parentId: string;
@@ -21,16 +23,20 @@ export function readSpans(request: Buffer): ExportedSpan[] {
   return messagesOf(request, 1).flatMap((resourceSpans) => {
     const [resource = Buffer.alloc(0)] = messagesOf(resourceSpans, 1);
     const at = attributesOf(resource, 1).get("service.instance.id") ?? "";
-    return messagesOf(resourceSpans, 2)
-      .flatMap((scopeSpans) => messagesOf(scopeSpans, 2))
-      .map((span) => readSpan(at, span));
+    return messagesOf(resourceSpans, 2).flatMap((scopeSpans) => {
+      const scope = messagesOf(scopeSpans, 1)
+        .flatMap((one) => messagesOf(one, 1))
+        .join();
+      return messagesOf(scopeSpans, 2).map((span) => readSpan(at, scope, span));
+    });
   });
 }
 
-function readSpan(at: string, span: Buffer): ExportedSpan {
+function readSpan(at: string, scope: string, span: Buffer): ExportedSpan {
   const hex = (number: number): string => messagesOf(span, number).at(-1)?.toString("hex") ?? "";
   return {
     at,
+    scope,
     traceId: hex(1),
     spanId: hex(2),
     parentId: hex(4),

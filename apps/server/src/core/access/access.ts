@@ -1,11 +1,13 @@
 import type { Identity } from "@quorate/auth";
-import { assertNever, type LogIndex } from "@quorate/common";
+import { assertNever, type LogIndex, type SpanContext } from "@quorate/common";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Caller, ClientQuestion } from "../contract/core-link.js";
 import type { MemberState } from "../state/replicated-state.js";
+import { ifSampled } from "../tracing/sampled.js";
 import { EntryField, fieldOf, signEntry, viewEntry } from "../wire/entry-codec.js";
 import { faultOf, findKeysRefusal, findLeaseRefusal, findTxnRefusal } from "./key-access.js";
+import { checkPermission } from "./traced-check.js";
 
 /**
  * Who somebody is: known by name, nobody in particular, or refused because of a token that is not
@@ -22,9 +24,9 @@ const anonymous: Identified = { identity: undefined };
  * signed into it here: rights may have changed on the way.
  */
 export class Access {
-  readonly #state: Pick<MemberState, "auth" | "lessor">;
+  readonly #state: Pick<MemberState, "auth" | "lessor" | "authSpans">;
 
-  constructor(state: Pick<MemberState, "auth" | "lessor">) {
+  constructor(state: Pick<MemberState, "auth" | "lessor" | "authSpans">) {
     this.#state = state;
   }
 
@@ -42,10 +44,10 @@ export class Access {
    * A token that is there counts, valid or not; without one the name in the client's certificate
    * does.
    */
-  identify(caller: Caller): Identified {
+  identify(caller: Caller, trace?: SpanContext): Identified {
     const { auth } = this.#state;
     if (caller.token !== undefined) {
-      const identity = auth.identify(caller.token);
+      const identity = trace === undefined ? auth.identify(caller.token) : this.#identifyTraced(caller.token, trace);
       return identity === undefined ? invalidToken : { identity };
     }
     if (caller.certifiedName === undefined) return anonymous;
@@ -67,17 +69,19 @@ export class Access {
   findRefusal(question: ClientQuestion): Fault | undefined {
     const { caller } = question;
     if (caller.isMember) return undefined;
-    const identified = this.identify(caller);
+    const trace = ifSampled(question.trace);
+    const identified = this.identify(caller, trace);
     if ("fault" in identified) return identified.fault;
+    if (trace !== undefined) return this.#findRefusalTraced(identified.identity, question, trace);
     return this.#findRefusalOf(identified.identity, question);
   }
 
   /** Signs an entry with who makes it. Only to be asked while `isEnabled`. */
-  sign(entry: Uint8Array, caller: Caller): { entry: Uint8Array } | { fault: Fault } {
-    const identified = this.identify(caller);
+  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: Fault } {
+    const identified = this.identify(caller, ifSampled(trace));
     if ("fault" in identified) return identified;
     const { identity } = identified;
-    const fault = this.#findEntryRefusal(identity, entry);
+    const fault = this.#findEntryRefusal(identity, entry, ifSampled(trace));
     if (fault !== undefined) return { fault };
     return { entry: identity === undefined ? entry : signEntry(entry, identity) };
   }
@@ -89,6 +93,15 @@ export class Access {
     const { auth } = this.#state;
     if (auth.authorizeAdmin(identified.identity).kind === "allowed") return undefined;
     return findKeysRefusal(auth, identified.identity, "read", keys);
+  }
+
+  #identifyTraced(token: string, trace: SpanContext): Identity | undefined {
+    const { auth, authSpans } = this.#state;
+    return authSpans === undefined ? auth.identify(token) : authSpans.identify(trace, () => auth.identify(token));
+  }
+
+  #findRefusalTraced(identity: Identity | undefined, question: ClientQuestion, trace: SpanContext): Fault | undefined {
+    return checkPermission(this.#state, { identity, trace }, () => this.#findRefusalOf(identity, question), question);
   }
 
   #findRefusalOf(identity: Identity | undefined, question: ClientQuestion): Fault | undefined {
@@ -135,21 +148,37 @@ export class Access {
    * What is asked for before an entry is made. Rights on keys, users and roles are looked at when
    * it is applied.
    */
-  #findEntryRefusal(identity: Identity | undefined, entry: Uint8Array): Fault | undefined {
-    const { auth } = this.#state;
-    switch (fieldOf(entry)) {
-      case EntryField.compaction:
-        return faultOf(auth.authorizeAdmin(identity));
-      case EntryField.alarm: {
-        const { start, end } = viewEntry(entry);
-        const { action } = AlarmRequest.decode(entry, start, end);
-        return faultOf(action === AlarmAction.GET ? auth.authorizeAnyUser(identity) : auth.authorizeAdmin(identity));
-      }
-      case EntryField.leaseGrant:
-      case EntryField.leaseRevoke:
-        return faultOf(auth.authorizeAnyUser(identity));
-      default:
-        return undefined;
+  #findEntryRefusal(
+    identity: Identity | undefined,
+    entry: Uint8Array,
+    trace: SpanContext | undefined,
+  ): Fault | undefined {
+    const needed = neededFor(entry);
+    return needed && checkPermission(this.#state, { identity, trace }, findRoleRefusal, needed);
+  }
+}
+
+function findRoleRefusal(
+  { auth }: Pick<MemberState, "auth">,
+  identity: Identity | undefined,
+  needed: "admin" | "user",
+) {
+  return faultOf(needed === "admin" ? auth.authorizeAdmin(identity) : auth.authorizeAnyUser(identity));
+}
+
+function neededFor(entry: Uint8Array): "admin" | "user" | undefined {
+  switch (fieldOf(entry)) {
+    case EntryField.compaction:
+      return "admin";
+    case EntryField.alarm: {
+      const { start, end } = viewEntry(entry);
+      const { action } = AlarmRequest.decode(entry, start, end);
+      return action === AlarmAction.GET ? "user" : "admin";
     }
+    case EntryField.leaseGrant:
+    case EntryField.leaseRevoke:
+      return "user";
+    default:
+      return undefined;
   }
 }

@@ -77,7 +77,7 @@ export class Admission {
   }
 
   #sign(message: Extract<ToCore, { kind: "propose" }>): ToCore | undefined {
-    const signed = this.#parts.access.sign(message.entry, message.caller);
+    const signed = this.#parts.access.sign(message.entry, message.caller, message.trace);
     const isTooLarge = "entry" in signed && signed.entry.length > this.#requestBytesMax;
     if ("entry" in signed && !isTooLarge) {
       const { kind, serial, caller, trace, client } = message;

@@ -53,7 +53,9 @@ export function isAuthField(field: number): boolean {
 /** Changes or tells users, roles and rights, or lets somebody log in. */
 export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
   if (!open.has(view.field)) {
-    const decision = state.auth.authorizeAdmin(context.identity);
+    const authorize = () => state.auth.authorizeAdmin(context.identity);
+    const trace = state.auth.isEnabled ? context.trace : undefined;
+    const decision = (trace && state.authSpans?.permission(trace, authorize)) ?? authorize();
     if (decision.kind === "refused") return refuse(decision.fault);
   }
   let given: Given | Outcome;
@@ -154,12 +156,14 @@ function logIn(
 ): Given {
   const { auth } = state;
   if (context.isReplay || !(context.isAwaited || auth.sharesTokens)) return {};
-  const token = auth.login({
-    user: request.name,
-    revision: view.authRevision as AuthRevision,
-    nonce: request.simpleToken,
-    index: context.index as LogIndex,
-  });
+  const issue = () =>
+    auth.login({
+      user: request.name,
+      revision: view.authRevision as AuthRevision,
+      nonce: request.simpleToken,
+      index: context.index as LogIndex,
+    });
+  const token = (context.trace && state.authSpans?.issue(context.trace, issue)) ?? issue();
   return { body: AuthenticateResponse.encode({ token }) };
 }
 

@@ -14,7 +14,8 @@ const nothing = new Uint8Array(0);
 export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, context: ApplyContext): Outcome {
   const lease = { id: request.ID as LeaseId, ttlSeconds: Number(request.TTL), grantedAt: context.index };
   return refusable(() => {
-    const granted = state.lessor.grant(lease, context.nowMs);
+    const grant = () => state.lessor.grant(lease, context.nowMs);
+    const granted = (context.trace && state.leaseSpans?.grant(context.trace, lease.id, grant)) ?? grant();
     const txn = beginTransaction(state, context);
     saveLease(txn, granted);
     const committed = txn.commit();
@@ -30,7 +31,7 @@ export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, 
 export function applyLeaseRevoke(state: MemberState, request: LeaseRevokeRequest, context: ApplyContext): Outcome {
   const id = request.ID as LeaseId;
   return refusable(() => {
-    const { keys } = state.lessor.revoke(id);
+    const { keys } = revoke(state, id, context);
     const txn = beginTransaction(state, context);
     deleteLease(txn, id, keys);
     const committed = txn.commit();
@@ -54,7 +55,7 @@ export function applyLeaseWork(state: MemberState, work: LeaseWork, context: App
     for (const ID of work.expired) {
       const id = ID as LeaseId;
       if (state.lessor.isStale(id, seen)) continue;
-      const { keys } = state.lessor.revoke(id);
+      const { keys } = revoke(state, id, context);
       deleteLease(txn, id, keys);
       if (keys.length > 0) txn.nextRevision();
     }
@@ -67,6 +68,10 @@ export function applyLeaseWork(state: MemberState, work: LeaseWork, context: App
   }
   const committed = txn.commit();
   return { kind: "done", reply: nothing, committed };
+}
+
+function revoke({ lessor, leaseSpans }: MemberState, id: LeaseId, { trace }: ApplyContext) {
+  return (trace && leaseSpans?.revoke(trace, id, () => lessor.revoke(id))) ?? lessor.revoke(id);
 }
 
 function refusable(apply: () => Outcome): Outcome {

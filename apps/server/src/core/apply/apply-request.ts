@@ -14,6 +14,7 @@ import {
   TxnRequest,
 } from "@quorate/proto";
 import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../access/key-access.js";
+import { checkPermission } from "../access/traced-check.js";
 import { txnCost } from "../state/quota.js";
 import { type ApplyContext, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
@@ -44,24 +45,23 @@ export function applyRequest(state: MemberState, data: Uint8Array, view: EntryVi
   }
   const hasSpace = !state.alarms.isActive(AlarmType.NOSPACE);
   const { start, end } = view;
-  const { identity } = context;
   const isGuarded = state.auth.isEnabled;
   switch (view.field) {
     case EntryField.put: {
       if (!hasSpace) return refuse({ code: "server/no-space" });
       const request = PutRequest.decode(data, start, end);
-      const fault = isGuarded ? findPutRefusal(state, identity, request) : undefined;
+      const fault = isGuarded ? checkPermission(state, context, findPutRefusal, request) : undefined;
       return fault === undefined ? applyPut(state, request, context) : refuse(fault);
     }
     case EntryField.deleteRange: {
       const request = DeleteRangeRequest.decode(data, start, end);
-      const fault = isGuarded ? findDeleteRefusal(state, identity, request) : undefined;
+      const fault = isGuarded ? checkPermission(state, context, findDeleteRefusal, request) : undefined;
       return fault === undefined ? applyDeleteRange(state, request, context) : refuse(fault);
     }
     case EntryField.txn: {
       const request = TxnRequest.decode(data, start, end);
       if (!hasSpace && txnCost(request) > 0) return refuse({ code: "server/no-space" });
-      const fault = isGuarded ? findTxnRefusal(state, identity, request) : undefined;
+      const fault = isGuarded ? checkPermission(state, context, findTxnRefusal, request) : undefined;
       return fault === undefined ? applyTxn(state, request, context) : refuse(fault);
     }
     case EntryField.compaction:
@@ -71,7 +71,7 @@ export function applyRequest(state: MemberState, data: Uint8Array, view: EntryVi
       return applyLeaseGrant(state, LeaseGrantRequest.decode(data, start, end), context);
     case EntryField.leaseRevoke: {
       const request = LeaseRevokeRequest.decode(data, start, end);
-      const fault = isGuarded ? findLeaseRefusal(state, identity, request.ID as LeaseId) : undefined;
+      const fault = isGuarded ? checkPermission(state, context, findLeaseRefusal, request.ID as LeaseId) : undefined;
       return fault === undefined ? applyLeaseRevoke(state, request, context) : refuse(fault);
     }
     case EntryField.leaseWork:

@@ -47,7 +47,7 @@ export type ToCore =
    */
   | { kind: "store-news"; serial: number; serializable: boolean; seen: MirrorState }
   /** Asks for a token. The answer is that of `Authenticate`. */
-  | { kind: "login"; serial: number; user: string; password: string }
+  | { kind: "login"; serial: number; user: string; password: string; trace?: SpanContext | undefined }
   /** More of a stream that the core answers piece by piece may be sent. */
   | { kind: "pull"; serial: number }
   | { kind: "cancel"; serial: number }
@@ -67,7 +67,7 @@ export type ToCore =
  * What a client asks for that is not an entry of the log by itself. Each kind needs a right, which
  * `Access` knows.
  */
-export type ClientQuestion = Readonly<{ serial: number; caller: Caller }> &
+export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: SpanContext | undefined }> &
   (
     | { kind: "range"; query: RangeQuery; serializable: boolean; trace: SpanContext | undefined }
     | { kind: "range-stream"; query: RangeQuery; serializable: boolean }

@@ -144,6 +144,8 @@ export type CorePorts = Readonly<{
   passwords: PasswordWork;
   logger: Logger;
   tracer?: Tracer | undefined;
+  /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
+  tracerOf?: ((scope: string) => Tracer) | undefined;
   /** Absent: a member that is alone for ever. */
   network?: PeerNetwork | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */

@@ -5,6 +5,7 @@ import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
+import type { ReadSpans } from "../tracing/read-spans.js";
 import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { readContextBytes } from "../wire/read-question.js";
 
@@ -37,6 +38,7 @@ export class ReadGate {
   readonly #raft: Pick<RaftNode, "loneReadIndex">;
   readonly #inbox: Pick<Inbox, "stepNow">;
   readonly #progress: Pick<Progress, "applied">;
+  readonly #spans: ReadSpans | undefined;
   readonly #clock: Clock;
   readonly #turn: Turn;
   readonly #observe: Pick<CoreObserver, "readIndexSlow" | "readIndexFailed">;
@@ -58,6 +60,7 @@ export class ReadGate {
       raft: Pick<RaftNode, "loneReadIndex">;
       inbox: Pick<Inbox, "stepNow">;
       progress: Pick<Progress, "applied">;
+      spans?: ReadSpans;
     },
     ports: {
       clock: Clock;
@@ -69,6 +72,7 @@ export class ReadGate {
     this.#raft = parts.raft;
     this.#inbox = parts.inbox;
     this.#progress = parts.progress;
+    this.#spans = parts.spans;
     this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#observe = ports.observe;
@@ -85,7 +89,10 @@ export class ReadGate {
   /** Serves a read as soon as it may be: at once where there is no other member to be asked. */
   wait(read: WaitingRead): void {
     const index = this.#raft.loneReadIndex;
-    if (index !== undefined && index <= this.#progress.applied.index) return read.serve();
+    if (index !== undefined && index <= this.#progress.applied.index) {
+      this.#spans?.allowedAlone(index);
+      return read.serve();
+    }
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
@@ -161,7 +168,9 @@ export class ReadGate {
     if (this.#waiting.length === 0) this.#retryAtMs = this.#clock.monotonicMs() + retryMs;
     this.#waiting.push({ number, reads: this.#gathering, index: undefined });
     this.#gathering = [];
-    this.#ask(number);
+    const context = this.#contextOf(number);
+    this.#spans?.asking(context);
+    this.#inbox.stepNow({ kind: "read-index", context });
     this.#retry ??= this.#clock.after(retryMs, () => this.#askAgain());
   }
 
@@ -176,15 +185,15 @@ export class ReadGate {
     if (newest === undefined) return;
     const restMs = this.#retryAtMs - this.#clock.monotonicMs();
     const isDue = restMs < 1;
-    if (isDue) this.#ask(newest.number);
+    if (isDue) this.#inbox.stepNow({ kind: "read-index", context: this.#contextOf(newest.number) });
     this.#retry = this.#clock.after(isDue ? retryMs : restMs, () => this.#askAgain());
   }
 
-  #ask(number: number): void {
+  #contextOf(number: number): Uint8Array {
     const context = new Uint8Array(readContextBytes);
     context.set(this.#life);
     writeFixed(context, lifeBytes, readContextBytes, number);
-    this.#inbox.stepNow({ kind: "read-index", context });
+    return context;
   }
 
   /** @returns false when nobody waited for this answer. */

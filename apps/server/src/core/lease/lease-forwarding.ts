@@ -1,4 +1,5 @@
-import type { Clock, LeaseId, MemberId, PeerNetwork, Timer } from "@quorate/common";
+import type { Clock, LeaseId, MemberId, PeerNetwork, SpanContext, Timer } from "@quorate/common";
+import type { LeaseRequestSpan, LeaseSpans } from "@quorate/lease";
 import type { RaftNode } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
@@ -6,6 +7,7 @@ import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
+import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { LeaseExpiry } from "./lease-expiry.js";
 import type { UnappliedRevocations } from "./unapplied-revocations.js";
@@ -17,6 +19,8 @@ const retryMs = 50;
  */
 export const applyWaitMs = 1000;
 const leaseBytes = 8;
+/** The lease and whether its keys are wanted. The trace context of a sampled request follows. */
+const bodyBytes = leaseBytes + 1;
 
 /** What a question about a lease gave, or why it could not be answered. */
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
@@ -27,6 +31,7 @@ type LeaderAnswer = { result: Uint8Array } | undefined;
 /** A question on its way to the leader. */
 type Errand = {
   readonly question: Uint8Array;
+  readonly span: LeaseRequestSpan | undefined;
   readonly untilMs: number;
   /** Answers here, at the leader. */
   here(tell: (answer: LeaderAnswer) => void): void;
@@ -45,6 +50,7 @@ type ForwardingParts = Readonly<{
   revocations: UnappliedRevocations;
   leaseExpiry: LeaseExpiry;
   questions: PeerQuestions;
+  spans?: LeaseSpans | undefined;
 }>;
 
 /**
@@ -72,10 +78,10 @@ export class LeaseForwarding {
     this.#onRenewed = () => ports.observe.leaseRenewed();
     this.#timeoutMs = options.requestTimeoutMs;
     parts.questions.register(PeerQuestion.leaseRenew, (body) =>
-      this.#answer((tell) => this.#renewHere(leaseOf(body), tell)),
+      this.#answer("renew", body, (tell) => this.#renewHere(leaseOf(body), tell)),
     );
     parts.questions.register(PeerQuestion.leaseTimeToLive, (body) =>
-      this.#answer((tell) => this.#timeToLiveHere(leaseOf(body), body[leaseBytes] === 1, tell)),
+      this.#answer("time-to-live", body, (tell) => this.#timeToLiveHere(leaseOf(body), body[leaseBytes] === 1, tell)),
     );
   }
 
@@ -88,18 +94,25 @@ export class LeaseForwarding {
    * Gives a lease its whole time again.
    * @param tell gets the TTL granted in seconds, 0 for a lease that is unknown or over.
    */
-  renew(lease: LeaseId, tell: (answer: LeaseAnswer<number>) => void): void {
+  renew(lease: LeaseId, trace: SpanContext | undefined, tell: (answer: LeaseAnswer<number>) => void): void {
+    const span = trace && this.#parts.spans?.request("renew", trace, lease);
     const { leaderLease, leaseExpiry, revocations } = this.#parts;
     const mayRenewNow = this.#canServe && leaderLease.check() && !revocations.has(lease);
     const granted = mayRenewNow ? leaseExpiry.renewNow(lease) : undefined;
     if (granted !== undefined) {
       this.#onRenewed();
+      span?.end({ ttlSeconds: granted });
       return tell({ result: granted });
     }
     this.#send({
       question: encodeQuestion(PeerQuestion.leaseRenew, bodyOf(lease)),
+      span,
       here: (answer) => this.#renewHere(lease, answer),
-      tell: (answer) => tell("fault" in answer ? answer : readSeconds(answer.result)),
+      tell: (answer) => {
+        const outcome = "fault" in answer ? answer : readSeconds(answer.result);
+        span?.end("fault" in outcome ? { fault: outcome.fault.code } : { ttlSeconds: outcome.result });
+        tell(outcome);
+      },
     });
   }
 
@@ -107,11 +120,21 @@ export class LeaseForwarding {
    * How long a lease has left.
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
-  timeToLive(lease: LeaseId, wantsKeys: boolean, tell: (answer: LeaseAnswer<Uint8Array>) => void): void {
+  timeToLive(
+    lease: LeaseId,
+    wantsKeys: boolean,
+    trace: SpanContext | undefined,
+    tell: (answer: LeaseAnswer<Uint8Array>) => void,
+  ): void {
+    const span = trace && this.#parts.spans?.request("time-to-live", trace, lease);
     this.#send({
       question: encodeQuestion(PeerQuestion.leaseTimeToLive, bodyOf(lease, wantsKeys)),
       here: (answer) => this.#timeToLiveHere(lease, wantsKeys, answer),
-      tell,
+      span,
+      tell: (answer) => {
+        span?.end("fault" in answer ? { fault: answer.fault.code } : {});
+        tell(answer);
+      },
     });
   }
 
@@ -120,7 +143,7 @@ export class LeaseForwarding {
     for (const errand of [...this.#errands]) this.#end(errand, { fault: { code: "server/stopped" } });
   }
 
-  #send(errand: Pick<Errand, "question" | "here" | "tell">): void {
+  #send(errand: Pick<Errand, "question" | "span" | "here" | "tell">): void {
     const sent: Errand = { ...errand, untilMs: this.#clock.monotonicMs() + this.#timeoutMs, askedOf: undefined };
     this.#errands.add(sent);
     this.#try(sent);
@@ -144,7 +167,14 @@ export class LeaseForwarding {
     if (leader === member) {
       errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
     } else if (network !== undefined) {
-      const asked = network.ask(leader, errand.question, { timeoutMs: leftMs });
+      const hop = errand.span?.forward(leader);
+      const question = hop === undefined ? errand.question : Buffer.concat([errand.question, encodeTrace(hop.context)]);
+      const asked = network.ask(leader, question, { timeoutMs: leftMs });
+      if (hop !== undefined)
+        asked.then(
+          () => hop.end(),
+          () => hop.end({ fault: "server/no-response" }),
+        );
       asked.then((result) => this.#end(errand, { result }), again); // whatever went wrong, there is time to try again
     }
   }
@@ -210,9 +240,16 @@ export class LeaseForwarding {
    * Answers another member. When there is no answer the question is refused, and the member asks
    * again.
    */
-  #answer(here: (tell: (answer: LeaderAnswer) => void) => void): Promise<Uint8Array> {
+  #answer(
+    operation: "renew" | "time-to-live",
+    body: Uint8Array,
+    here: (tell: (answer: LeaderAnswer) => void) => void,
+  ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
+      const trace = body.length > bodyBytes ? decodeTrace(body.subarray(bodyBytes)) : undefined;
+      const span = trace && this.#parts.spans?.request(operation, trace, leaseOf(body));
       here((answer) => {
+        span?.end(answer === undefined ? { fault: "server/not-leader" } : {});
         if (answer !== undefined) resolve(answer.result);
         else reject(new Error("server/not-leader"));
       });
@@ -221,7 +258,7 @@ export class LeaseForwarding {
 }
 
 function bodyOf(lease: LeaseId, wantsKeys = false): Uint8Array {
-  const body = new Uint8Array(leaseBytes + 1);
+  const body = new Uint8Array(bodyBytes);
   new DataView(body.buffer).setBigInt64(0, lease);
   body[leaseBytes] = wantsKeys ? 1 : 0;
   return body;

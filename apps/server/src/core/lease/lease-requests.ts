@@ -1,4 +1,4 @@
-import type { LeaseId } from "@quorate/common";
+import type { LeaseId, SpanContext } from "@quorate/common";
 import { LeaseTimeToLiveResponse } from "@quorate/proto";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -6,6 +6,7 @@ import type { ToCore } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import type { MemberState } from "../state/replicated-state.js";
+import { ifSampled } from "../tracing/sampled.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
@@ -42,7 +43,7 @@ export class LeaseRequests {
   take(request: LeaseRequest): void {
     switch (request.kind) {
       case "lease-renew":
-        return this.#renew(request.serial, request.lease);
+        return this.#renew(request.serial, request.lease, ifSampled(request.trace));
       case "lease-time-to-live":
         return this.#timeToLive(request);
       case "lease-list":
@@ -58,16 +59,16 @@ export class LeaseRequests {
     });
   }
 
-  #renew(serial: number, lease: LeaseId): void {
+  #renew(serial: number, lease: LeaseId, trace: SpanContext | undefined): void {
     const header = this.#headers.now(); // made before the renewal, as etcd's is
-    this.#forwarding.renew(lease, (answer) => {
+    this.#forwarding.renew(lease, trace, (answer) => {
       if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
       this.#requests.replyPiece(serial, [encodeKeepAlive(header, lease, answer.result)], { isLast: true });
     });
   }
 
-  #timeToLive({ serial, caller, lease, keys }: Extract<LeaseRequest, { kind: "lease-time-to-live" }>): void {
-    this.#forwarding.timeToLive(lease, keys, (answer) => {
+  #timeToLive({ serial, caller, lease, keys, trace }: Extract<LeaseRequest, { kind: "lease-time-to-live" }>): void {
+    this.#forwarding.timeToLive(lease, keys, ifSampled(trace), (answer) => {
       if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
       if (keys && this.#access.isEnabled) {
         // The keys come from the leader, which may know of more than this member has applied.

@@ -30,7 +30,7 @@ export type FrameHead = Readonly<{ life: number; to: number; number: number }>;
 
 /**
  * A message of a frame. `traces` are the spans that its entries belong to, by their position in the
- * message.
+ * message; for a ReadIndex request, the spans of the reads that share it.
  */
 export type Delivered = Readonly<{
   from: MemberId;
@@ -78,6 +78,16 @@ export function encodeTraces(traces: ReadonlyMap<number, SpanContext>): Uint8Arr
     at = out.writeUInt8(traceFlags, at);
   }
   return out;
+}
+
+/** One trace context as bytes, to follow the body of a question. Members that do not know of it ignore it there. */
+export function encodeTrace(context: SpanContext): Uint8Array {
+  return encodeTraces(new Map([[0, context]])).subarray(-tracedBytes);
+}
+
+/** Undefined when the bytes are not those of `encodeTrace`, such as when there are none. */
+export function decodeTrace(bytes: Uint8Array): SpanContext | undefined {
+  return bytes.length === tracedBytes ? decodeTraces(bytes).get(0) : undefined;
 }
 
 /** The head of a frame, and where the sections begin. @throws FrameError. */

@@ -1,5 +1,5 @@
 import { AuthError, type AuthRevision, findPasswordFault, makeNonce } from "@quorate/auth";
-import type { Clock, Random, Timer } from "@quorate/common";
+import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Caller, PasswordChange, ToCore, CoreLink } from "../contract/core-link.js";
@@ -7,6 +7,8 @@ import type { Limits, PasswordWork } from "../contract/core-options.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { WaitingRead, ReadGate } from "../lead/read-gate.js";
 import type { MemberState } from "../state/replicated-state.js";
+import type { ReadSpans } from "../tracing/read-spans.js";
+import { ifSampled } from "../tracing/sampled.js";
 import { EntryField, encodeEntry, signEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { Proposals } from "./proposals.js";
@@ -24,11 +26,12 @@ type Login = LoginRequest & {
 };
 
 type LoginParts = Readonly<{
-  state: Pick<MemberState, "auth">;
+  state: Pick<MemberState, "auth" | "authSpans">;
   ids: RequestIds;
   gate: ReadGate;
   requests: Requests;
   proposals: Proposals;
+  readSpans?: ReadSpans;
   /** Takes an entry as if the caller had asked for it. */
   core: CoreLink;
 }>;
@@ -84,6 +87,7 @@ export class Logins implements RequestOwner {
     const login: Login = { ...request, comparedWith: undefined, wait, limit };
     this.#underWay.set(login.serial, login);
     requests.enter(login.serial, this);
+    this.#parts.readSpans?.waiting(login.serial, login.trace);
     gate.wait(wait);
   }
 
@@ -117,26 +121,36 @@ export class Logins implements RequestOwner {
    * Hashes a new password and hands the change to the log. The caller may make it, as far as this
    * member knows.
    */
-  setPassword(serial: number, caller: Caller, change: PasswordChange): void {
+  setPassword(serial: number, caller: Caller, change: PasswordChange, trace?: SpanContext): void {
     const { password } = change;
-    if (password === undefined) return this.#proposeFor(caller, serial, this.#encodeChange(serial, change, ""));
+    if (password === undefined) return this.#proposeFor(caller, serial, this.#encodeChange(serial, change, ""), trace);
     const fault = findPasswordFault(password);
     if (fault !== undefined) return this.#parts.requests.fail(serial, fault);
-    this.#passwords.hash(password).then(
+    this.#traced(trace, "hash", () => this.#passwords.hash(password)).then(
       (hash) => {
         this.#limit(serial);
-        this.#proposeFor(caller, serial, this.#encodeChange(serial, change, hash));
+        this.#proposeFor(caller, serial, this.#encodeChange(serial, change, hash), trace);
       },
       (error: unknown) => this.#parts.requests.fail(serial, faultOf(error)),
     );
   }
 
-  #proposeFor(caller: Caller, serial: number, entry: Uint8Array): void {
-    this.#parts.core.send({ kind: "propose", serial, caller, entry, trace: undefined });
+  #proposeFor(caller: Caller, serial: number, entry: Uint8Array, trace: SpanContext | undefined): void {
+    this.#parts.core.send({ kind: "propose", serial, caller, entry, trace });
+  }
+
+  #traced<T extends string | boolean>(
+    caller: SpanContext | undefined,
+    operation: "hash" | "compare",
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const trace = ifSampled(caller);
+    return (trace && this.#parts.state.authSpans?.password(trace, operation, work)) ?? work();
   }
 
   #compare(login: Login): void {
     if (this.#underWay.get(login.serial) !== login) return; // its client has gone
+    this.#parts.readSpans?.waited(login.serial);
     login.limit?.cancel();
     login.limit = undefined;
     const { auth } = this.#parts.state;
@@ -148,7 +162,7 @@ export class Logins implements RequestOwner {
     }
     const { revision } = auth;
     if (login.comparedWith === hash) return this.#propose(login, revision);
-    this.#passwords.matches(login.password, hash).then(
+    this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash)).then(
       (isRight) => {
         if (this.#underWay.get(login.serial) !== login) return;
         if (!isRight) return this.#refuse(login, { code: "auth/login-failed" });
@@ -165,7 +179,7 @@ export class Logins implements RequestOwner {
     login.limit = this.#limit(serial);
     const body = InternalAuthenticateRequest.encode({ name: user, simpleToken: makeNonce(this.#random) });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
-    this.#parts.proposals.propose(serial, signEntry(entry, { user: "", revision }), undefined);
+    this.#parts.proposals.propose(serial, signEntry(entry, { user: "", revision }), login.trace);
   }
 
   #refuse({ serial }: Login, fault: Fault): void {
@@ -180,6 +194,7 @@ export class Logins implements RequestOwner {
   #forget(serial: number): Login | undefined {
     const login = this.#underWay.get(serial);
     login?.limit?.cancel();
+    this.#parts.readSpans?.waited(serial);
     this.#underWay.delete(serial);
     return login;
   }

@@ -66,11 +66,11 @@ export class RangeJobs implements RequestOwner {
   start(serial: number, query: RangeQuery, answer: RangeAnswer): void {
     try {
       if (query.range.kind === "key" || query.countOnly === true) {
-        const result = this.#mvcc.range(query);
+        const result = this.#mvcc.range(query, answer.trace);
         answer.reply(encodeRangeReply(this.#headers.at(result.revision), result));
         return;
       }
-      const cursor = this.#mvcc.openRange(query);
+      const cursor = this.#mvcc.openRange(query, answer.trace);
       const isPlain = !isArranged(query);
       const wanted = isPlain ? (query.limit ?? cursor.count) : recordsNeeded(query);
       const needed = Math.min(wanted, cursor.count);

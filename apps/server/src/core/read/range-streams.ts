@@ -1,3 +1,4 @@
+import type { SpanContext } from "@quorate/common";
 import { arrangeRecords, type KeyRange, type Mvcc, MvccError, type RangeCursor, type RangeQuery } from "@quorate/mvcc";
 import type { Fault } from "../../public-errors.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -50,8 +51,8 @@ export class RangeStreams implements RequestOwner {
   }
 
   /** @param findRefusal says why the caller may not read the range, as of now. */
-  start(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined): void {
-    this.#guard(serial, () => this.#open(serial, query, findRefusal));
+  start(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined, trace?: SpanContext): void {
+    this.#guard(serial, () => this.#open(serial, query, findRefusal, trace));
   }
 
   /** Sends the next chunk. */
@@ -64,16 +65,16 @@ export class RangeStreams implements RequestOwner {
     this.#requests.fail(serial, fault);
   }
 
-  #open(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined): void {
-    if (query.countOnly === true) return this.#whole(serial, query);
-    const cursor = this.#mvcc.openRange(query);
+  #open(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined, trace: SpanContext | undefined): void {
+    if (query.countOnly === true) return this.#whole(serial, query, trace);
+    const cursor = this.#mvcc.openRange(query, trace);
     const limit = Math.min(query.limit ?? cursor.count, cursor.count);
     // etcd sorts each chunk by itself and begins the next behind its last key, so that keys are
     // missing or come twice. Here an answer of one chunk is sorted, and a longer one comes in the
     // order of the keys.
     if (limit <= firstChunkKeys && isArranged(query)) {
       cursor.close();
-      return this.#whole(serial, query);
+      return this.#whole(serial, query, trace);
     }
     const stream: Stream = {
       cursor,
@@ -137,8 +138,8 @@ export class RangeStreams implements RequestOwner {
     for (const serial of [...this.#streams.keys()]) this.cancel(serial);
   }
 
-  #whole(serial: number, query: RangeQuery): void {
-    const result = this.#mvcc.range(query);
+  #whole(serial: number, query: RangeQuery, trace: SpanContext | undefined): void {
+    const result = this.#mvcc.range(query, trace);
     this.#send(serial, encodeRangeReply(this.#headers.at(result.revision), result), true);
   }
 

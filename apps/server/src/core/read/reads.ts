@@ -1,4 +1,4 @@
-import { type Clock, RefusalLog, type Timer } from "@quorate/common";
+import { type Clock, RefusalLog, type SpanContext, type Timer } from "@quorate/common";
 import { type MirrorState, MvccError, type RangeQuery } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
@@ -14,6 +14,7 @@ import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import { memberToWire } from "../state/membership.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
+import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { RangeJobs } from "./range-jobs.js";
@@ -90,10 +91,10 @@ export class Reads {
       case "range":
         return this.#range(request);
       case "range-stream":
-        return this.#streams.start(request.serial, request.query, () => this.#findRefusal(request));
+        return this.#rangeStream(request);
       case "read-txn":
         this.#parts.stages.served(request.serial, this.#ports.clock.monotonicMs(), 0);
-        return this.#parts.spans.readTxn(request.trace, () => this.#readTxn(request));
+        return this.#parts.spans.readTxn(request.trace, (trace) => this.#readTxn(request, trace));
       case "member-list":
         return this.#parts.requests.reply(request.serial, [this.#memberList()]);
       case "store-news":
@@ -176,14 +177,20 @@ export class Reads {
     this.#ranges.start(serial, query, answer);
   }
 
-  #readTxn({ serial, request }: Extract<ReadRequest, { kind: "read-txn" }>): void {
+  #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>): void {
+    // The check is repeated for each chunk; only the first one has spans.
+    const untraced = { ...request, trace: undefined };
+    this.#streams.start(request.serial, request.query, () => this.#findRefusal(untraced), ifSampled(request.trace));
+  }
+
+  #readTxn({ serial, request }: Extract<ReadRequest, { kind: "read-txn" }>, trace: SpanContext | undefined): void {
     const { state, requests, headers } = this.#parts;
     try {
-      const view = { range: (query: RangeQuery) => state.mvcc.range(query) };
+      const view = { revision: state.mvcc.revision, range: (query: RangeQuery) => state.mvcc.range(query, trace) };
       const plan = planTxn(TxnRequest.decode(request), view);
       const fault = findPlanFault(state, noKeys, plan);
       if (fault !== undefined) return requests.fail(serial, fault);
-      const body = readPlan(state.mvcc, plan);
+      const body = readPlan(view, plan);
       if (body === undefined) return requests.fail(serial, { code: "server/answer-too-large" });
       requests.reply(serial, [headers.now(), body]);
     } catch (error) {

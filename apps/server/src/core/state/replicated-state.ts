@@ -1,6 +1,6 @@
-import type { AuthStore, Identity } from "@quorate/auth";
+import type { AuthSpans, AuthStore, Identity } from "@quorate/auth";
 import type { ClusterId, LogIndex, MemberId, Revision, SpanContext, Term } from "@quorate/common";
-import type { Lessor } from "@quorate/lease";
+import type { LeaseSpans, Lessor } from "@quorate/lease";
 import type { Committed, Mvcc } from "@quorate/mvcc";
 import type { Fault } from "../../public-errors.js";
 import type { HeaderWriter } from "../wire/message-builder.js";
@@ -19,6 +19,9 @@ export type MemberState = Readonly<{
   alarms: AlarmTable;
   membership: Membership;
   headers: HeaderWriter;
+  /** Both are absent without tracing. */
+  authSpans?: AuthSpans | undefined;
+  leaseSpans?: LeaseSpans | undefined;
 }>;
 
 /**
@@ -40,8 +43,8 @@ export type ApplyContext = Readonly<{
    */
   isReplay: boolean;
   /**
-   * The span of the apply, when the request is traced: the flush that writes its changes links to
-   * it.
+   * The span of the apply, when the request is traced: the parent of the spans of the store, of
+   * leases and of permission checks.
    */
   trace?: SpanContext | undefined;
 }>;

@@ -1,7 +1,7 @@
 import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Committed } from "@quorate/mvcc";
-import type { Entry, RaftMessage } from "@quorate/raft";
+import { type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
 import { type EntryView, viewEntry } from "../wire/entry-codec.js";
 import { FollowerSpans } from "./follower-spans.js";
 import { isSampled } from "./sampled.js";
@@ -54,9 +54,12 @@ export interface Applying {
  * For a put at a follower, the leader's part is under the follower's `core.propose`. Work that is
  * done for a batch is one span that links to every request in it: the log's `wal.sync` to the
  * proposals, the store's `mvcc.flush` to what was applied. The end of leases is such a tree under
- * `core.lease-expiry`.
+ * `core.lease-expiry`. The spans of raft stand beside these; those of the log, the store, leases
+ * and permission checks are their children.
  */
 export class ProposalSpans {
+  /** Makes the spans of the consensus core. */
+  readonly raft: RaftSpans<Key> | undefined;
   readonly #tracer: Tracer | undefined;
   readonly #bySerial = new Map<Key, Traced>();
   readonly #byIndex = new Map<number, Traced>();
@@ -64,7 +67,13 @@ export class ProposalSpans {
   readonly #proposer: number;
 
   /** @param options `proposer`: the number that this member puts into its request ids. */
-  constructor(tracer: Tracer | undefined, options: { proposer: number }) {
+  constructor(
+    tracer: Tracer | undefined,
+    options: { proposer: number },
+    raft?: { id: MemberId; tracer: Tracer | undefined },
+  ) {
+    this.raft =
+      raft?.tracer && new RaftSpans({ id: raft.id, keyOf: (entry) => this.#keyOf(entry) }, { tracer: raft.tracer });
     this.#tracer = tracer;
     this.#follower = tracer && new FollowerSpans(tracer);
     this.#proposer = options.proposer;
@@ -72,7 +81,22 @@ export class ProposalSpans {
 
   /** True when no entry is traced right now. */
   get isQuiet(): boolean {
-    return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false;
+    return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false && this.raft?.isQuiet !== false;
+  }
+
+  /** These inputs are about to be stepped. */
+  stepping(inputs: readonly RaftInput[]): void {
+    if (this.raft === undefined || this.raft.isQuiet) return;
+    for (const input of inputs) this.raft.input(input);
+  }
+
+  /** The consensus core has handed over this work. */
+  ready(ready: Ready): void {
+    this.raft?.ready(ready);
+  }
+
+  stop(): void {
+    this.raft?.stop();
   }
 
   /**
@@ -80,6 +104,10 @@ export class ProposalSpans {
    * @returns the spans they belong to, by position, or undefined when none is traced.
    */
   leaving(message: RaftMessage): ReadonlyMap<number, SpanContext> | undefined {
+    if (message.kind === "read-index") {
+      const contexts = this.raft?.readContexts(message.context) ?? [];
+      return contexts.length === 0 ? undefined : new Map(contexts.entries());
+    }
     if (this.#bySerial.size === 0 || (message.kind !== "append" && message.kind !== "propose")) return undefined;
     let traces: Map<number, SpanContext> | undefined;
     for (let position = 0; position < message.entries.length; position++) {
@@ -96,6 +124,7 @@ export class ProposalSpans {
   arrived(from: MemberId, message: RaftMessage, traces: ReadonlyMap<number, SpanContext>): void {
     if (this.#tracer === undefined) return;
     if (message.kind === "append") return this.#follower?.received(from, message.entries, traces);
+    if (message.kind === "read-index") return this.raft?.readRequested(message.context, [...traces.values()], from);
     if (message.kind !== "propose") return;
     for (const [position, context] of traces) {
       const entry = message.entries[position];
@@ -204,6 +233,7 @@ export class ProposalSpans {
 
   /** A request will not be applied here: refused, or its caller has gone. */
   dropped(serial: Key, fault: string): void {
+    this.raft?.dropped(serial, fault);
     const traced = this.#take(serial);
     if (traced === undefined) return;
     traced.replicate?.end();
@@ -221,6 +251,7 @@ export class ProposalSpans {
     if (this.#tracer === undefined) return;
     if (this.#bySerial.size >= tracedMax) this.dropped(this.#bySerial.keys().next().value as Key, "core/untraced");
     const propose = this.#tracer.startSpan("core.propose", {}, parent);
+    this.raft?.proposed(key, trace.getSpanContext(parent) as SpanContext);
     this.#bySerial.set(key, { key, parent, propose, root, replicate: undefined, index: 0, isPersisted: false });
   }
 

@@ -1,4 +1,6 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
+import type { LogIndex } from "@quorate/common";
+import type { RaftSpans } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import { isSampled } from "./sampled.js";
 
@@ -7,20 +9,27 @@ const tracedMax = 10_000;
 
 /** What happens to the answer of a range. */
 export type RangeAnswer = Readonly<{
+  /** The parent of the store's span, when the range is traced. */
+  trace?: SpanContext;
   reply(parts: readonly Uint8Array[]): void;
   refuse(fault: Fault): void;
 }>;
 
 /**
  * Spans of reads, under the call's server span: `core.read-index` while a read waits until it may
- * be served, `core.range` or `core.read-txn` while it is answered.
+ * be served, `core.range` or `core.read-txn` while it is answered. The spans of raft and of the
+ * store are their children.
  */
 export class ReadSpans {
   readonly #tracer: Tracer | undefined;
   readonly #waiting = new Map<number, Span>();
+  /** Those of the waiting reads for which the leader has not been asked yet. */
+  readonly #unasked = new Map<number, SpanContext>();
+  readonly #raft: Pick<RaftSpans, "readRequested" | "readAlone"> | undefined;
 
-  constructor(tracer: Tracer | undefined) {
+  constructor(tracer: Tracer | undefined, raft?: Pick<RaftSpans, "readRequested" | "readAlone">) {
     this.#tracer = tracer;
+    this.#raft = raft;
   }
 
   /** A read waits until it may be served. */
@@ -29,6 +38,21 @@ export class ReadSpans {
     if (this.#waiting.size >= tracedMax) return;
     const span = this.#tracer.startSpan("core.read-index", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     this.#waiting.set(serial, span);
+    this.#unasked.set(serial, span.spanContext());
+  }
+
+  /** The reads that have come since the last ReadIndex request share this one. */
+  asking(context: Uint8Array): void {
+    if (this.#unasked.size === 0) return;
+    this.#raft?.readRequested(context, [...this.#unasked.values()]);
+    this.#unasked.clear();
+  }
+
+  /** The only voter knows the read index without a request. */
+  allowedAlone(index: LogIndex): void {
+    if (this.#unasked.size === 0) return;
+    for (const parent of this.#unasked.values()) this.#raft?.readAlone(parent, index);
+    this.#unasked.clear();
   }
 
   /** The wait of a read is over: it is served or refused. */
@@ -36,6 +60,7 @@ export class ReadSpans {
     if (this.#waiting.size === 0) return;
     this.#waiting.get(serial)?.end();
     this.#waiting.delete(serial);
+    this.#unasked.delete(serial);
   }
 
   /** Puts a span around a range, which may take many turns: from now until it is answered. */
@@ -43,6 +68,7 @@ export class ReadSpans {
     if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return answer;
     const span = this.#tracer.startSpan("core.range", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {
+      trace: span.spanContext(),
       reply: (parts) => {
         span.end();
         answer.reply(parts);
@@ -55,11 +81,11 @@ export class ReadSpans {
   }
 
   /** Runs a read-only transaction under a span of its own. */
-  readTxn(caller: SpanContext | undefined, read: () => void): void {
+  readTxn(caller: SpanContext | undefined, read: (trace?: SpanContext) => void): void {
     if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return read();
     const span = this.#tracer.startSpan("core.read-txn", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     try {
-      read();
+      read(span.spanContext());
     } finally {
       span.end();
     }

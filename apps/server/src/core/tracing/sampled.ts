@@ -4,3 +4,8 @@ import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 export function isSampled(caller: SpanContext): boolean {
   return (caller.traceFlags & TraceFlags.SAMPLED) !== 0;
 }
+
+/** The caller's span if it is sampled. */
+export function ifSampled(caller: SpanContext | undefined): SpanContext | undefined {
+  return caller !== undefined && isSampled(caller) ? caller : undefined;
+}

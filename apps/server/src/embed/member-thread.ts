@@ -35,7 +35,7 @@ function end(cause: ThreadFailure | undefined): never {
 /** The cause and the advice in the last lines that the daemon logs. */
 function failureOf(lines: readonly LogLine[], stderr = ""): ThreadFailure {
   const line = lines.findLast(({ fields }) => fields?.error !== undefined) ?? lines.at(-1);
-  const cause = stderr.split("\n")[0] || String(line?.fields?.error ?? line?.message);
+  const cause = stderr.split("\n")[0]?.replace("panic: ", "") || String(line?.fields?.error ?? line?.message);
   const { advice, stack } = lines.at(-1)?.fields ?? {};
   return { reason: advice === undefined ? cause : `${cause}. ${advice}`, stack: stack as string | undefined };
 }
@@ -78,27 +78,34 @@ function threadWorld(argv: readonly string[]): ProcessWorld {
   };
 }
 
-const start: StartMember = (context) =>
-  memberStarter({
-    ...ports,
-    process: { ...realProcessView, argv: [] },
-    sharesProcess: true,
-    createNetwork: partition.createNetwork,
-    beforeServing: async (serving) => {
-      if (member !== undefined) return;
-      if (rootPassword !== undefined) await enableAuth(serving, rootPassword, { ...ports, logger: context.logger });
-      member = serving;
-      tell({ kind: "serving", id: serving.id });
-    },
-  })(context);
+function starter(keepCode: () => Promise<void>): StartMember {
+  return (context) =>
+    memberStarter({
+      ...ports,
+      process: { ...realProcessView, argv: [] },
+      sharesProcess: true,
+      createNetwork: partition.createNetwork,
+      beforeServing: async (serving) => {
+        if (member !== undefined) return;
+        if (rootPassword !== undefined) await enableAuth(serving, rootPassword, { ...ports, logger: context.logger });
+        // Not later, as the daemon does: many members of tests live only for milliseconds.
+        await keepCode();
+        member = serving;
+        tell({ kind: "serving", id: serving.id });
+      },
+    })(context);
+}
 
-host.on("message", (message: ToThread) => {
-  if (message.kind === "stop") return stop();
-  if (message.kind === "partition") partition.set(message.unreachable);
-  tell({ kind: "view", view: member && viewOf(member) });
-});
-
-const flags = flagsOf(settings);
-const world = threadWorld(typeof flags === "string" ? end({ reason: flags }) : flags);
-const result = readConfig(world);
-void runConfigured(world, result.kind === "exit" ? end(failureOf(result.lines, result.stderr)) : result, start);
+/** @param keepCode writes the code cache, unless it is there. */
+export function runMember(keepCode: () => Promise<void>): void {
+  host.on("message", (message: ToThread) => {
+    if (message.kind === "stop") return stop();
+    if (message.kind === "partition") partition.set(message.unreachable);
+    tell({ kind: "view", view: member && viewOf(member) });
+  });
+  const flags = flagsOf(settings);
+  const world = threadWorld(typeof flags === "string" ? end({ reason: flags }) : flags);
+  const result = readConfig(world);
+  if (result.kind === "exit") end(failureOf(result.lines, result.stderr));
+  void runConfigured(world, result, starter(keepCode));
+}

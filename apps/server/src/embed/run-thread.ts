@@ -1,8 +1,10 @@
+import { join } from "node:path";
 import { explainAddonFailure } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
 import { holdInstalledFiles } from "../ports/installation.js";
 import { openBundle } from "../process/bundle-loader.js";
 import { sqliteAddon } from "../process/native-addons.js";
+import type * as MemberThread from "./member-thread.js";
 
 /**
  * Runs the bundled `member-thread.ts` in this thread. The build writes the line that calls this.
@@ -10,11 +12,14 @@ import { sqliteAddon } from "../process/native-addons.js";
  */
 export function runMemberThread(file: string): void {
   const directory = import.meta.dirname;
+  // Apart from the daemon's code cache, which depends on its V8 flags. `process.env` is this thread's copy.
+  const caches = process.env.NODE_COMPILE_CACHE || join(directory, "../../../../node_modules/.cache");
+  process.env.NODE_COMPILE_CACHE = join(caches, "quorate-embedded");
   const { code, outside } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));
   try {
     outside(sqliteAddon);
   } catch (error) {
     throw new Error(explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`);
   }
-  code.run(file);
+  (code.run(file) as typeof MemberThread).runMember(() => code.keep());
 }

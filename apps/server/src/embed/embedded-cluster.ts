@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Cluster, ClusterMember } from "./api.js";
 import type { EmbeddedMember } from "./embedded-member.js";
+import { setTimeout } from "./real-timers.js";
 
 const defaultLeaderTimeoutMs = 30_000;
 const leaderPollMs = 10;
@@ -30,7 +30,7 @@ export class EmbeddedCluster implements Cluster {
         const connected = `${this.#connected().length} of ${this.members.length} members are running and not isolated`;
         throw new Error(`the cluster has no leader after ${timeoutMs} ms: ${connected}`);
       }
-      await sleep(leaderPollMs);
+      await new Promise((resolve) => setTimeout(resolve, leaderPollMs));
     }
     throw new Error("the cluster has no leader: it is stopped");
   }

@@ -41,12 +41,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
       const listenPeerUrls = known?.[index] ?? common.listenPeerUrls;
       members.push(await EmbeddedMember.place({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
     }
+    const peerUrls = members.map((member) => member.peerUrls);
+    if (root !== undefined && known === undefined) await writePeerUrls(root, peerUrls);
     await Promise.all(members.map((member) => member.start(initialClusterOf(members))));
-    if (root !== undefined && known === undefined)
-      await writePeerUrls(
-        root,
-        members.map(({ peerUrls }) => peerUrls),
-      );
     const cluster = new EmbeddedCluster(members);
     await cluster.leader();
     return cluster;

@@ -1,7 +1,7 @@
-import { clearTimeout, setTimeout } from "node:timers";
 import { Worker } from "node:worker_threads";
 import { MemberError } from "./member-error.js";
 import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
+import { clearTimeout, setTimeout } from "./real-timers.js";
 
 const threadFile = new URL(
   import.meta.url.endsWith(".ts") ? "../../dist/bundle/embed-thread.js" : "./embed-thread.js",
@@ -22,9 +22,10 @@ export class MemberRun {
   #isGone = false;
 
   constructor(name: string, data: ThreadData, startTimeoutMs: number) {
-    // The application's preloaded modules, such as loaders and instrumentation, stay out of the thread.
-    const { NODE_OPTIONS: _, ...env } = process.env;
-    this.#worker = new Worker(threadFile, { workerData: data, name: `quorate ${name}`, env, execArgv: [] });
+    // The application's preloaded modules and its coverage collection stay out of the thread.
+    const { NODE_OPTIONS: _options, NODE_V8_COVERAGE: _coverage, ...env } = process.env;
+    const execArgv = ["--disable-warning=ExperimentalWarning"];
+    this.#worker = new Worker(threadFile, { workerData: data, name: `quorate ${name}`, env, execArgv });
     const serving = Promise.withResolvers<bigint>();
     const ended = Promise.withResolvers<MemberError | undefined>();
     this.serving = serving.promise;

@@ -20,7 +20,10 @@ describe("an embedded cluster", () => {
     await expect(atFirst.text.get("a", { timeoutMs: 200 })).rejects.toThrow();
 
     await second.kill();
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     await expect(cluster.leader({ timeoutMs: 50 })).rejects.toThrow("1 of 3 members are running and not isolated");
+    vi.useRealTimers();
     await cluster.heal();
     await clientOf(await cluster.leader()).text.put("b", "3");
     expect((await atFirst.text.get("a"))?.value).toBe("2");

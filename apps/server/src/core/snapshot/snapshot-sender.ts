@@ -56,6 +56,8 @@ type Copy = {
   /** The members of the cluster when the copy was made. */
   readonly confState: ConfState;
   users: number;
+  /** The copy could not be made. */
+  hasFailed?: boolean;
   /** Removes the copy when it has not been used for a while. */
   release: Timer | undefined;
 };
@@ -137,6 +139,8 @@ export class SnapshotSender {
     const { mvcc } = this.#parts.state;
     const newest = this.#newest;
     if (newest !== undefined && newest.index + 1 >= log.firstIndex && isMember(newest.confState, to)) {
+      // Raft asks with every heartbeat, which must not postpone the next attempt.
+      if (newest.hasFailed === true) return newest;
       newest.release?.cancel();
       newest.release = undefined;
       return newest;
@@ -199,8 +203,9 @@ export class SnapshotSender {
   #end(to: MemberId, copy: Copy, { isMade, isDelivered }: { isMade: boolean; isDelivered: boolean }): void {
     this.#inFlight -= 1;
     copy.users -= 1;
+    if (!isMade) copy.hasFailed = true;
     if (copy.users === 0) {
-      copy.release = this.#clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
+      copy.release ??= this.#clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
     }
     this.#report(to, isDelivered);
   }

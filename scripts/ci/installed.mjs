@@ -14,6 +14,8 @@ const work = await mkdtemp(join(tmpdir(), "installed-"));
 
 // The clone that npm builds has the sources of this checkout, so it finds here what is compiled already.
 process.env.TURBO_CACHE_DIR ??= join(root, ".turbo/cache");
+// All ways download the same packages: the first one fills npm's cache for the others.
+Object.assign(process.env, { npm_config_prefer_offline: "true", npm_config_audit: "false", npm_config_fund: "false" });
 
 async function installGlobally(directory, what) {
   await run("npm", ["install", "--loglevel=error", "--global", "--prefix", directory, what], { cwd: directory });
@@ -32,6 +34,9 @@ const ways = {
   // Nothing is installed by it: npm keeps the package in its cache, with the commands beside.
   npx: async (directory) => {
     const env = { ...process.env, npm_config_cache: join(directory, "cache") };
+    const downloads = join((await run("npm", ["config", "get", "cache"])).stdout.trim(), "_cacache");
+    await Promise.all([downloads, env.npm_config_cache].map((path) => mkdir(path, { recursive: true })));
+    await symlink(downloads, join(env.npm_config_cache, "_cacache"));
     const what = `--package=git+${pathToFileURL(root).href}`;
     await run("npx", ["--yes", "--loglevel=error", what, "quoratectl", "version"], { cwd: directory, env });
     const kept = join(directory, "cache/_npx");

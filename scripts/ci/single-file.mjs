@@ -20,7 +20,11 @@ const suites = [
   ["@quorate/ctl", "test/process/launcher.test.ts"],
 ];
 
-const made = run("sh", ["scripts/release/command-line.sh", work], { stdio: ["ignore", "pipe", "inherit"] });
+// The suites need a built checkout anyway.
+const made = run("sh", ["scripts/release/command-line.sh", work], {
+  stdio: ["ignore", "pipe", "inherit"],
+  env: { ...process.env, QUORATE_BUILT: "true" },
+});
 if (made.isDone && run("tar", ["-xzf", made.stdout.trim(), "--strip-components=1", "-C", work]).isDone) {
   symlinkSync("quoratectl", join(work, "etcdctl"));
   const env = { ...process.env, QUORATECTL_BINARY: join(work, "etcdctl") };

@@ -9,7 +9,7 @@ npm pack --ignore-scripts --silent --pack-destination "$work" >&2
 tar -xzf "$work"/quorate-*.tgz -C "$work"
 mv "$work/package" "$work/$name"
 cd "$work/$name"
-npm install --omit=dev --ignore-scripts --no-package-lock --no-audit --no-fund --loglevel=error >&2
+npm install --prefer-offline --omit=dev --ignore-scripts --no-package-lock --no-audit --no-fund --loglevel=error >&2
 # The sources of SQLite are for machines that have to compile it, and nobody looks at the types.
 rm -rf node_modules/better-sqlite3/deps node_modules/better-sqlite3/src node_modules/@types
 find node_modules \( -name '*.map' -o -name '*.d.ts' \) -exec rm {} +

@@ -5,6 +5,6 @@ root=$PWD
 output=$(cd "${1:-.}" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-sh scripts/setup.sh >&2
+[ "${QUORATE_BUILT:-}" = true ] || sh scripts/setup.sh >&2 # tests have done that
 PATH=$root/node_modules/node/bin:$PATH # native packages are chosen for the Node that runs npm
 suffix=$(node -p 'const { version } = require("./package.json"); `${version}-${process.platform}-${process.arch}`')

@@ -6,7 +6,7 @@ set -eu
 
 # Bun is fetched for this alone: whoever runs or tests Quorate does without.
 cp scripts/release/command-line/package.json scripts/release/command-line/package-lock.json "$work"
-(cd "$work" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >&2)
+(cd "$work" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error >&2)
 set -- "$work"/node_modules/@oven/*/bin/bun
 if [ ! -x "$1" ]; then
   echo "command-line.sh: there is no Bun for this system and processor" >&2

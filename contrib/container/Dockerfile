@@ -1,9 +1,8 @@
-# scripts/release/container.sh builds this: it puts the archive for machines without npm into the context.
+# scripts/release/container.sh builds this: it puts the single executable and its licences into the context.
 FROM debian:13-slim
-ADD quorate.tar.gz /opt/
-RUN ln -s /opt/quorate-* /opt/quorate \
- && ln -s /opt/quorate/bin/quorate /opt/quorate/bin/quoratectl /opt/quorate/bin/quorateutl /opt/quorate/bin/quorate-as-etcd /usr/local/bin/ \
- && quorate-as-etcd \
+COPY quorate /usr/local/bin/
+COPY LICENSES.txt /usr/share/doc/quorate/
+RUN for name in quoratectl quorateutl etcd etcdctl etcdutl; do ln -s quorate /usr/local/bin/$name; done \
  && useradd --system --home-dir /var/lib/quorate quorate \
  && install -d -m 700 -o quorate -g quorate /var/lib/quorate
 USER quorate

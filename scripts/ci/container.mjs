@@ -1,5 +1,5 @@
 // Builds the container's image with podman on a base made from Debian's packages, and runs it as people run etcd's image. It keeps everything in a directory
-// of its own, asks no registry, and ends with "N passed, N failed, N skipped".
+// of its own, asks no registry, and ends with "N passed, N failed, N skipped". With QUORATE_DIST=dist it takes the executable that is built already.
 import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
@@ -54,7 +54,9 @@ async function makeBase() {
   const recipe = await readFile(join(root, "contrib/container/Dockerfile"), "utf8");
   const name = /^FROM (\S+)$/m.exec(recipe)?.[1];
   const archive = join(directory, "base.tar");
-  await run("mmdebstrap", ["--quiet", "--variant=minbase", suite, archive], { timeout: buildMs });
+  // The part of that image that the recipe and the executable need: no apt.
+  const packages = ["--variant=essential", "--include=passwd,libstdc++6"];
+  await run("mmdebstrap", ["--quiet", ...packages, suite, archive], { timeout: buildMs });
   await ask("import", archive, `localhost/${name}`);
   await rm(archive);
   await ask("run", "--rm", `localhost/${name}`, "true");
@@ -118,9 +120,12 @@ const checks = {
       "--listen-client-urls=http://0.0.0.0:2379",
       "--advertise-client-urls=http://localhost:2379",
     ];
-    await ask("run", "--detach", "--name=second", "--volume=kept:/var/lib/quorate", "quorate", ...command);
+    // Nothing but the volume can be written to.
+    const flags = ["--name=second", "--volume=kept:/var/lib/quorate", "--read-only", "--read-only-tmpfs=false"];
+    await ask("run", "--detach", ...flags, "quorate", ...command);
     await untilHealthy("second");
     expectEqual("get", await ask("exec", "second", "etcdctl", "get", "greeting"), "greeting\nhello\n");
+    await ask("stop", "--time=50", "second");
   },
 
   "opens what an earlier image has stored, at the top of the volume": async () => {

@@ -53,7 +53,7 @@ export class Hashes {
     const { bounds } = this.#store;
     const { current, compacted } = bounds;
     const upTo = revision === undefined || revision === 0 ? current : revision;
-    if (upTo < 0) return { hash: emptyHash, compactRevision: compacted, hashRevision: upTo, revision: current };
+    if (upTo < 0) return { hash: emptyHash(), compactRevision: compacted, hashRevision: upTo, revision: current };
     // As in etcd, a remembered hash answers even when its revision has been compacted since; and it is looked up by the number asked
     // for, so that "the newest" (0) never finds one, but that of a compaction to 0.
     const asked = revision ?? (0 as Revision);

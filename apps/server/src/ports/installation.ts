@@ -14,11 +14,27 @@ const key = "quorate/installed-files";
  */
 export function holdInstalledFiles(directories: readonly string[]): InstalledFiles {
   const sizes = directories.flatMap(filesBelow).map((path) => ({ path, bytes: statSync(path).size }));
+  return hold(sizes, readInto);
+}
+
+/** Does the same with the files of the single executable. */
+export function holdEmbeddedFiles(files: InstalledFiles): InstalledFiles {
+  const sizes = [...files].map(([path, content]) => ({ path, bytes: content.length }));
+  return hold(sizes, (bytes, path) => {
+    bytes.set(files.get(path) ?? []);
+    return bytes;
+  });
+}
+
+function hold(
+  sizes: readonly Readonly<{ path: string; bytes: number }>[],
+  fill: (bytes: Uint8Array, path: string) => Uint8Array,
+): InstalledFiles {
   const memory = new SharedArrayBuffer(sizes.reduce((sum, { bytes }) => sum + bytes, 0));
   const files = new Map<string, Uint8Array>();
   let offset = 0;
   for (const { path, bytes } of sizes) {
-    files.set(path, readInto(new Uint8Array(memory, offset, bytes), path));
+    files.set(path, fill(new Uint8Array(memory, offset, bytes), path));
     offset += bytes;
   }
   setEnvironmentData(key, files);

@@ -1,6 +1,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { compileFunction } from "node:vm";
 import type * as WorkerThreads from "node:worker_threads";
 import { assert } from "@quorate/common";
 import type { InstalledFiles } from "../ports/installation.js";
@@ -10,6 +11,9 @@ import { withSharedAddons } from "./native-addons.js";
 
 /** The file of the bundle that has this code and `run-bundled.ts`. It requires no other file. */
 const loaderFile = "program.js";
+
+/** Only the single executable has this file (`scripts/release/binary`). It stands in for `node_modules`. */
+const embeddedRequireFile = "embedded-require.js";
 
 /**
  * Prepares the calling thread to run the bundle from memory. Nothing that it or a thread of it
@@ -32,10 +36,17 @@ export function openBundle(
     assert(bytes !== undefined, `the bundle has the file ${file}`);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
   };
-  const outside = withSharedAddons(createRequire(join(directory, loaderFile)));
+  const outside = files.has(join(directory, embeddedRequireFile))
+    ? embeddedRequire(read(embeddedRequireFile))
+    : withSharedAddons(createRequire(join(directory, loaderFile)));
   const threads = threadsFromMemory(directory, read);
   const require = (id: string): unknown => (id === "node:worker_threads" ? threads : outside(id));
   return { code: new KeptCode({ directory, read, require, cache: process.env.NODE_COMPILE_CACHE }), outside };
+}
+
+function embeddedRequire(text: string): (id: string) => unknown {
+  const run = compileFunction(`${text}\nreturn exports.requireEmbedded;`, ["exports", "require"]);
+  return run({}, process.getBuiltinModule);
 }
 
 /** `node:worker_threads` with a `Worker` that takes a file of the bundle from memory, so that packages need not know of this. */

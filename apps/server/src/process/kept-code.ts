@@ -22,7 +22,8 @@ export class KeptCode {
   readonly #cache: string | undefined;
   readonly #read: (file: string) => string;
   readonly #outside: (id: string) => unknown;
-  readonly #checksum: Checksum;
+  /** Loaded on use: without a cache, `--version` needs no addon. */
+  readonly #checksum: Checksum = (...input) => (this.#outside("@node-rs/crc32") as typeof Crc32).crc32c(...input);
   readonly #loaded = new Map<string, Loaded>();
   readonly #fresh = new Map<string, Script>();
 
@@ -41,7 +42,6 @@ export class KeptCode {
     this.#directory = options.directory;
     this.#read = options.read;
     this.#outside = options.require;
-    this.#checksum = (options.require("@node-rs/crc32") as typeof Crc32).crc32c;
     this.#cache = options.cache === undefined ? undefined : join(options.cache, `${process.version}-${process.arch}`);
   }
 

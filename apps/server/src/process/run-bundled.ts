@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { assert, explainAddonFailure } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
-import { holdInstalledFiles, installedFiles } from "../ports/installation.js";
+import { holdEmbeddedFiles, holdInstalledFiles, type InstalledFiles, installedFiles } from "../ports/installation.js";
 import { openBundle } from "./bundle-loader.js";
 import { sqliteAddon } from "./native-addons.js";
 
@@ -33,17 +33,21 @@ const keepAfterMs = 600;
 /**
  * Runs the daemon. The build writes the few lines that call this.
  * @param file exports `started`: whether a member serves now, and so most of what a start needs has been compiled.
+ * @param embedded the files of the single executable, which has checked its addons itself.
  */
-export function runBundled(file: string): void {
+export function runBundled(file: string, embedded?: InstalledFiles): void {
   // Compiled code does not depend on this flag.
   if (areHelpersInTheWay) setFlagsFromString("--no-parallel-scavenge");
   // To listen, Node needs its huge patterns of addresses. V8 compiles them twice, unless the first text is this long: 8 ms.
   isIP(" ".repeat(1001));
   const { code, outside } = openBundle(
     import.meta.dirname,
-    holdInstalledFiles([import.meta.dirname, consoleDirectory]),
+    embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),
   );
-  checkPlatform(outside);
+  if (embedded === undefined) {
+    checkPlatform(outside);
+    outside("@node-rs/crc32"); // before any thread needs it
+  }
   preload(outside, "@node-rs/bcrypt");
   const { started } = code.run(file) as { started: Promise<boolean> };
   void started.then((isServing) => {

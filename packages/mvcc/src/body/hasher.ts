@@ -15,7 +15,9 @@ const deletionMark = 0x74;
 const sliceBytesMax = 8 * 1024 * 1024;
 
 /** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
-export const emptyHash = crc32c(keyBucket);
+export function emptyHash(): number {
+  return crc32c(keyBucket);
+}
 
 /**
  * One HashKV computation, in slices. Rows that come meanwhile are later than its revision; physical compaction must not go beyond
@@ -37,7 +39,7 @@ export class Hasher {
   readonly #keepSeq: number;
   #markSeq: number;
   #hashSeq = 1;
-  #hash = emptyHash;
+  #hash = emptyHash();
   /** Bytes of an average record of the slice before. */
   #averageBytes = 1;
 

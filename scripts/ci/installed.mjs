@@ -1,11 +1,13 @@
 // Installs Quorate as its users do, from the tarball, from a git URL, by npx and from the archive for machines without npm, each into an empty folder, and
-// runs a member, a put and a get from there. Arguments: "tarball", "git", "npx", "archive", all when absent. Ends with "N passed, N failed".
+// runs a member, a put and a get from there; the first two also embed members.
+// Arguments: "tarball", "git", "npx", "archive", all when absent. Ends with "N passed, N failed".
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { pathToFileURL } from "node:url";
+import { checkEmbedding } from "./embedding/check.ts";
 import { startMember } from "./member.mjs";
 
 const run = promisify(execFile);
@@ -86,6 +88,9 @@ async function check(way) {
     await ask(join(bin, "etcd"), "--version");
   } finally {
     await member.stop();
+  }
+  if (way === "tarball" || way === "git") {
+    await checkEmbedding(installed, join(directory, "application"), { hasAllRunners: way === "tarball" });
   }
 }
 

@@ -1,0 +1,3 @@
+import { startMember } from "quorate";
+
+export const endpoints: Promise<string[]> = startMember({ rootPassword: "secret" }).then((member) => member.endpoints);

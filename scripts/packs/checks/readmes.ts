@@ -1,0 +1,64 @@
+// Each package alone, installed by pnpm: the examples of its README compile and run.
+import { spawn } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { closureOf, directoryOf, libraries, manifestOf, product, root, tarballOf } from "../pack-packages.ts";
+import { type Context, run } from "./context.ts";
+
+/** An example that serves until it is stopped has done its work when it has said so. */
+const lastWords = /^serving$/m;
+const exampleMs = 60_000;
+
+export async function checkReadmes({ work, check }: Context): Promise<void> {
+  // One installation for all. Without hoisting, a project sees only its own package and what that declares.
+  const workspace = join(work, "readmes");
+  for (const name of libraries) writeProject(name, join(workspace, name), work);
+  writeFileSync(join(workspace, "package.json"), "{}");
+  writeFileSync(
+    join(workspace, "pnpm-workspace.yaml"),
+    'packages: ["*"]\nhoist: false\nallowBuilds: { protobufjs: false }\n',
+  );
+  await run(workspace, "pnpm", "install", "--prefer-offline", "--no-frozen-lockfile");
+  for (const name of libraries) await check(`README of ${name}`, () => checkExamples(name, join(workspace, name)));
+}
+
+function writeProject(name: string, project: string, work: string): void {
+  const tarballs = closureOf([name]).map((one) => [manifestOf(one).name, `file:${tarballOf(one, work)}`]);
+  const tools = manifestOf(product).devDependencies;
+  const dependencies = { ...Object.fromEntries(tarballs), "@types/node": tools?.["@types/node"] };
+  mkdirSync(project, { recursive: true });
+  writeFileSync(join(project, "package.json"), JSON.stringify({ name, private: true, type: "module", dependencies }));
+}
+
+async function checkExamples(name: string, project: string): Promise<void> {
+  const readme = readFileSync(join(directoryOf(name), "README.md"), "utf8");
+  const files = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, example = ""], index) => {
+    const file = `example-${index + 1}.ts`;
+    writeFileSync(join(project, file), example);
+    return file;
+  });
+  if (files.length === 0) throw new Error("its README has no example");
+  // The declaration files in the tarballs are checked too.
+  writeFileSync(join(project, "tsconfig.json"), readFileSync(join(root, "examples/tsconfig.json")));
+  await run(project, join(root, "node_modules/.bin/tsc"));
+  for (const file of files) await runExample(project, file);
+}
+
+/** @throws when it prints nothing, ends with a failure or does not end. */
+function runExample(cwd: string, file: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(process.execPath, [file], { cwd, timeout: exampleMs, killSignal: "SIGKILL" });
+    let output = "";
+    const take = (chunk: Buffer): void => {
+      output += chunk;
+      if (lastWords.test(output)) child.kill();
+    };
+    child.stdout.on("data", take);
+    child.stderr.on("data", take);
+    child.on("error", reject);
+    child.on("close", (code, signal) => {
+      if ((code === 0 || lastWords.test(output)) && output !== "") resolve();
+      else reject(new Error(`${file} ended with ${code ?? signal}, having printed: ${output}`));
+    });
+  });
+}

@@ -1,0 +1,95 @@
+// Packs workspace packages so that they install without a registry of their own.
+import { execFile } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+export const root = join(import.meta.dirname, "../..");
+const scope = "@quorate/";
+/** The root package: the programs and the embedded server. It needs no other workspace package. */
+export const product = "quorate";
+/** The folders of `packages/`, which are the packages' names without the scope. */
+export const libraries = readdirSync(join(root, "packages"), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map((entry) => entry.name);
+
+type Versions = Record<string, string>;
+type Manifest = {
+  name: string;
+  version: string;
+  files: string[];
+  dependencies?: Versions;
+  peerDependencies?: Versions;
+  devDependencies?: Versions;
+  scripts?: Versions;
+};
+
+export function directoryOf(name: string): string {
+  return name === product ? root : join(root, "packages", name);
+}
+
+export function manifestOf(name: string): Manifest {
+  return JSON.parse(readFileSync(join(directoryOf(name), "package.json"), "utf8"));
+}
+
+function workspaceDependenciesOf(name: string): string[] {
+  const names = Object.keys(manifestOf(name).dependencies ?? {});
+  return names.filter((one) => one.startsWith(scope)).map((one) => one.slice(scope.length));
+}
+
+/** The packages and all workspace packages that they need at run time, each once. */
+export function closureOf(names: readonly string[]): string[] {
+  return [...new Set(names.flatMap((name) => [name, ...closureOf(workspaceDependenciesOf(name))]))];
+}
+
+export function tarballOf(name: string, out: string): string {
+  return join(out, `${name === product ? product : `quorate-${name}`}-${manifestOf(name).version}.tgz`);
+}
+
+/** pnpm fails on a dependency's install script unless it is told what to do with it. */
+export function pnpmFlagsOf(names: readonly string[]): string[] {
+  const scripted = { client: "protobufjs", telemetry: "protobufjs", [product]: "koffi" };
+  const needed = Object.entries(scripted).filter(([name]) => names.includes(name));
+  return [...new Set(needed.map(([, dependency]) => `--allow-build=${dependency}`))];
+}
+
+/**
+ * Workspace dependencies become peer dependencies. npm and pnpm then both take them from the
+ * tarballs that the application installs, and all packages share one copy. pnpm would look an
+ * ordinary dependency up in the registry, and a bundled one would break `instanceof`.
+ */
+function packedManifestOf(name: string): Manifest {
+  const { scripts: _scripts, devDependencies: _tools, ...manifest } = manifestOf(name);
+  const dependencies = { ...manifest.dependencies };
+  const peerDependencies = { ...manifest.peerDependencies };
+  for (const peer of workspaceDependenciesOf(name)) {
+    delete dependencies[scope + peer];
+    peerDependencies[scope + peer] = manifestOf(peer).version;
+  }
+  return { ...manifest, dependencies, peerDependencies };
+}
+
+/** Copies what a package ships into `directory`. @returns that directory. */
+function stage(name: string, directory: string): string {
+  const manifest = packedManifestOf(name);
+  for (const file of manifest.files) cpSync(join(directoryOf(name), file), join(directory, file), { recursive: true });
+  cpSync(join(root, "LICENSE"), join(directory, "LICENSE"));
+  writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
+  return directory;
+}
+
+/** Packs built packages and their workspace dependencies into `out`. @returns the tarballs. */
+export async function packPackages(names: readonly string[], out: string): Promise<string[]> {
+  const all = closureOf(names);
+  const staging = mkdtempSync(join(tmpdir(), "pack-"));
+  try {
+    mkdirSync(out, { recursive: true });
+    const directories = all.map((name) => (name === product ? root : stage(name, join(staging, name))));
+    const flags = ["--ignore-scripts", "--loglevel=error", "--pack-destination", out];
+    await promisify(execFile)("npm", ["pack", ...flags, ...directories], { cwd: staging });
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
+  return all.map((name) => tarballOf(name, out));
+}

@@ -1,8 +1,7 @@
 import "./process/idle-signals.js";
 import { hostname } from "node:os";
-import { RealClock } from "@quorate/common";
+import { RealClock, RealRandom } from "@quorate/common";
 import { otherPrograms } from "./config/usage.js";
-import { RealRandom } from "./ports/real-random.js";
 import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./process/daemon.js";
 import { endWithParent } from "./process/end-with-parent.js";

@@ -1,11 +1,10 @@
 // The thread of an embedded member: the daemon, with this thread in the place of its process.
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { RealClock } from "@quorate/common";
+import { RealClock, RealRandom } from "@quorate/common";
 import { memberStarter } from "../compose.js";
 import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";
 import type { Member } from "../member/member.js";
-import { RealRandom } from "../ports/real-random.js";
 import { realTurn } from "../ports/turn.js";
 import { type ProcessWorld, runConfigured, type StartMember } from "../process/daemon.js";
 import { realMachine, realProcessView, realWait } from "../process/real-process.js";

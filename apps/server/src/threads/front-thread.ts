@@ -1,5 +1,5 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { assert } from "@quorate/common";
+import { assert, RealRandom } from "@quorate/common";
 import {
   type AppLogger,
   createLogger,
@@ -18,7 +18,6 @@ import { observeCore } from "../metrics/observe-core.js";
 import { FrontServices } from "../member/front-services.js";
 import { sumOfLoads } from "../metrics/collect-traffic.js";
 import { countedMethods } from "../metrics/daemon-metrics.js";
-import { RealRandom } from "../ports/real-random.js";
 import { ThreadClock } from "../ports/thread-clock.js";
 import { realTurn } from "../ports/turn.js";
 import { OwnReads } from "./own-reads.js";

@@ -1,7 +1,6 @@
 import { clockConformance, randomConformance } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { RealClock } from "@quorate/common";
-import { RealRandom } from "../../src/ports/real-random.js";
+import { RealClock, RealRandom } from "@quorate/common";
 
 clockConformance("real", () => ({
   clock: new RealClock(),

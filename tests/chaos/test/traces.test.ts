@@ -129,6 +129,7 @@ it("shows a put at the leader as one tree over all members, and who completed it
   const isOwnRoot = ({ name, parentId }: ExportedSpan): boolean => name.endsWith("/Status") && parentId === "";
   await collector.waitFor((all) => all.some(isOwnRoot));
   expect(spans.some(isOwnRoot)).toBe(true);
+  expect(spans.filter(({ name }) => name.startsWith("quorate.peer"))).toEqual([]);
 });
 
 it("shows a put at a follower as one tree through all layers, when only the caller samples", async () => {

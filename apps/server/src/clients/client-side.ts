@@ -120,6 +120,7 @@ export class ClientSide {
       ...(http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
       accepts: plan.accepts,
       startsPaused: true,
+      tracesRoots: true,
       rejectedMessage: "rejected connection on client endpoint",
       room: this.#ports.room,
       limits: {
@@ -151,7 +152,7 @@ export class ClientSide {
   #openGateway(): Gateway {
     const messageBytesMax = messageBytesMaxOf(this.#config);
     const options = { services: this.#services, maxReceiveBytes: messageBytesMax, onHandled: this.#onHandled };
-    const caller = new LocalCaller(options, this.#listenerPorts());
+    const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
     const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
     return new Gateway({ ...this.#config.http, messageBytesMax }, { caller, needsCallers, turn: this.#ports.turn });
   }

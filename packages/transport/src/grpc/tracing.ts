@@ -31,7 +31,7 @@ const failures: ReadonlySet<number> = new Set([
 /**
  * Server spans of gRPC calls, by OpenTelemetry's RPC conventions. A call gets a span when its `traceparent` says that the caller's trace
  * is sampled; without one, only when `tracesRoots` leaves the choice to the tracer's sampler. Other calls cost one look at their metadata.
- * A tracer with `sample` makes that decision itself.
+ * A tracer with `sample` is asked before any span is built.
  */
 export class CallTracing {
   private readonly tracer: SamplingTracer;
@@ -45,6 +45,7 @@ export class CallTracing {
 
   begin(call: TracedCall): void {
     const parent = parseTraceparent(call.metadata.get("traceparent"), call.metadata.get("tracestate"));
+    if (parent === undefined && !this.tracesRoots) return;
     const context = this.tracer.sample === undefined ? this.contextOf(parent) : this.tracer.sample(parent);
     if (context === undefined) return;
     const { peer, route } = call;
@@ -70,7 +71,7 @@ export class CallTracing {
   }
 
   private contextOf(parent: SpanContext | undefined): Context | undefined {
-    if (parent === undefined) return this.tracesRoots ? ROOT_CONTEXT : undefined;
+    if (parent === undefined) return ROOT_CONTEXT;
     return (parent.traceFlags & 1) === 0 ? undefined : trace.setSpanContext(ROOT_CONTEXT, parent);
   }
 }

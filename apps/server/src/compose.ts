@@ -32,7 +32,7 @@ import { strayCallPage } from "./gateway/gateway.js";
 import type { ProcessView } from "./http/debug-pages.js";
 import type { HealthPorts } from "./http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "./http/http-handler.js";
-import type { MemberView } from "./http/member-view.js";
+import { LateView } from "./http/late-view.js";
 import { createPeerHandler } from "./http/peer-pages.js";
 import type { Wait } from "./http/profiles.js";
 import { viewMember } from "./http/show-member.js";
@@ -110,11 +110,11 @@ class ServingMember implements RunningMember {
   readonly #threads: FrontThreads;
   readonly #others: OpenListener[] = [];
   readonly #rooms: ConnectionRooms;
+  readonly #view: LateView;
   #prepared: Prepared | undefined;
   #member: Member | undefined;
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
-  #view: MemberView | undefined;
   #network: GrpcPeerNetwork | undefined;
   #quorumTimer: Timer | undefined;
   #isReady = false;
@@ -128,6 +128,7 @@ class ServingMember implements RunningMember {
     const { config, logger, metrics, tracing, crash: fatal } = context;
     this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), config.frontThreads);
     const room = this.#rooms.clients;
+    this.#view = new LateView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
     const pages = this.#clientPages();
     const tracer = tracing?.tracer("@quorate/transport");
     this.#clients = new ClientSide(config, { ...ports, logger, metrics, tracer, pages, room });
@@ -184,7 +185,7 @@ class ServingMember implements RunningMember {
     }
     const versions = { server: serverVersion, storage: storageVersion };
     const probed = (isDone: boolean, seconds: number): void => this.#clients.calls.probed(isDone, seconds);
-    this.#view = viewMember(member, versions, { clock: this.#ports.clock, probed });
+    this.#view.open(viewMember(member, versions, { clock: this.#ports.clock, probed }));
     this.#clients.join(member.front, member.register);
     this.#threads.join(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#clients.load(), this.#threads.load()]));
@@ -323,6 +324,7 @@ class ServingMember implements RunningMember {
   async close(): Promise<void> {
     this.#isEnding = true;
     this.#quorumTimer?.cancel();
+    this.#view.stopWaiting();
     this.#spareMemory?.stop();
     await this.#stopClients({ graceMs: 0 });
     await this.#member?.stop();
@@ -398,7 +400,7 @@ class ServingMember implements RunningMember {
 
   #healthPorts(): HealthPorts {
     const { metrics, logger } = this.#context;
-    return { member: lateView(() => this.#view), metrics, logger };
+    return { member: this.#view, metrics, logger };
   }
 
   #listenerPorts(): ListenerPorts {
@@ -488,22 +490,5 @@ function memberSettings(
     bootstrap,
     auth: config.auth,
     maintenance,
-  };
-}
-
-/** Pages may be asked for before the member is there. */
-function lateView(view: () => MemberView | undefined): MemberView {
-  const absent = "etcdserver: not started";
-  return {
-    versions: () => view()?.versions() ?? { server: serverVersion, cluster: undefined, storage: undefined },
-    serializableRead: async (signal) => (view() === undefined ? absent : view()?.serializableRead(signal)),
-    linearizableRead: async (signal) => (view() === undefined ? absent : view()?.linearizableRead(signal)),
-    alarms: () => view()?.alarms() ?? [],
-    hasLeader: () => view()?.hasLeader() ?? false,
-    clientUrls: () => view()?.clientUrls() ?? [],
-    isLearner: () => view()?.isLearner() ?? false,
-    isDiskFull: () => view()?.isDiskFull() ?? false,
-    needsCallers: () => view()?.needsCallers() ?? false,
-    raftStatus: () => view()?.raftStatus() ?? {},
   };
 }

@@ -38,7 +38,6 @@ for (const directory of directories) {
     console.log(`FAILED  @quorate/${name} has unlisted exports: ${missing.join(", ")}`);
   }
 }
-if (failed > 0)
-  console.log("If they are meant to be public, run: pnpm check:exports --update && pnpm format");
+if (failed > 0) console.log("If they are meant to be public, run: pnpm check:exports --update && pnpm format");
 console.log(`${directories.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

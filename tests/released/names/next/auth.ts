@@ -1,0 +1,1 @@
+export { AuthSpans } from "@quorate/auth";

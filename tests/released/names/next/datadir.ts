@@ -1,0 +1,10 @@
+export {
+  type DataOrigin,
+  type Fingerprint,
+  fingerprintOf,
+  readOrigin,
+  writeOrigin,
+  unfinishedRestoreIn,
+  checkIntegrity,
+  readablePath,
+} from "@quorate/datadir";

@@ -1,0 +1,4 @@
+export {
+  type LeaseRequestSpan,
+  LeaseSpans,
+} from "@quorate/lease";

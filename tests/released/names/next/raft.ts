@@ -1,0 +1,4 @@
+export {
+  RaftEventLog,
+  RaftSpans,
+} from "@quorate/raft";

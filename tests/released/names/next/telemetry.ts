@@ -1,0 +1,1 @@
+export { readMemoryUsage } from "@quorate/telemetry";

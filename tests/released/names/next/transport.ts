@@ -1,0 +1,9 @@
+export {
+  type DialTarget,
+  httpGet,
+  bindHost,
+  boundAddress,
+  listenOn,
+  peerTarget,
+  peerLimitsFor,
+} from "@quorate/transport";

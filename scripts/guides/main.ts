@@ -1,0 +1,55 @@
+// Runs the commands of the guides in docs/, two guides at a time. Usage: main.ts [GUIDE...]
+// Every `sh` block runs, in order, in one `bash -e` session. `<!-- test: COMMANDS -->` is hidden shell (prelude.sh has
+// helpers for it), and `<!-- not run: REASON -->` skips the next block. Ends with "N passed, N failed, N skipped".
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { extract } from "./extract.ts";
+import { findObstacle, type Outcome, repository, runScript } from "./run.ts";
+
+const guides = [
+  ...["membership", "recovery", "migration", "backup", "upgrade", "deploy"],
+  ...["security", "maintenance", "sizing", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
+];
+const guideLimitMs = 400_000;
+const counts = { passed: 0, failed: 0, skipped: 0 };
+
+function report(subject: string, { status, detail }: Outcome): void {
+  counts[status]++;
+  const label = { passed: "ok     ", failed: "FAILED ", skipped: "SKIPPED" }[status];
+  console.log(`${label} ${subject}${detail === "" ? "" : `: ${detail}`}`);
+}
+
+async function runGuide(name: string): Promise<void> {
+  const page = `docs/${name}.md`;
+  const path = join(repository, page);
+  if (!existsSync(path)) return report(page, { status: "skipped", detail: "the page does not exist" });
+  try {
+    const { script, blocks, skips } = extract(readFileSync(path, "utf8"));
+    for (const { line, reason } of skips) report(`${page}:${line}`, { status: "skipped", detail: reason });
+    if (script.trim() === "") return report(page, { status: "skipped", detail: "it has no commands to run" });
+    const started = performance.now();
+    const outcome = await runScript(script, guideLimitMs);
+    report(`${page} (${blocks} blocks, ${Math.round((performance.now() - started) / 1000)} s)`, outcome);
+  } catch (error) {
+    report(page, { status: "failed", detail: String(error) });
+  }
+}
+
+const queue = process.argv.length > 2 ? process.argv.slice(2) : [...guides];
+const unknown = queue.find((name) => !guides.includes(name));
+if (unknown !== undefined) {
+  console.error(`unknown guide "${unknown}"; the guides are: ${guides.join(", ")}`);
+  process.exit(2);
+}
+const obstacle = findObstacle();
+if (obstacle === undefined) {
+  const work = async (): Promise<void> => {
+    for (let name = queue.shift(); name !== undefined; name = queue.shift()) await runGuide(name);
+  };
+  await Promise.all([work(), work()]);
+} else {
+  const detail = `needs bash, unshare, ip and permission to create namespaces: ${obstacle}`;
+  for (const name of queue) report(`docs/${name}.md`, { status: "skipped", detail });
+}
+console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+process.exitCode = counts.failed > 0 ? 1 : 0;

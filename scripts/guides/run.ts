@@ -1,0 +1,92 @@
+// Runs one guide in network, mount and PID namespaces of its own. Its processes end with the PID namespace.
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+
+export const repository = join(import.meta.dirname, "../..");
+
+export interface Outcome {
+  readonly status: "passed" | "failed" | "skipped";
+  readonly detail: string;
+}
+
+const namespaces = [
+  ...(process.getuid?.() === 0 ? [] : ["--map-root-user"]),
+  ...["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"],
+  // This shell stays as process 1, which adopts orphans and ignores signals.
+  ...["bash", "-c", 'ip link set lo up && "$@"; exit $?', "init"],
+];
+
+/** @returns why guides cannot run on this machine, if they cannot. */
+export function findObstacle(): string | undefined {
+  const { status, stderr, error } = spawnSync("unshare", [...namespaces, "true"], { encoding: "utf8" });
+  return status === 0 ? undefined : (error?.message ?? stderr.trim());
+}
+
+const read = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8").trimEnd() : "");
+
+function tail(title: string, path: string, count: number): string[] {
+  const text = read(path);
+  const lines = text.split("\n").slice(-count);
+  return text === "" ? [] : [`${title}:`, ...lines.map((line) => `  | ${line.slice(0, 400)}`)];
+}
+
+function describeFailure(script: string, state: string, work: string, cause: string): string {
+  const block = read(join(state, "block"));
+  const line = Number(read(join(state, "failed")));
+  const logs = readdirSync(work).filter((name) => name.endsWith(".log"));
+  return [
+    line > 0
+      ? `line ${line} ${cause}: ${script.split("\n")[line - 1]}`
+      : `${cause} in or after the block at line ${block}`,
+    ...tail(`output since line ${block}`, join(state, `output-${block}`), 30),
+    ...logs.flatMap((name) => tail(name, join(work, name), 6)),
+  ].join("\n  ");
+}
+
+export async function runScript(script: string, limitMs: number): Promise<Outcome> {
+  const state = mkdtempSync(join(tmpdir(), "guide-"));
+  const [bin, work] = [join(state, "bin"), join(state, "work")];
+  try {
+    mkdirSync(bin);
+    mkdirSync(work);
+    // Not all of bin/: its `etcd` and `etcdctl` would hide the real ones.
+    for (const name of ["quorate", "quoratectl", "quorateutl"])
+      symlinkSync(join(repository, "bin", name), join(bin, name));
+    writeFileSync(
+      join(state, "guide.sh"),
+      `. "$REPOSITORY/scripts/guides/prelude.sh"; ${script}\n: >"$GUIDE_STATE/finished"\n`,
+    );
+    const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|QUORATE|OTEL_)|_proxy$/i.test(name));
+    const child = spawn("unshare", [...namespaces, "bash", join(state, "guide.sh")], {
+      cwd: work,
+      env: {
+        ...Object.fromEntries(inherited),
+        PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
+        REPOSITORY: repository,
+        GUIDE_STATE: state,
+      },
+      stdio: ["ignore", "inherit", "inherit"],
+      timeout: limitMs,
+      killSignal: "SIGKILL",
+    });
+    const [code] = await once(child, "exit");
+    if (existsSync(join(state, "skipped"))) return { status: "skipped", detail: read(join(state, "skipped")) };
+    if (code === 0 && existsSync(join(state, "finished"))) return { status: "passed", detail: "" };
+    const cause = child.killed ? `timed out after ${limitMs / 1000} s` : `exited with status ${code}`;
+    return { status: "failed", detail: describeFailure(script, state, work, cause) };
+  } finally {
+    rmSync(state, { recursive: true, force: true, maxRetries: 10 });
+  }
+}

@@ -109,7 +109,7 @@ try {
       rows.push({ name: what, unit, quorate: samplesOf(quorate), peer: samplesOf(peer) });
     };
     row(name, "1/s", "value");
-    row(`${name}: processor time of the store`, "µs", "cost");
+    row(`${name}: CPU time of the store`, "µs", "cost");
   }
   const settings = { seconds, objects, valueBytes, inflight };
   const results = { format: 1, date, machine, peer: versionOf(values.peer), settings, rows };

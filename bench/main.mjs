@@ -1,12 +1,13 @@
-// pnpm bench [--peer PATH] [--no-peer] [--rounds 1] [--keys 1000000] [--seconds 4] [--rows put,get-hot] [--quick] [--json FILE] [--list]
+// pnpm bench [--peer PATH] [--no-peer] [--rounds 1] [--keys 1000000] [--seconds 4] [--rows put,get-hot] [--headline] [--quick] [--json FILE] [--list]
 //
 // Measures Quorate and a peer that runs beside it, in short bursts in turns: A B, B A. Prints a table of both with their ratio and its spread. The peer is
-// the binary given, else `etcd` if that is found. `--rows` takes ids or their beginnings, `--list` prints them. Needs a built checkout.
+// the binary given, else `etcd` if that is found. `--rows` takes ids or their beginnings, `--list` prints them. `--headline` takes the rows of the README.
+// Needs a built checkout.
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { machineFacts, measureSync, ownVersion, versionOf } from "./machine.mjs";
-import { rows } from "./rows.mjs";
+import { headlineIds, rows, smallKeys } from "./rows.mjs";
 import { quorateBinary } from "./server.mjs";
 import { runStages } from "./stages.mjs";
 import { cellsOf, headings, markdownTable, middleOf, shown } from "./table.mjs";
@@ -22,21 +23,22 @@ const { values } = parseArgs({
     seconds: text,
     json: text,
     rows: text,
+    headline: flag,
     quick: flag,
     list: flag,
   },
 });
 const isQuick = values.quick;
-const keys = Number(values.keys ?? (isQuick ? 100_000 : 1_000_000));
+const keys = Number(values.keys ?? (isQuick || values.headline ? smallKeys : 1_000_000));
 const rounds = Number(values.rounds ?? 1);
-const seconds = Number(values.seconds ?? (isQuick ? 0.4 : 4));
+const seconds = Number(values.seconds ?? (isQuick ? 0.4 : values.headline ? 3 : 4));
 for (const [name, value] of Object.entries({ keys, rounds, seconds })) {
   if (value > 0) continue;
   console.error(`--${name} has to be a number above 0`);
   process.exit(2);
 }
 
-const wantedIds = values.rows?.split(",");
+const wantedIds = values.headline ? headlineIds : values.rows?.split(",");
 const unknown = (wantedIds ?? []).filter((id) => !rows.some((row) => row.id.startsWith(id)));
 if (unknown.length > 0) {
   console.error(`no row begins with ${unknown.join(", ")}; --list prints them`);
@@ -63,7 +65,7 @@ function note(side, id, samples) {
   const middle = (name) => middleOf(samples, name);
   const us = (name) => `${Math.round(middle(name))} us`;
   const times = middle("p50us") === undefined ? "" : `  p50 ${us("p50us")}, p99 ${us("p99us")}`;
-  const load = middle("loadCores") === undefined ? "" : `  load takes ${middle("loadCores").toFixed(2)} processors`;
+  const load = middle("loadCores") === undefined ? "" : `  generator ${middle("loadCores").toFixed(2)} CPUs`;
   console.error(
     `${side.padEnd(8)} ${result.name.padEnd(66)} ${shown(middle("value")).padStart(9)} ${result.unit}${times}${load}`,
   );

@@ -2,9 +2,11 @@
 //
 // Makes docs/performance.md, and the table in README.md, from the JSON that the benchmarks have left in bench/results. `--check` changes nothing and ends
 // with 1 when they are not what it would make.
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fillReadme, makePage } from "./report/page.mjs";
+import { makePage } from "./report/page.mjs";
+import { fillReadme } from "./report/readme.ts";
+import { currentResults } from "./report/runs.ts";
 
 const root = join(import.meta.dirname, "..");
 const read = (path) => readFileSync(join(root, path), "utf8");
@@ -12,8 +14,9 @@ const results = (name) => JSON.parse(read(`bench/results/${name}.json`));
 
 /** The two files, as the committed results make them. */
 export function makeReport() {
+  const headline = existsSync(join(root, "bench/results/headline.json")) ? results("headline") : undefined;
   const data = {
-    bench: results("bench"),
+    bench: currentResults(results("bench"), headline),
     micro: results("micro"),
     profile: results("profile"),
     scale: results("scale"),

@@ -125,29 +125,29 @@ const overAll = (op) => (context) => ({ op, keys: context.keys, inflight: 400, c
 const createKeys = 10_000_000;
 
 const smallRows = [
-  row("small", "put-1", "put, 1 client", fewWriting, { op: "put", ...small, ...one }),
-  row("small", "put-8", "put, 8 clients that wait for each answer", fewWriting, { op: "put", ...small, ...eight }),
+  row("small", "put-1", "put, single client", fewWriting, { op: "put", ...small, ...one }),
+  row("small", "put-8", "put, 8 clients", fewWriting, { op: "put", ...small, ...eight }),
   row("small", "put-hot", "put to one key, 400 in flight", writing, { op: "put", ...small, keys: 1 }),
   row("small", "put-random", "put, random over 100,000 keys, 400 in flight", writing, { op: "put", ...small }),
-  row("small", "put-1000", "the same, 1,000 in flight over 100 connections", writing, {
+  row("small", "put-1000", "put, random over 100,000 keys, 1,000 in flight", writing, {
     op: "put",
     ...small,
     inflight: 1000,
     connections: 100,
   }),
-  row("small", "get-1", "linearizable get, 1 client", reading, { op: "get", ...small, ...one }),
+  row("small", "get-1", "linearizable get, single client", reading, { op: "get", ...small, ...one }),
   row("small", "get-hot", "linearizable get of one key, 400 in flight", reading, { op: "get", ...small, keys: 1 }),
   row("small", "getser-hot", "serializable get of one key, 400 in flight", reading, {
     op: "getser",
     ...small,
     keys: 1,
   }),
-  row("small", "txn-mixed", "transactions, half compare and write, half read, 400 in flight", writing, {
+  row("small", "txn-mixed", "mixed transactions, 400 in flight", writing, {
     op: "txn",
     ...small,
     span: 1,
   }),
-  costRow("small", "create", "processor time of a create as Kubernetes writes it, 2 kB", writing, ({ turn }) => ({
+  costRow("small", "create", "CPU time per Kubernetes-style create, 2 kB", writing, ({ turn }) => ({
     op: "create",
     ...small,
     first: smallKeys + turn * createKeys,
@@ -169,12 +169,12 @@ function watchRow(id, name, keys, paceMs) {
 }
 
 const streamRows = [
-  watchRow("watch-one", "events of one key to 1,000 watchers (10 streams)", 1, 20),
-  watchRow("watch-many", "events of 1,000 keys to one watcher each", 1000, 2),
+  watchRow("watch-one", "watch, 1,000 watchers on one key", 1, 20),
+  watchRow("watch-many", "watch, 1,000 keys with one watcher each", 1000, 2),
   {
     stage: "small",
     id: "lease-keepalive",
-    name: "lease keep-alive, 1,000 leases over 10 streams, 400 in flight",
+    name: "lease keep-alive, 1,000 leases, 400 in flight",
     unit: "1/s",
     better: "more",
     run: (context) =>
@@ -190,15 +190,15 @@ const filledRows = [
   row("filled", "put-filled", "put, random over all keys, 400 in flight", writing, overAll("put")),
   row("filled", "get-filled", "linearizable get, random over all keys, 400 in flight", readingLate, overAll("get")),
   row("filled", "getser-filled", "serializable get, random over all keys, 400 in flight", reading, overAll("getser")),
-  row("filled", "range-100", "linearizable range of 100 keys, 4 at once", reading, fewAtOnce("range", 100)),
-  row("filled", "range-1000", "linearizable range of 1,000 keys, 4 at once", reading, fewAtOnce("range", 1000)),
-  row("filled", "rangeser-1000", "serializable range of 1,000 keys, 4 at once", reading, fewAtOnce("rangeser", 1000)),
-  row("filled", "range-10000", "linearizable range of 10,000 keys, 4 at once", slow, fewAtOnce("range", 10_000)),
-  row("filled", "list-100", "list of all keys with limit 100, 4 at once", slow, fewAtOnce("list", 0)),
+  row("filled", "range-100", "linearizable range of 100 keys, 4 in flight", reading, fewAtOnce("range", 100)),
+  row("filled", "range-1000", "linearizable range of 1,000 keys, 4 in flight", reading, fewAtOnce("range", 1000)),
+  row("filled", "rangeser-1000", "serializable range of 1,000 keys, 4 in flight", reading, fewAtOnce("rangeser", 1000)),
+  row("filled", "range-10000", "linearizable range of 10,000 keys, 4 in flight", slow, fewAtOnce("range", 10_000)),
+  row("filled", "list-100", "list of all keys with limit 100, 4 in flight", slow, fewAtOnce("list", 0)),
 ];
 
 const secureRows = [
-  row("secure", "tls-put-1", "TLS: put, 1 client", fewWriting, { op: "put", ...small, ...one }),
+  row("secure", "tls-put-1", "TLS: put, single client", fewWriting, { op: "put", ...small, ...one }),
   row("secure", "tls-put", "TLS: put, random over 100,000 keys, 400 in flight", writing, { op: "put", ...small }),
   row("secure", "tls-get", "TLS: linearizable get, random over 100,000 keys, 400 in flight", reading, {
     op: "get",
@@ -207,13 +207,11 @@ const secureRows = [
 ];
 
 const clusterRows = [
-  row(
-    "cluster",
-    "cluster-put",
-    "three members on this machine: put, random over 100,000 keys, 400 in flight",
-    writing,
-    { op: "put", ...small, ...spread },
-  ),
+  row("cluster", "cluster-put", "three members: put, random over 100,000 keys, 400 in flight", writing, {
+    op: "put",
+    ...small,
+    ...spread,
+  }),
   row(
     "cluster",
     "cluster-get",
@@ -221,37 +219,31 @@ const clusterRows = [
     readingLate,
     { op: "get", ...small, ...spread },
   ),
-  eachMemberRow("cluster", "cluster-lone-put", "three members: put, 1 client", fewWriting, {
+  eachMemberRow("cluster", "cluster-lone-put", "three members: put, single client", fewWriting, {
     op: "put",
     ...small,
     ...one,
   }),
-  eachMemberRow("cluster", "cluster-few-put", "three members: put, 8 clients that wait for each answer", fewWriting, {
+  eachMemberRow("cluster", "cluster-few-put", "three members: put, 8 clients", fewWriting, {
     op: "put",
     ...small,
     ...eight,
   }),
-  eachMemberRow("cluster", "cluster-lone-get", "three members: linearizable get, 1 client", reading, {
+  eachMemberRow("cluster", "cluster-lone-get", "three members: linearizable get, single client", reading, {
     op: "get",
     ...small,
     ...one,
   }),
-  eachMemberRow("spread", "spread-lone-put", "three members, a millisecond apart: put, 1 client", fewWriting, {
+  eachMemberRow("spread", "spread-lone-put", "three members, 1 ms apart: put, single client", fewWriting, {
     op: "put",
     ...small,
     ...one,
   }),
-  eachMemberRow(
-    "spread",
-    "spread-lone-get",
-    "three members, a millisecond apart: linearizable get, 1 client",
-    reading,
-    {
-      op: "get",
-      ...small,
-      ...one,
-    },
-  ),
+  eachMemberRow("spread", "spread-lone-get", "three members, 1 ms apart: linearizable get, single client", reading, {
+    op: "get",
+    ...small,
+    ...one,
+  }),
 ];
 
 /** Writing goes on in the background for a moment after the last answer, and belongs to it. */
@@ -279,9 +271,9 @@ function largeRow(id, name, { perSecond, ...load }) {
 }
 
 const largeRows = [
-  largeRow("large-put", "processor time of a put of 900 kB", { op: "put", value: 900_000, keys: 20, perSecond: 100 }),
-  largeRow("large-get", "processor time of a get of 900 kB", { op: "get", keys: 20, perSecond: 1000 }),
-  largeRow("large-range", "processor time of a range of 100 values of 900 kB", {
+  largeRow("large-put", "CPU time per put of 900 kB", { op: "put", value: 900_000, keys: 20, perSecond: 100 }),
+  largeRow("large-get", "CPU time per get of 900 kB", { op: "get", keys: 20, perSecond: 1000 }),
+  largeRow("large-range", "CPU time per range of 100 values of 900 kB", {
     op: "range",
     keys: 100,
     perSecond: 4,
@@ -295,20 +287,24 @@ const noted = (stage, id, name, unit) => ({ stage, id, name, unit, better: "less
 export const rows = [
   ...smallRows,
   ...streamRows,
-  { ...noted("filled", "fill", "put of each key, all new, 400 in flight", "1/s"), better: "more" },
+  { ...noted("filled", "fill", "put of new keys, 400 in flight", "1/s"), better: "more" },
   ...filledRows,
   ...secureRows,
   ...clusterRows,
   ...largeRows,
-  noted("filled", "restart", "restart with all keys, to the first answer", "s"),
-  noted("start", "start-empty", "start without keys, to the first answer", "s"),
-  noted("start", "start-cpu", "start without keys, processor time", "ms"),
-  noted("small", "memory-empty", "resident memory, empty", "MB"),
-  noted("small", "memory-own", "memory of its own, empty", "MB"),
-  noted("filled", "memory-loaded", "resident memory after the loads over all keys", "MB"),
-  noted("filled", "memory-restarted", "resident memory with all keys, just restarted", "MB"),
-  noted("command", "command-put", "command line: one put, cold start to exit", "ms"),
-  noted("single-file", "command-single", "command line as a single file: one put, cold start to exit", "ms"),
-  noted("allocations", "allocated-put", "allocated in the main thread for each put, 400 in flight", "B"),
-  noted("allocations", "allocated-get", "allocated in the main thread for each get, 400 in flight", "B"),
+  noted("filled", "restart", "restart time, all keys", "s"),
+  noted("start", "start-empty", "start time, empty member", "s"),
+  noted("start", "start-cpu", "start CPU time, empty member", "ms"),
+  noted("small", "memory-empty", "resident memory, empty member", "MB"),
+  noted("small", "memory-own", "anonymous memory, empty member", "MB"),
+  noted("peak", "memory-peak", "peak anonymous memory under load, 100,000 keys", "MB"),
+  noted("filled", "memory-loaded", "resident memory after load, all keys", "MB"),
+  noted("filled", "memory-restarted", "resident memory after a restart, all keys", "MB"),
+  noted("command", "command-put", "CLI: one put, start to exit", "ms"),
+  noted("single-file", "command-single", "CLI as a single executable: one put, start to exit", "ms"),
+  noted("allocations", "allocated-put", "main thread allocation per put, 400 in flight", "B"),
+  noted("allocations", "allocated-get", "main thread allocation per get, 400 in flight", "B"),
 ];
+
+/** The rows of the README's table, in its order. `pnpm bench --headline` measures only these. */
+export const headlineIds = ["put-random", "get-hot", "watch-one", "cluster-put", "cluster-lone-put", "memory-peak"];

@@ -97,6 +97,38 @@ async function filled(sides, given) {
   });
 }
 
+const peakSampleMs = 20;
+
+/**
+ * The highest RssAnon of a fresh member during a fixed workload. It is a number of requests, not a duration: otherwise the faster side would store more
+ * revisions. The kernel keeps no high-water mark for RssAnon, so it is sampled.
+ */
+async function peakMemory({ server, note, keys: allKeys }) {
+  const keys = Math.min(smallKeys, allKeys);
+  const loads = [
+    { op: "put", n: keys, sequential: true },
+    { op: "put", n: keys },
+    { op: "get", n: keys },
+    { op: "range", n: Math.ceil(keys / 200), span: 1000, inflight: 4 },
+  ];
+  let peak = 0;
+  const sample = () => {
+    if (!server.processes[0].hasEnded) peak = Math.max(peak, server.memory("RssAnon"));
+  };
+  await server.start();
+  const timer = setInterval(sample, peakSampleMs);
+  try {
+    for (const load of loads) {
+      const { errors } = await runLoad({ port: server.port, keys, ...load });
+      if (errors > 0) throw new Error(`${errors} ${load.op} requests failed`);
+    }
+    await sleep(settleMs);
+  } finally {
+    clearInterval(timer);
+  }
+  note("memory-peak", { value: peak });
+}
+
 async function startSmall(context) {
   await context.server.start();
   await fillSmall(context);
@@ -202,6 +234,7 @@ const start = ({ server }) => server.start();
 const stages = [
   { name: "start", open: plain, prepare: () => {}, run: starts },
   { name: "small", open: plain, prepare: start, run: small },
+  { name: "peak", open: plain, prepare: () => {}, run: (sides) => oneByOne(sides, peakMemory) },
   { name: "filled", open: plain, prepare: startFilled, run: filled },
   {
     name: "secure",

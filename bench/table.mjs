@@ -75,7 +75,16 @@ export function cellsOf(row, processors) {
   ];
 }
 
-export const headings = ["what", "unit", "Quorate", "peer", "ratio", "p50 / p99 ms", "peer's", "load takes"];
+export const headings = [
+  "benchmark",
+  "unit",
+  "Quorate",
+  "peer",
+  "ratio",
+  "p50 / p99 ms",
+  "peer p50 / p99 ms",
+  "generator CPU",
+];
 
 /** A table in Markdown. */
 export function markdownTable(head, lines) {

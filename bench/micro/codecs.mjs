@@ -52,7 +52,7 @@ say([
     many((i) => PutRequest.create({ key: keyOf(i), value })),
   ),
   write(
-    "write the answer of a put",
+    "encode a put response",
     PutResponse,
     many((i) => PutResponse.create({ header: header(i) })),
   ),
@@ -62,7 +62,7 @@ say([
     many((i) => RangeRequest.create({ key: keyOf(i) })),
   ),
   write(
-    "write the answer of a get, 256 bytes",
+    "encode a get response, 256 bytes",
     RangeResponse,
     many((i) => RangeResponse.create({ header: header(i), kvs: [keyValue(i)], count: 1n })),
   ),

@@ -52,13 +52,13 @@ function perEntry(size) {
 say([
   {
     id: "raft-entry-1",
-    name: "consensus core: an entry, one member, 100 in a batch",
+    name: "Raft, per entry: one member, 100 in a batch",
     value: perEntry(1).value,
     unit: "us",
   },
   {
     id: "raft-entry-3",
-    name: "consensus core: an entry, all three members together, 100 in a batch",
+    name: "Raft, per entry: all three members together, 100 in a batch",
     value: perEntry(3).value,
     unit: "us",
   },

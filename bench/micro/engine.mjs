@@ -1,4 +1,4 @@
-// The HTTP/2 and gRPC engine alone: parse, dispatch and answer one unary request; processor time of this process, which does nothing else. The load
+// The HTTP/2 and gRPC engine alone: parse, dispatch and respond to one unary request; processor time of this process, which does nothing else. The load
 // comes from another process.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ await listener.stop({ graceMs: 0 });
 say([
   {
     id: "engine-unary",
-    name: "engine: parse, dispatch and answer one unary request, 400 in flight",
+    name: "engine: parse, dispatch and respond to one unary request, 400 in flight",
     value: rounds[1],
     unit: "us",
     budget: 5,

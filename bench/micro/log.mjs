@@ -36,10 +36,10 @@ for (let round = 0; round < rounds; round++) {
 await wal.close();
 rmSync(directory, { recursive: true });
 say([
-  { id: "disk-sync", name: "disk: a plain write of one block and fdatasync", value: median(plain), unit: "us" },
+  { id: "disk-sync", name: "disk: one block with fdatasync", value: median(plain), unit: "us" },
   {
     id: "log-over-sync",
-    name: "log: one append of 256 bytes over that",
+    name: "log: one append of 256 bytes, beyond the disk sync",
     value: median(own) - median(plain),
     unit: "us",
   },

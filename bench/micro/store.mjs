@@ -76,11 +76,16 @@ rmSync(directory, { recursive: true });
 const each = (ms) => (ms * 1000) / puts;
 const millions = `${(keys / 1e6).toLocaleString("en")} million`;
 say([
-  { id: "store-core-few", name: "store: a put, in core, random over 100 thousand keys", value: each(few), unit: "us" },
-  { id: "store-core-all", name: `store: a put, in core, random over ${millions} keys`, value: each(all), unit: "us" },
+  { id: "store-core-few", name: "store, per put: main thread, random over 100,000 keys", value: each(few), unit: "us" },
+  {
+    id: "store-core-all",
+    name: `store, per put: main thread, random over ${millions} keys`,
+    value: each(all),
+    unit: "us",
+  },
   {
     id: "store-thread",
-    name: `store: a put, in its thread (flush, checkpoint and its sync; wall), random over ${millions} keys`,
+    name: `store, per put: store thread (flush, checkpoint and sync; wall time), random over ${millions} keys`,
     value: each(thread),
     unit: "us",
     budget: 20,

@@ -36,10 +36,10 @@ function perPut(watchers) {
 const one = perPut(1);
 const thousand = perPut(1000);
 say([
-  { id: "watch-put", name: "watch hub: a put that one watcher sees", value: one, unit: "us" },
+  { id: "watch-put", name: "watch hub: a put with one watcher", value: one, unit: "us" },
   {
     id: "watch-further",
-    name: "watch hub: the event for each further watcher",
+    name: "watch hub: each additional watcher",
     value: (thousand - one) / 999,
     unit: "us",
     budget: 1,

@@ -13,14 +13,14 @@ export function budgetLines(bench, micro) {
   const empty = value("memory-empty");
   const restarted = value("memory-restarted");
   const lines = [
-    ["engine: parse, dispatch and answer one unary request", 5, part("engine-unary"), "µs"],
-    ["main thread, each put, random over 100 thousand keys (engine included)", 15, cpu("put-random", "core"), "µs"],
-    ["store's thread, each put, random over all keys", 20, cpu("put-filled", "store"), "µs"],
-    ["main thread, each event for one more watcher", 1, cpu("watch-one", "core"), "µs"],
-    ["a lone client's put over the disk's sync", 0.15, p50 === undefined ? undefined : (p50 - sync) / 1000, "ms"],
-    ["start with all keys, to the first answer", 0.5, value("restart"), "s"],
+    ["HTTP/2 engine, per unary request", 5, part("engine-unary"), "µs"],
+    ["main thread, per put, random over 100,000 keys", 15, cpu("put-random", "core"), "µs"],
+    ["store thread, per put, random over all keys", 20, cpu("put-filled", "store"), "µs"],
+    ["main thread, per watch event", 1, cpu("watch-one", "core"), "µs"],
+    ["single-client put latency beyond the disk sync", 0.15, p50 === undefined ? undefined : (p50 - sync) / 1000, "ms"],
+    ["restart time, all keys", 0.5, value("restart"), "s"],
     [
-      "memory with all keys, restarted, above an empty member",
+      "memory after a restart, all keys, above an empty member",
       150,
       restarted === undefined || empty === undefined ? undefined : restarted - empty,
       "MB",
@@ -31,7 +31,6 @@ export function budgetLines(bench, micro) {
       cpu("list-100", "core") === undefined ? undefined : cpu("list-100", "core") / 1000,
       "ms",
     ],
-    ["command line, cold", 0.1, value("command-put") === undefined ? undefined : value("command-put") / 1000, "s"],
   ];
   return lines
     .filter(([, , measured]) => measured !== undefined)
@@ -39,6 +38,6 @@ export function budgetLines(bench, micro) {
       what,
       `≤ ${budget} ${unit}`,
       `${shown(Math.max(0, measured))} ${unit}`,
-      measured <= budget ? "kept" : "**missed**",
+      measured <= budget ? "met" : "**missed**",
     ]);
 }

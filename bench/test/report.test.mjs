@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { explanations } from "../report/explanations.mjs";
-import { fillReadme } from "../report/page.mjs";
+import { fillReadme } from "../report/readme.ts";
 import { makeReport } from "../report.mjs";
 import { rows } from "../rows.mjs";
 

@@ -1,0 +1,23 @@
+// The sections of docs/performance.md that do not come from bench/results.
+
+export const weakPoints = `## Known weak points
+
+The figures in this section come from separate runs, not from the stored results.
+
+- **Peak memory.** Under etcd's own \`benchmark\` tool, one member's anonymous memory peaked at 524 MB against etcd's 212 MB (commit b2d5f8c). Under random reads
+  over a million keys, a member can use 1 GB (recorded in commit 4107e70).
+- **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
+- **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease and
+  every key attached to one. The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
+- **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
+- **Catch-up.** While a member catches up, p99 put latency at the leader is 3.6 times its usual value (\`node bench/catch-up.mjs\`, recorded in commit 1c6f62c).`;
+
+export const designNotes = `## Design notes
+
+- A put needs the key's previous revision and version. Recently written keys are cached; any other costs one SQL statement in a long-lived read transaction. An index
+  of all keys would avoid that, at the cost of memory and start time ([storage](decisions/0005-head-and-body.md)).
+- Responses are combined into one socket write per connection and event loop iteration. The kernel often switches processes there, so a profile of a busy machine
+  overstates these writes.
+- Objects that outlive their request cost the garbage collector most, so a buffered change is a single object.
+- See also the decisions on [bundling and the code cache](decisions/0014-bundled-daemon.md), [codecs](decisions/0001-own-protobuf-codecs.md), the
+  [HTTP/2 engine](decisions/0002-own-http2-engine.md) and the [log format](decisions/0003-log-format.md).`;

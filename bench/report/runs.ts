@@ -1,0 +1,41 @@
+// Combines the full benchmark run with a later run of the headline rows.
+import { rows as definitions } from "../rows.mjs";
+
+export interface Row {
+  id: string;
+  name: string;
+  unit: string;
+  quorate: { value: number }[];
+  peer: { value: number }[];
+  /** Set on rows that come from the headline run. */
+  isRemeasured?: boolean;
+}
+
+/** What `pnpm bench --json` writes. */
+export interface Run {
+  date: string;
+  peer?: string;
+  machine: { processors: number; processor: string; commit: string; isCommitClean: boolean };
+  settings: { valueBytes: number; isQuick: boolean };
+  rows: Row[];
+}
+
+export interface Results extends Run {
+  headline: Run | undefined;
+}
+
+/** The full run under today's row titles. A newer headline run replaces its rows; an older one is ignored. */
+export function currentResults(full: Run, latestHeadline?: Run): Results {
+  const headline = latestHeadline !== undefined && latestHeadline.date > full.date ? latestHeadline : undefined;
+  const rows = definitions.flatMap(({ id, name }): Row[] => {
+    const newer = headline?.rows.find((row) => row.id === id);
+    const row = newer ?? full.rows.find((one) => one.id === id);
+    return row === undefined ? [] : [{ ...row, name, isRemeasured: newer !== undefined }];
+  });
+  return { ...full, rows, headline };
+}
+
+/** When and at which commit a run was measured. */
+export function provenance({ date, machine }: Pick<Run, "date" | "machine">): string {
+  return `${date.slice(0, 10)} at commit ${machine.commit}${machine.isCommitClean ? "" : " with uncommitted changes"}`;
+}

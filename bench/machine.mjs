@@ -17,7 +17,9 @@ export function machineFacts() {
     fileSystem: output("stat", "-f", "-c", "%T", tmpdir()),
     node: process.version,
     commit: output("git", "rev-parse", "--short", "HEAD"),
-    isCommitClean: output("git", "status", "--porcelain", "--untracked-files=no") === "",
+    // Saved results and documentation do not change what is measured.
+    isCommitClean:
+      output("git", "status", "--porcelain", "--untracked-files=no", "--", ":!bench/results", ":!*.md") === "",
     loadBefore: loadavg()[0],
   };
 }

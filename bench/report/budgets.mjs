@@ -1,5 +1,6 @@
 // The budgets of the design, each with the figure that it is held against.
 import { median, shown } from "../table.mjs";
+import { titleOf } from "./runs.ts";
 
 /** @returns lines of "what, budget, measured, verdict"; those that were not measured are left out. */
 export function budgetLines(bench, micro) {
@@ -12,11 +13,12 @@ export function budgetLines(bench, micro) {
   const p50 = middle(row("put-1"), (sample) => sample.p50us);
   const empty = value("memory-empty");
   const restarted = value("memory-restarted");
+  const marked = (id, title) => titleOf({ ...bench.rows.find((one) => one.id === id), name: title });
   const lines = [
     ["HTTP/2 engine, per unary request", 5, part("engine-unary"), "µs"],
-    ["main thread, per put, random over 100,000 keys", 15, cpu("put-random", "core"), "µs"],
+    [marked("put-random", "main thread, per put, random over 100,000 keys"), 15, cpu("put-random", "core"), "µs"],
     ["store thread, per put, random over all keys", 20, cpu("put-filled", "store"), "µs"],
-    ["main thread, per watch event", 1, cpu("watch-one", "core"), "µs"],
+    [marked("watch-one", "main thread, per watch event"), 1, cpu("watch-one", "core"), "µs"],
     ["single-client put latency beyond the disk sync", 0.15, p50 === undefined ? undefined : (p50 - sync) / 1000, "ms"],
     ["restart time, all keys", 0.5, value("restart"), "s"],
     [

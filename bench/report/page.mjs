@@ -4,12 +4,10 @@ import { budgetLines } from "./budgets.mjs";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
 import { designNotes, weakPoints } from "./notes.ts";
-import { provenance } from "./runs.ts";
+import { mark, provenance, titleOf } from "./runs.ts";
 import { scaleText } from "./scale.mjs";
 
 const whole = (number) => number.toLocaleString("en");
-const mark = "†";
-const titleOf = (row) => (row.isRemeasured ? `${row.name} ${mark}` : row.name);
 
 function spreadText(run) {
   const spreads = run.rows
@@ -79,7 +77,7 @@ function resultsText(bench) {
     "",
     "Figures are medians. The ratio is Quorate over the peer: the median over adjacent pairs of bursts, with the interquartile range in brackets (the full range",
     "for up to four pairs). A client waits for each response before its next request; 400 in flight use 4 connections (6 for three members).",
-    '"All keys" is the data set of the run. Generator CPU is the share of the machine that the load generator used.',
+    '"All keys" is the data set of the full run. Generator CPU is the share of the machine that the load generator used.',
     "",
     markdownTable(head, rates),
     "",

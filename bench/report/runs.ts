@@ -35,6 +35,11 @@ export function currentResults(full: Run, latestHeadline?: Run): Results {
   return { ...full, rows, headline };
 }
 
+/** Marks the figures of the headline run. */
+export const mark = "†";
+
+export const titleOf = (row: Row): string => (row.isRemeasured ? `${row.name} ${mark}` : row.name);
+
 /** When and at which commit a run was measured. */
 export function provenance({ date, machine }: Pick<Run, "date" | "machine">): string {
   return `${date.slice(0, 10)} at commit ${machine.commit}${machine.isCommitClean ? "" : " with uncommitted changes"}`;

@@ -9,14 +9,7 @@ const times = ({ p50us, p99us }) => `${(p50us / 1000).toFixed(2)} / ${(p99us / 1
 export function stepsTable(kinds) {
   const alone = (pick) => median(kinds.map((kind) => pick(kind.alone)));
   const timesAlone = (op) => times({ p50us: alone((all) => all[op].p50us), p99us: alone((all) => all[op].p99us) });
-  const empty = [
-    "empty member",
-    shown(alone(({ memoryMb }) => memoryMb)),
-    "",
-    timesAlone("put"),
-    timesAlone("get"),
-    "",
-  ];
+  const empty = ["none", shown(alone(({ memoryMb }) => memoryMb)), "", timesAlone("put"), timesAlone("get"), ""];
   const lines = kinds.flatMap(({ name, unit, steps }) =>
     steps.map(({ size, memoryMb, bytesEach, put, get, perSecond }) => [
       `${whole(size)} ${name}`,

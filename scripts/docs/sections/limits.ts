@@ -1,0 +1,89 @@
+import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
+import { settings } from "../../../apps/server/dist/config/settings.js";
+import { type Fault, publicErrors } from "../../../apps/server/dist/public-errors.js";
+import { defaultLimits } from "../../../packages/transport/dist/index.js";
+import { code, table } from "../markdown.ts";
+import type { Repository } from "../repository.ts";
+
+/** The limits that a client can reach, with the values that the code has for them. */
+export function limitsTable(repository: Repository): string {
+  // Most limits are private constants of the module that enforces them.
+  const constant = (path: string, name: string): number => {
+    const digits = new RegExp(`\\b${name}(?: =|:) ([\\d_]+)[;,]`).exec(repository.read(path))?.[1];
+    if (digits === undefined) throw new Error(`${path} has no number named ${name}; update ${import.meta.filename}`);
+    return Number(digits.replaceAll("_", ""));
+  };
+  const server = (path: string, name: string): number => constant(`apps/server/src/${path}.ts`, name);
+  const overloaded = error("server/too-many-requests");
+  return table(
+    ["Limit", "Value", "When exceeded"],
+    [
+      [
+        "Size of a write request (`--max-request-bytes`)",
+        bytes(settings["max-request-bytes"].default),
+        `${error("server/request-too-large")}, or ResourceExhausted for a much larger message`,
+      ],
+      [
+        "Operations in a transaction (`--max-txn-ops`)",
+        count(settings["max-txn-ops"].default),
+        error("server/too-many-operations"),
+      ],
+      [
+        "Database size (`--quota-backend-bytes`)",
+        bytes(effectiveDefaults["quota-backend-bytes"]),
+        `${error("server/no-space")} and the NOSPACE alarm`,
+      ],
+      ["Learners (`--max-learners`)", count(settings["max-learners"].default), error("server/too-many-learners")],
+      [
+        "Size of a range response",
+        bytes(server("core/read/range-jobs", "answerBytesMax")),
+        "ResourceExhausted; paginate or use RangeStream",
+      ],
+      [
+        "Size of all range results of a transaction",
+        bytes(server("core/apply/txn-execute", "answerBytesMax")),
+        "ResourceExhausted; **the transaction's writes are applied**",
+      ],
+      [
+        "Lease TTL in seconds",
+        count(constant("packages/lease/src/lessor-options.ts", "maxTtlSeconds")),
+        error("lease/ttl-too-large"),
+      ],
+      [
+        "Password length in bytes",
+        count(constant("packages/auth/src/passwords.ts", "passwordBytesMax")),
+        error("auth/password-too-long"),
+      ],
+      ["Committed entries not yet applied", count(server("front/kv-service", "applyBacklogMax")), overloaded],
+      ["Reads waiting for a read index", count(server("core/read/reads", "waitingMax")), overloaded],
+      ["Concurrent password authentications", count(server("core/propose/logins", "loginsMax")), overloaded],
+      [
+        "Waiting Lock and Campaign calls",
+        count(server("front/concurrency/waiting-calls", "waitingMaxDefault")),
+        "The call is refused",
+      ],
+      [
+        "Unsent events of a watch stream",
+        bytes(server("core/watch/watch-streams", "inFlightBytesMax")),
+        "Backpressure: its watchers fall behind and catch up from history",
+      ],
+      [
+        "Client connections (fewer under a low open-file limit)",
+        count(defaultLimits.maxConnections),
+        "Unavailable or HTTP 503, `too many connections`; a TLS connection is closed",
+      ],
+    ],
+  );
+}
+
+function error(fault: Fault["code"]): string {
+  return code(publicErrors[fault].message);
+}
+
+function count(value: number): string {
+  return String(value).replaceAll(/\B(?=(\d{3})+$)/g, ",");
+}
+
+function bytes(value: number): string {
+  return value >= 2 ** 30 ? `${value / 2 ** 30} GiB` : `${value / 2 ** 20} MiB`;
+}

@@ -11,7 +11,7 @@ import { Cluster } from "../src/cluster.js";
 
 const slowDisk = fileURLToPath(new URL("../src/slow-disk.cjs", import.meta.url));
 
-/** docs/slow-write.md in one run: what it shows is kept in dist/. */
+/** The slow write of docs/troubleshooting.md. Its output is kept in dist/. */
 describe("one slow write", () => {
   let cluster: Cluster;
   let browser: Browser | undefined;

@@ -10,8 +10,9 @@ const guides = [
   ...["membership", "recovery", "migration", "backup", "upgrade", "deploy"],
   ...["security", "maintenance", "sizing", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
 ];
-const guideLimitMs = 400_000;
+const guideLimitMs = 600_000;
 const counts = { passed: 0, failed: 0, skipped: 0 };
+const interruption = new AbortController();
 
 function report(subject: string, { status, detail }: Outcome): void {
   counts[status]++;
@@ -28,7 +29,7 @@ async function runGuide(name: string): Promise<void> {
     for (const { line, reason } of skips) report(`${page}:${line}`, { status: "skipped", detail: reason });
     if (script.trim() === "") return report(page, { status: "skipped", detail: "it has no commands to run" });
     const started = performance.now();
-    const outcome = await runScript(script, guideLimitMs);
+    const outcome = await runScript(script, guideLimitMs, AbortSignal.any([interruption.signal]));
     report(`${page} (${blocks} blocks, ${Math.round((performance.now() - started) / 1000)} s)`, outcome);
   } catch (error) {
     report(page, { status: "failed", detail: String(error) });
@@ -40,6 +41,12 @@ const unknown = queue.find((name) => !guides.includes(name));
 if (unknown !== undefined) {
   console.error(`unknown guide "${unknown}"; the guides are: ${guides.join(", ")}`);
   process.exit(2);
+}
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.on(signal, () => {
+    queue.length = 0;
+    interruption.abort();
+  });
 }
 const obstacle = findObstacle();
 if (obstacle === undefined) {

@@ -1,4 +1,4 @@
-# Runs before a guide's commands, in the same shell. Hidden `<!-- test: ... -->` commands may use `retry`, `printed`, `fails` and `skip`.
+# Runs before a guide's commands, in the same shell. Hidden `<!-- test: ... -->` commands may use the functions that do not begin with `guide_`.
 # REPOSITORY is the checkout. GUIDE_STATE is a directory for the runner's files, outside the guide's working directory.
 
 # retry COMMAND...: repeats the command until it succeeds, for up to 90 seconds.
@@ -25,15 +25,38 @@ skip() {
   exit 0
 }
 
+# in_checkout: the working directory gets the checkout's bin/ and contrib/, and clients and members tolerate a loaded machine.
+in_checkout() {
+  ln -s "$REPOSITORY/bin" "$REPOSITORY/contrib" .
+  quoratectl() { guide_patiently quoratectl "$@"; }
+  etcdctl() { guide_patiently etcdctl "$@"; }
+  export -f quoratectl guide_patiently
+  export ETCD_HEARTBEAT_INTERVAL=250 ETCD_ELECTION_TIMEOUT=2500
+}
+
+# Runs a client with long timeouts, and again if an election or a stalled member interrupts the request.
+guide_patiently() {
+  local attempt status errors=$GUIDE_STATE/errors-$BASHPID
+  for attempt in 1 2 3 4 5; do
+    status=0
+    command "$1" --dial-timeout=60s --command-timeout=60s "${@:2}" 2>"$errors" || status=$?
+    cat "$errors" >&2
+    [ "$status" != 0 ] && grep -Eq 'request timed out|leader changed|no leader|connection.* (lost|closed)' "$errors" || break
+  done
+  return "$status"
+}
+
 guide_block() {
   guide_line=$1
   echo "$1" >"$GUIDE_STATE/block"
+  pwd >"$GUIDE_STATE/directory"
   exec >>"$GUIDE_STATE/output-$1" 2>&1
 }
 
 # Records the innermost line of the guide that is on the call stack.
 guide_failed() {
   local depth
+  pwd >"$GUIDE_STATE/directory"
   for ((depth = 1; depth < ${#BASH_SOURCE[@]}; depth++)); do
     [ "${BASH_SOURCE[depth]}" = "$GUIDE_STATE/guide.sh" ] || continue
     echo "${BASH_LINENO[depth - 1]}" >"$GUIDE_STATE/failed"

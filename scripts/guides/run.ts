@@ -42,10 +42,11 @@ function tail(title: string, path: string, count: number): string[] {
   return text === "" ? [] : [`${title}:`, ...lines.map((line) => `  | ${line.slice(0, 400)}`)];
 }
 
-function describeFailure(script: string, state: string, work: string, cause: string): string {
+function describeFailure(script: string, state: string, cause: string): string {
+  const work = read(join(state, "directory"));
   const block = read(join(state, "block"));
   const line = Number(read(join(state, "failed")));
-  const logs = readdirSync(work).filter((name) => name.endsWith(".log"));
+  const logs = (existsSync(work) ? readdirSync(work) : []).filter((name) => name.endsWith(".log"));
   return [
     line > 0
       ? `line ${line} ${cause}: ${script.split("\n")[line - 1]}`
@@ -55,12 +56,11 @@ function describeFailure(script: string, state: string, work: string, cause: str
   ].join("\n  ");
 }
 
-export async function runScript(script: string, limitMs: number): Promise<Outcome> {
+export async function runScript(script: string, limitMs: number, stop?: AbortSignal): Promise<Outcome> {
   const state = mkdtempSync(join(tmpdir(), "guide-"));
-  const [bin, work] = [join(state, "bin"), join(state, "work")];
+  const [bin, work, temporary] = [join(state, "bin"), join(state, "work"), join(state, "tmp")];
   try {
-    mkdirSync(bin);
-    mkdirSync(work);
+    for (const directory of [bin, work, temporary]) mkdirSync(directory);
     // Not all of bin/: its `etcd` and `etcdctl` would hide the real ones.
     for (const name of ["quorate", "quoratectl", "quorateutl"])
       symlinkSync(join(repository, "bin", name), join(bin, name));
@@ -76,16 +76,19 @@ export async function runScript(script: string, limitMs: number): Promise<Outcom
         PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
         REPOSITORY: repository,
         GUIDE_STATE: state,
+        TMPDIR: temporary,
       },
       stdio: ["ignore", "inherit", "inherit"],
       timeout: limitMs,
       killSignal: "SIGKILL",
     });
+    stop?.addEventListener("abort", () => child.kill("SIGKILL"));
     const [code] = await once(child, "exit");
+    if (stop?.aborted) return { status: "failed", detail: "interrupted" };
     if (existsSync(join(state, "skipped"))) return { status: "skipped", detail: read(join(state, "skipped")) };
     if (code === 0 && existsSync(join(state, "finished"))) return { status: "passed", detail: "" };
     const cause = child.killed ? `timed out after ${limitMs / 1000} s` : `exited with status ${code}`;
-    return { status: "failed", detail: describeFailure(script, state, work, cause) };
+    return { status: "failed", detail: describeFailure(script, state, cause) };
   } finally {
     rmSync(state, { recursive: true, force: true, maxRetries: 10 });
   }

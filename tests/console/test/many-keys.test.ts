@@ -59,7 +59,7 @@ describe.skipIf(chromiumPath === undefined)("a million keys in the console", () 
   it("finds a part of a name, and offers no change when it is set to read only", async () => {
     const { page, problems } = await visit(browser, cluster.url);
     await page.getByRole("link", { name: "Keys" }).click();
-    await page.getByLabel("Where to look").selectOption("contains");
+    await page.getByLabel("Search mode").selectOption("contains");
     await page.getByLabel("Text in the key").fill(
       nameOf(count - 3)
         .slice(2)

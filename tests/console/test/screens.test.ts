@@ -42,7 +42,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
 
   it("comes with less than 200 kB, all of it from the member, and shows the cluster", async () => {
     ({ page, problems } = await visit(browser, cluster.url, { reducedMotion: "reduce" }));
-    await see("All members answer");
+    await see("All members are reachable");
     const bytes = await page.evaluate(() =>
       [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
         .filter(({ name }) => name.includes("/console/"))
@@ -53,13 +53,13 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   });
 
   const screens = [
-    ["Cluster", "Round trips between members"],
+    ["Cluster", "Round-trip time between members"],
     ["Keys", "locks/"],
     ["Watch", "Waiting for the first change."],
     ["Leases", "locks/one"],
-    ["Access", "No login is needed."],
+    ["Access", "Authentication is disabled."],
     ["Storage", "Counts are exact"],
-    ["Requests", "requests are remembered"],
+    ["Requests", "requests recorded"],
   ] as const;
   for (const [screen, text] of screens) {
     it(`can be used without eyes and without a mouse: ${screen}`, async () => {
@@ -97,11 +97,11 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await field.fill('{"image":"shop:mine"}');
     await cluster.put("app/config/web", '{"image":"shop:theirs"}');
     await page.getByRole("button", { name: "Save" }).click();
-    await see("Somebody else has changed this key.");
+    await see("Another client has modified this key.");
     expect(await page.locator(".diff del").textContent()).toContain("shop:theirs");
     await takePicture(page, "overtaken");
     expect(await cluster.get("app/config/web")).toBe('{"image":"shop:theirs"}');
-    await page.getByRole("button", { name: "Keep my text and go on" }).click();
+    await page.getByRole("button", { name: "Keep my changes" }).click();
     await page.getByRole("button", { name: "Save" }).click();
     await see('"image": "shop:mine"');
     expect(await cluster.get("app/config/web")).toBe('{"image":"shop:mine"}');
@@ -109,13 +109,13 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
 
   it("restores what a key was, and shows the command that does the same", async () => {
     await page.getByRole("button", { name: "History" }).click();
-    await see("Here the key was created.");
+    await see("The key was created in this revision.");
     await page.getByRole("button", { name: /version 1/ }).click();
     await page.getByRole("button", { name: /^Restore revision/ }).click();
     const command = await page.getByRole("dialog").locator("code").textContent();
     await takePicture(page, "restore");
     await page.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
-    await see("is back.");
+    await see("was restored.");
     expect(await cluster.get("app/config/web")).toBe(web);
     // The key has another revision now, so the same command has to leave it alone, and says what is there.
     const script = (command ?? "").replace("quoratectl", join(dirname(memberBinary()), "quoratectl"));
@@ -132,7 +132,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await other.getByRole("link", { name: "Keys", exact: true }).click();
     await other.getByRole("treeitem", { name: "renewed" }).click();
     await other.getByRole("button", { name: "History" }).click();
-    await other.getByRole("button", { name: "Was it there before?" }).click();
+    await other.getByRole("button", { name: "Find earlier versions" }).click();
     await other.getByRole("button", { name: /deleted in revision/ }).click();
     await other.getByText("first life").first().waitFor();
     await other
@@ -154,7 +154,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await cluster.put("steady", "three");
     await other.locator(".history li", { hasText: "version 3" }).waitFor();
     await other.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
-    await other.getByText("is back.").waitFor();
+    await other.getByText("was restored.").waitFor();
     expect(await cluster.get("steady")).toBe("one");
     await other.close();
   });
@@ -170,10 +170,10 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await other.getByRole("link", { name: "Keys", exact: true }).click();
     await other.getByRole("treeitem", { name: "older" }).click();
     await other.getByRole("button", { name: "History" }).click();
-    await other.getByText("What was before is compacted.").waitFor();
+    await other.getByText("Earlier revisions have been compacted.").waitFor();
     await other.getByRole("treeitem", { name: "revived" }).click();
     await other.getByRole("button", { name: "History" }).click();
-    await other.getByRole("button", { name: "Was it there before?" }).click();
+    await other.getByRole("button", { name: "Find earlier versions" }).click();
     await other.getByRole("button", { name: /deleted in revision/ }).click();
     await other.getByText("first life").first().waitFor();
     await other.close();
@@ -189,9 +189,9 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await field.fill("after");
     await other.route("**/v3/kv/range", (route) => route.abort());
     await other.reload();
-    await other.getByText("No member answers.").first().waitFor();
+    await other.getByText("No member is reachable.").first().waitFor();
     expect(await field.inputValue()).toBe("after");
-    expect(await other.getByText("Somebody else has changed this key.").count()).toBe(0);
+    expect(await other.getByText("Another client has modified this key.").count()).toBe(0);
     await other.unroute("**/v3/kv/range");
     await other.getByRole("button", { name: "Save" }).click();
     await other.locator("pre.value", { hasText: "after" }).waitFor();
@@ -225,9 +225,9 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await see("begun");
     await page.getByRole("button", { name: "Pause" }).click();
     await cluster.put("jobs/2", "missed by nobody");
-    await see("Paused. 1 event has come since.");
+    await see("Paused. 1 new event.");
     expect(await page.getByText("missed by nobody").count()).toBe(0);
-    await page.getByRole("button", { name: "Go on" }).click();
+    await page.getByRole("button", { name: "Resume" }).click();
     await see("missed by nobody");
   });
 
@@ -276,9 +276,9 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await page.getByRole("button", { name: "Renew once" }).click();
     await see("The lease is renewed.");
     await page.getByRole("button", { name: "Revoke now" }).click();
-    await see("1 key is deleted at once.");
+    await see("1 key will be deleted immediately.");
     await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
-    await see("The lease and its keys are gone.");
+    await see("The lease was revoked and its keys were deleted.");
     expect(await cluster.get("locks/two")).toBeUndefined();
   });
 
@@ -291,7 +291,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await page.getByRole("button", { name: "Add a member" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name").fill("m4");
-    await dialog.getByLabel("Where the other members will reach it").fill(url);
+    await dialog.getByLabel("Peer URL").fill(url);
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
     await dialog.getByText(new RegExp(`--initial-cluster=.*m4=${url}$`)).waitFor();
     await dialog.getByRole("button", { name: "Done" }).click();
@@ -302,11 +302,11 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await dialog.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: "Make leader" }).first().click();
     await dialog.getByRole("button", { name: "Make leader" }).click();
-    await see(/^m\d leads\.$/);
+    await see(/^m\d is now the leader\.$/);
     const added = page.getByRole("region").filter({ hasText: "Not started yet" });
     await added.getByRole("button", { name: "Remove" }).click();
     await dialog.getByRole("button", { name: "Remove" }).click();
-    await see("is no member any more.");
+    await see("was removed from the cluster.");
     await added.waitFor({ state: "detached" });
     absent.close();
   });
@@ -314,7 +314,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   it("says what an alarm means, and disarms it", async () => {
     const { header } = await cluster.call<{ header: { member_id: string } }>("maintenance/status", {});
     await cluster.call("maintenance/alarm", { action: "ACTIVATE", memberID: header.member_id, alarm: "NOSPACE" });
-    await see("The data has reached the quota");
+    await see("The database has reached the quota");
     await expect(cluster.put("jobs/3", "refused")).rejects.toThrow("database space exceeded");
     await page.getByRole("button", { name: "Disarm" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Disarm" }).click();
@@ -345,7 +345,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await first?.stop("SIGKILL");
     const put = { key: base64("while/away"), value: base64("seen all the same") };
     await fetch(`${second?.clientUrl}/v3/kv/put`, { method: "POST", body: JSON.stringify(put) });
-    await see("m1 does not answer. The page goes on with");
+    await see("m1 is not responding. The console switched to");
     await see("seen all the same");
     first?.start();
     await first?.waitForPort(first.clientPort);
@@ -360,7 +360,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await page.getByRole("button", { name: "Edit" }).click();
     await page.getByLabel("Value", { exact: true }).fill("written through another member");
     await own?.stop("SIGKILL");
-    await see(/^m[23] does not answer\. The page goes on with/);
+    await see(/^m[23] is not responding\. The console switched to/);
     await page.getByRole("button", { name: "Save" }).click();
     await page.locator("pre.value", { hasText: "written through another member" }).waitFor();
     await takePicture(page, "moved");

@@ -15,7 +15,7 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
     const flags = ["--auto-tls", "--bcrypt-cost=4"];
     [browser, cluster] = await Promise.all([openBrowser(), Cluster.launch(1, flags, "https")]);
     ({ page, problems } = await visit(browser, cluster.url, { ignoreHTTPSErrors: true }));
-    await page.getByText("All members answer").waitFor();
+    await page.getByText("All members are reachable").waitFor();
     // The certificate is the member's own, so the page is what asks.
     const setUp = async ([users]: [readonly string[]]): Promise<void> => {
       const call = async (path: string, request: unknown): Promise<void> => {
@@ -61,7 +61,7 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
     await page.getByRole("treeitem", { name: /^open\// }).click();
     await page.getByRole("treeitem", { name: "door" }).click();
     await page.getByText("1234").waitFor();
-    await page.getByText("You may read this key, not write it.").waitFor();
+    await page.getByText("You have read-only permission for this key.").waitFor();
     expect(await page.getByText("secret").count()).toBe(0);
     await takePicture(page, "reader");
     await page.getByRole("link", { name: "Access" }).click();
@@ -73,7 +73,7 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
     ["Watch", "Waiting for the first change."],
     ["Leases", "There are no leases."],
     ["Storage", "1 key."],
-    ["Requests", "Your user has no right to this."],
+    ["Requests", "You do not have permission for this request."],
   ] as const;
   for (const [screen, text] of otherScreens) {
     it(`shows a user what he may see, or says why not: ${screen}`, async () => {

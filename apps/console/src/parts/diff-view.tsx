@@ -20,7 +20,7 @@ export function DiffView({ before, after }: { before: ByteString; after: ByteStr
   const changes: ChangeObject<string>[] | undefined = isLine
     ? diffWordsWithSpace(old, next, options)
     : diffLines(old, next, options);
-  if (changes === undefined) return <p class="faint">{say("Too much is different to be compared.")}</p>;
+  if (changes === undefined) return <p class="faint">{say("There are too many differences to show.")}</p>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that
     <pre class={`diff ${isLine ? "in-line" : ""}`} tabIndex={0}>

@@ -19,7 +19,7 @@ export function LinkBanner() {
     <div role="alert">
       {link.kind === "moved" ? (
         <p class="banner">
-          <span>{say("{from} does not answer. The page goes on with {to}.", link)}</span>
+          <span>{say("{from} is not responding. The console switched to {to}.", link)}</span>
           <button type="button" class="link" onClick={close}>
             {say("Close")}
           </button>
@@ -28,7 +28,7 @@ export function LinkBanner() {
       {link.kind === "lost" ? (
         <p class="banner bad">
           {say(
-            "No member has answered for {time}. What you see is old; what you edit is kept. The page goes on trying.",
+            "No member has responded for {time}. The data shown is stale. Your edits are kept while the console retries.",
             {
               time: sayDuration((Date.now() - link.sinceMs) / 1000),
             },

@@ -18,7 +18,7 @@ export function LoginDialog() {
   return (
     <Dialog title={say("Log in")}>
       <form onSubmit={submit}>
-        <p>{say("This cluster has users. The page may do what you may do.")}</p>
+        <p>{say("Authentication is enabled. The console acts with your permissions.")}</p>
         <label class="field">
           {say("User")}
           <input

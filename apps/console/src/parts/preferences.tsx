@@ -14,7 +14,7 @@ export function Preferences() {
     document.documentElement.style.colorScheme = theme.value;
     localStorage.setItem(themeStorage, theme.value);
   }, [theme.value]);
-  const names = { "light dark": say("As the system"), light: say("Light"), dark: say("Dark") };
+  const names = { "light dark": say("System default"), light: say("Light"), dark: say("Dark") };
   const user = session.user.value;
   return (
     <div class="preferences">
@@ -28,7 +28,7 @@ export function Preferences() {
         </p>
       )}
       <label>
-        <span class="hidden">{say("Colours")}</span>
+        <span class="hidden">{say("Theme")}</span>
         <select
           value={theme.value}
           onChange={({ currentTarget }) => {

@@ -32,8 +32,8 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
     case "enable":
       return (
         <Simple
-          title={say("Require a login?")}
-          verb={say("Turn it on")}
+          title={say("Enable authentication?")}
+          verb={say("Enable")}
           path="auth/enable"
           request={{}}
           command={plainCommand("auth", "enable")}
@@ -41,7 +41,7 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
         >
           <p>
             {say(
-              "From then on every program needs a user and a password, this page included. Programs that have none stop working.",
+              "Every client, including this console, will have to authenticate. Clients without credentials will stop working.",
             )}
           </p>
         </Simple>
@@ -281,7 +281,7 @@ function Permit({ role, onClose }: { role: Role; onClose: () => void }) {
       </label>
       <label class="check">
         <input type="checkbox" checked={isPrefix} onChange={({ currentTarget }) => setPrefix(currentTarget.checked)} />
-        {say("and all keys that begin with it")}
+        {say("and all keys with this prefix")}
       </label>
     </Simple>
   );

@@ -41,13 +41,13 @@ export function AccessScreen() {
         <>
           {value.isOn ? undefined : (
             <p class="verdict careful">
-              <strong>{say("No login is needed.")}</strong>{" "}
+              <strong>{say("Authentication is disabled.")}</strong>{" "}
               {say(
-                "Whoever reaches a member may do everything. Users and roles count once a login is required, which takes a user root with the role root.",
+                "Any client that can reach a member has full access. Users and roles take effect once authentication is enabled, which requires a root user with the root role.",
               )}{" "}
               {mayChange && value.users.some(({ name, roles }) => name === "root" && roles.includes("root")) ? (
                 <button type="button" onClick={() => setAsked({ kind: "enable" })}>
-                  {say("Require a login")}
+                  {say("Enable authentication")}
                 </button>
               ) : undefined}
             </p>
@@ -115,7 +115,7 @@ function UserItem({ user, ask }: { user: User; ask: AskFor }) {
         )}
       </header>
       <p>
-        {user.roles.length === 0 ? <span class="faint">{say("no roles, so no rights")}</span> : undefined}
+        {user.roles.length === 0 ? <span class="faint">{say("no roles, so no permissions")}</span> : undefined}
         {user.roles.map((role) => (
           <span key={role} class="tag">
             {role}
@@ -152,7 +152,7 @@ function RoleItem({ role, ask }: { role: Role; ask: AskFor }) {
           </span>
         )}
       </header>
-      {role.name === "root" ? <p>{say("Everything, the cluster included")}</p> : undefined}
+      {role.name === "root" ? <p>{say("All permissions, including cluster administration")}</p> : undefined}
       {(role.name === "root" ? [] : role.permissions).map((permission) => (
         <p key={`${permission.range.from}\0${permission.range.to}`} class="permission">
           <PermissionText permission={permission} />

@@ -20,7 +20,7 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
   const grants = grantsFor(rights, action, range);
   return (
     <fieldset class="may">
-      <legend>{say("May this user do this?")}</legend>
+      <legend>{say("Check permissions")}</legend>
       <label>
         <span class="hidden">{say("User")}</span>
         <select value={user.name} onChange={({ currentTarget }) => setName(currentTarget.value)}>
@@ -39,10 +39,10 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
         </select>
       </label>
       <label>
-        <span class="hidden">{say("One key or many")}</span>
+        <span class="hidden">{say("Key or prefix")}</span>
         <select value={extent} onChange={({ currentTarget }) => setExtent(currentTarget.value as "key" | "prefix")}>
           <option value="key">{say("the key")}</option>
-          <option value="prefix">{say("all keys that begin with")}</option>
+          <option value="prefix">{say("all keys with prefix")}</option>
         </select>
       </label>
       <input
@@ -59,7 +59,7 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
         ) : (
           <>
             <strong class="yes">{say("Yes.")}</strong>{" "}
-            {rights.isRoot ? say("The role root may do everything.") : undefined}
+            {rights.isRoot ? say("The root role has all permissions.") : undefined}
             {grants.map((grant) => (
               <span key={`${grant.role}${grant.range.from}`}>
                 {say("Role {role}:", { role: grant.role })} <PermissionText permission={grant} />{" "}

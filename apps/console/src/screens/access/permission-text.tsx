@@ -19,7 +19,7 @@ export function RangeText({ range }: { range: KeyRange }) {
   if (prefix !== undefined) {
     return (
       <>
-        {say("keys that begin with")}{" "}
+        {say("keys with prefix")}{" "}
         <code>
           <ShownBytes bytes={prefix} />
         </code>
@@ -37,7 +37,7 @@ export function RangeText({ range }: { range: KeyRange }) {
       {say("keys from")} {from}{" "}
       {range.to === openEnd ? undefined : (
         <>
-          {say("and before")}{" "}
+          {say("up to but excluding")}{" "}
           <code>
             <ShownBytes bytes={range.to} />
           </code>

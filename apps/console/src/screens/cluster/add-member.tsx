@@ -35,7 +35,7 @@ export function AddMember({ onClose }: { onClose: () => void }) {
         <input required value={name} onInput={(event) => setName(event.currentTarget.value)} />
       </label>
       <label class="field">
-        {say("Where the other members will reach it")}
+        {say("Peer URL")}
         <input
           required
           type="url"
@@ -46,15 +46,15 @@ export function AddMember({ onClose }: { onClose: () => void }) {
       </label>
       <label class="check">
         <input type="checkbox" checked={isLearner} onChange={(event) => setLearner(event.currentTarget.checked)} />
-        {say("As a learner first")}
+        {say("Add as a learner")}
       </label>
       <p>
         {isLearner
           ? say(
-              "A learner copies all data before it counts. Promote it when it has caught up: until then a mistake costs nothing.",
+              "A learner replicates all data but does not vote, so a wrong address cannot cost the quorum. Promote it once it has caught up.",
             )
           : say(
-              "It counts at once, before it has any data: {majority} of {voters} are needed for every write as soon as it is added, and with a wrong address it can only be removed again.",
+              "A voting member counts towards the quorum before it has any data: the quorum becomes {majority} of {voters} immediately. If its address is wrong, it has to be removed again.",
               { majority: majorityOf(voters), voters },
             )}
       </p>
@@ -78,7 +78,7 @@ function StartCommand({ added, name, url, onClose }: { added: Added; name: strin
   const text = words.map((word) => quoteWord(fromText(word))).join(" \\\n  ");
   return (
     <Dialog title={say("Now start {name}", { name })} onClose={onClose}>
-      <p>{say("The cluster expects it. On its machine, with its own client URLs and an empty data directory:")}</p>
+      <p>{say("The member was added. Run this on its host, with its own client URLs and an empty data directory:")}</p>
       <div class="command">
         <code>{text}</code>
         <CopyButton text={text} label={say("Copy the command")} />

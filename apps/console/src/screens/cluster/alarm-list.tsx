@@ -41,9 +41,11 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
           </strong>{" "}
           {one.alarm === "NOSPACE"
             ? say(
-                "The data has reached the quota, so the cluster takes deletes and no writes. Delete, compact and defragment, then disarm it.",
+                "The database has reached the quota, so the cluster accepts only reads and deletes. Delete keys, compact and defragment, then disarm the alarm.",
               )
-            : say("The data of this member differs from the others. Replace the member before you disarm it.")}{" "}
+            : say(
+                "This member's data is inconsistent with the other members. Replace the member before you disarm the alarm.",
+              )}{" "}
           {mayChange ? (
             <button type="button" onClick={() => setAsked(one)}>
               {say("Disarm")}
@@ -59,7 +61,7 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
           act={disarm}
           onClose={() => setAsked(undefined)}
         >
-          <p>{say("If its reason is still there, it comes back with the next write.")}</p>
+          <p>{say("If the cause persists, the next write raises the alarm again.")}</p>
         </ActionDialog>
       )}
     </>

@@ -11,10 +11,10 @@ export function AnswerTimes({ samples }: { samples: readonly Sample[] }) {
   const failures = samples.filter(({ tookMs }) => tookMs === undefined).length;
   const label =
     last === undefined
-      ? say("No answer")
+      ? say("No response")
       : failures === 0
-        ? say("Answers in {ms} ms", { ms: Math.round(last) })
-        : say("Answers in {ms} ms; {failures} of {all} questions had no answer", {
+        ? say("Latency {ms} ms", { ms: Math.round(last) })
+        : say("Latency {ms} ms; {failures} of {all} probes failed", {
             ms: Math.round(last),
             failures,
             all: samples.length,

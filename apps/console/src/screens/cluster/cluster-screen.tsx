@@ -33,7 +33,7 @@ export function ClusterScreen() {
           </button>
         ) : undefined}
       </ScreenHead>
-      {members.length === 0 ? <p class="faint">{say("Asking the members…")}</p> : <Verdict members={members} />}
+      {members.length === 0 ? <p class="faint">{say("Loading member status…")}</p> : <Verdict members={members} />}
       {insight.isOffered.value && session.rights.value.isRoot ? <Diagnosis /> : undefined}
       <AlarmList mayChange={mayChange} />
       <div class="members">
@@ -48,7 +48,7 @@ export function ClusterScreen() {
       {mayChange || members.length === 0 ? undefined : (
         <p class="faint">
           {isReadOnly.value
-            ? say("This console is set to read only, so it does not offer to change the cluster.")
+            ? say("This console is read-only and cannot change the cluster.")
             : say("Only users with the role root may change the cluster.")}
         </p>
       )}
@@ -71,17 +71,17 @@ function Verdict({ members }: { members: readonly MemberHealth[] }) {
     <p class={`verdict ${state}`}>
       <strong>
         {!isWorking
-          ? say("No leader is known to the members that answer: nothing can be written.")
+          ? say("The reachable members have no leader: writes are unavailable.")
           : answering < voters
-            ? say("{answering} of {voters} voting members answer this page.", { answering, voters })
-            : say("All members answer, and {name} leads.", { name })}
+            ? say("{answering} of {voters} voting members are reachable from this browser.", { answering, voters })
+            : say("All members are reachable. The leader is {name}.", { name })}
       </strong>{" "}
-      {say("{majority} of {voters} are needed for every write.", { majority, voters })}{" "}
+      {say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
       {!isWorking
         ? ""
         : spare > 0
-          ? say("{spare} more may fail, and the cluster still works.", { spare })
-          : say("If one more fails, writing stops.")}
+          ? say("Further member failures tolerated: {spare}.", { spare })
+          : say("One more failure loses the quorum and stops writes.")}
     </p>
   );
 }
@@ -109,16 +109,19 @@ function MemberCard({ health, ask }: { health: MemberHealth; ask: ((action: Memb
       {isAnswering ? undefined : (
         <p class="problem">
           {origin === undefined
-            ? say("It has not told where clients reach it.")
-            : say("It does not answer this browser at {url}. It may be down, or reachable from elsewhere only.", {
-                url: origin || location.origin,
-              })}
+            ? say("The member has not advertised any client URLs.")
+            : say(
+                "This browser cannot reach the member at {url}. It may be down, or reachable only from another network.",
+                {
+                  url: origin || location.origin,
+                },
+              )}
         </p>
       )}
       <AnswerTimes samples={health.samples} />
       <dl>
-        <dt>{say("Behind the leader")}</dt>
-        <dd>{lag <= 0 ? say("nothing") : say("{lag} {lag|entry|entries}", { lag })}</dd>
+        <dt>{say("Replication lag")}</dt>
+        <dd>{lag <= 0 ? "0" : say("{lag} {lag|entry|entries}", { lag })}</dd>
         <dt>{say("Data")}</dt>
         <dd>
           {sayBytes(size)}

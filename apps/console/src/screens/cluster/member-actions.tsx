@@ -34,7 +34,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
           { repeat: "once" },
         );
         await all.refresh();
-        return say("{name} leads.", { name });
+        return say("{name} is now the leader.", { name });
       };
       const command = { ...plainCommand("move-leader", hexId(member.id)), endpoint: leaderOrigin || location.origin };
       return (
@@ -47,7 +47,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
         >
           <p>
             {say(
-              "{leader} hands leadership over at once; writes wait for some milliseconds. It is refused when {name} is not up to date. The command has to ask the present leader.",
+              "{leader} transfers leadership immediately; writes pause for a few milliseconds. The transfer is rejected if {name} is not up to date. The command must be sent to the current leader.",
               { leader: leader?.member.name ?? "", name },
             )}
           </p>
@@ -58,21 +58,21 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
       const act = async (): Promise<string> => {
         await connection.ask("cluster/member/promote", { ID: member.id }, { repeat: "once" });
         await all.refresh();
-        return say("{name} votes now.", { name });
+        return say("{name} is now a voting member.", { name });
       };
       const command = plainCommand("member", "promote", hexId(member.id));
       const voters = quorum.voters + 1;
       return (
         <ActionDialog
           {...shared}
-          title={say("Let {name} vote", { name })}
+          title={say("Promote {name}", { name })}
           verb={say("Promote")}
           command={command}
           act={act}
         >
           <p>
             {say(
-              "A learner gets all data and has no vote. Once it has caught up it can become a voting member: then {majority} of {voters} are needed for every write. It is refused while the learner is far behind.",
+              "A learner replicates all data but does not vote. After promotion, the quorum is {majority} of {voters} members. Promotion is rejected until the learner has caught up.",
               { majority: majorityOf(voters), voters },
             )}
           </p>
@@ -83,7 +83,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
       const act = async (): Promise<string> => {
         await connection.ask("cluster/member/remove", { ID: member.id }, { repeat: "once" });
         await all.refresh();
-        return say("{name} is no member any more.", { name });
+        return say("{name} was removed from the cluster.", { name });
       };
       const command = plainCommand("member", "remove", hexId(member.id));
       const voters = quorum.voters - (member.isLearner ? 0 : 1);
@@ -98,21 +98,19 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
         >
           <p>
             {say(
-              "It stops for good, and cannot come back with the data that it has. {voters} voting members stay, of which {majority} are needed for every write.",
+              "The member stops permanently and cannot rejoin with its current data. {voters} voting members remain, with a quorum of {majority}.",
               { voters, majority: majorityOf(voters) },
             )}
           </p>
           {voters > 0 && left < majorityOf(voters) ? (
             <p class="problem">
               {say(
-                "Only {left} of them answer now: without this member nothing could be written. Bring another one back first.",
+                "Reachable among them: {left}. Removing this member would lose the quorum. Recover another member first.",
                 { left },
               )}
             </p>
           ) : undefined}
-          {voters === 0 ? (
-            <p class="problem">{say("It is the only one: the cluster would end with it.")}</p>
-          ) : undefined}
+          {voters === 0 ? <p class="problem">{say("The last member of a cluster cannot be removed.")}</p> : undefined}
         </ActionDialog>
       );
     }
@@ -130,7 +128,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
           command={{ ...plainCommand("defrag"), endpoint: origin || location.origin }}
           act={act}
         >
-          <p>{say("Gives the disk back what deleted and compacted data took. The member goes on serving.")}</p>
+          <p>{say("Releases the disk space of deleted and compacted data. The member keeps serving requests.")}</p>
         </ActionDialog>
       );
     }

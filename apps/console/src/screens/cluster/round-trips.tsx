@@ -7,12 +7,12 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   const slowest = Math.max(...members.flatMap(({ roundTripsMs }) => [...roundTripsMs.values()]));
   return (
     <section class="round-trips">
-      <h2>{say("Round trips between members")}</h2>
+      <h2>{say("Round-trip time between members")}</h2>
       <div class="wide-table">
         <table>
           <thead>
             <tr>
-              <th scope="col">{say("From, to")}</th>
+              <th scope="col">{say("From / to")}</th>
               {members.map(({ member }) => (
                 <th key={member.id} scope="col">
                   {member.name}

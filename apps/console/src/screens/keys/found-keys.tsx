@@ -38,10 +38,10 @@ export function FoundKeys({ range, part, chosen, choose }: FoundKeysProps) {
     <>
       <p class="faint" role="status">
         {keys.length >= foundMax
-          ? say("The first {found} are shown: a longer text finds fewer.", { found: foundMax })
+          ? say("Showing the first {found} matches. Enter more text to narrow the search.", { found: foundMax })
           : isDone
             ? say("{found} found among {seen} {seen|key|keys}.", { found: keys.length, seen })
-            : say("{found} found so far. {seen} of {total} keys are looked at.", { found: keys.length, seen, total })}
+            : say("{found} found so far. {seen} of {total} keys searched.", { found: keys.length, seen, total })}
       </p>
       <Problem error={error} />
       <LongList

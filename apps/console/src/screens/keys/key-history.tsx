@@ -83,20 +83,20 @@ export function KeyHistory({
         <li class="faint">
           {past.value === undefined ? undefined : past.value.end === "created" ? (
             <>
-              {say("Here the key was created.")}{" "}
+              {say("The key was created in this revision.")}{" "}
               {!isBeforeWanted ? (
                 <button type="button" onClick={() => setBeforeWanted(true)}>
-                  {say("Was it there before?")}
+                  {say("Find earlier versions")}
                 </button>
               ) : before.value?.length === 0 ? (
-                say("It was not there before, as far as the history goes back.")
+                say("The retained history has no earlier version of this key.")
               ) : undefined}
             </>
           ) : past.value.end === "compacted" ? (
-            say("What was before is compacted.")
+            say("Earlier revisions have been compacted.")
           ) : (
             <button type="button" onClick={() => setSteps(steps + stepsAtOnce)}>
-              {say("Older ones")}
+              {say("Older revisions")}
             </button>
           )}
         </li>
@@ -156,9 +156,9 @@ function Restore({ entry, old, onClose, onRestored }: RestoreProps) {
   const act = async (): Promise<string> => {
     const change = await store.put({ key, value, lease: keepsLease ? "keep" : "none" }, modRevision);
     if (change.kind === "overtaken")
-      throw new Error(say("Somebody has changed this key a moment ago. Look at it again first."));
+      throw new Error(say("Another client has just modified this key. Review the current value first."));
     onRestored();
-    return say("The value of revision {revision} is back.", { revision: old.modRevision });
+    return say("The value of revision {revision} was restored.", { revision: old.modRevision });
   };
   return (
     <ActionDialog
@@ -169,7 +169,7 @@ function Restore({ entry, old, onClose, onRestored }: RestoreProps) {
       onClose={onClose}
       isWide
     >
-      <p>{say("This is written, as a new revision, if the key is still as you see it:")}</p>
+      <p>{say("This value is written as a new revision if the key has not changed since it was loaded:")}</p>
       <DiffView before={entry.value} after={value} />
     </ActionDialog>
   );

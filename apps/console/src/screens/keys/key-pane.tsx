@@ -57,9 +57,7 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
         <CopyButton text={visibleText(name)} label={say("Copy the key")} />
       </header>
       <Problem error={asked.error} />
-      {asked.value !== undefined && entry === undefined ? (
-        <p>{say("This key is not there, or not any more.")}</p>
-      ) : undefined}
+      {asked.value !== undefined && entry === undefined ? <p>{say("This key does not exist.")}</p> : undefined}
       {entry === undefined ? undefined : <Facts entry={entry} />}
       {draft !== undefined ? (
         <ValueEditor
@@ -93,8 +91,8 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
             ) : (
               <span class="faint">
                 {isReadOnly.value
-                  ? say("This console is set to read only.")
-                  : say("You may read this key, not write it.")}
+                  ? say("This console is read-only.")
+                  : say("You have read-only permission for this key.")}
               </span>
             )}
           </div>
@@ -128,7 +126,7 @@ function Facts({ entry }: { entry: Entry }) {
       <dd>{modRevision}</dd>
       <dt>{say("Version")}</dt>
       <dd>{version}</dd>
-      <dt>{say("Created at")}</dt>
+      <dt>{say("Create revision")}</dt>
       <dd>{createRevision}</dd>
       <dt>{say("Lease")}</dt>
       <dd>{lease === undefined ? say("none") : BigInt(lease).toString(16)}</dd>
@@ -142,9 +140,9 @@ function DeleteKey({ entry, onClose, onDeleted }: { entry: Entry; onClose: () =>
   const act = async (): Promise<string> => {
     const change = await store.delete(key, modRevision);
     if (change.kind === "overtaken")
-      throw new Error(say("Somebody has changed this key a moment ago. Look at it again first."));
+      throw new Error(say("Another client has just modified this key. Review the current value first."));
     onDeleted();
-    return say("{key} is deleted.", { key: visibleText(key) });
+    return say("{key} was deleted.", { key: visibleText(key) });
   };
   return (
     <ActionDialog
@@ -159,7 +157,9 @@ function DeleteKey({ entry, onClose, onDeleted }: { entry: Entry; onClose: () =>
         <ShownBytes bytes={key} />
       </p>
       <p>
-        {say("It is deleted only if it is still as you see it. Until the next compaction its history has the value.")}
+        {say(
+          "The key is deleted only if it has not changed since it was loaded. Its value stays in the history until the next compaction.",
+        )}
       </p>
     </ActionDialog>
   );

@@ -154,7 +154,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
         role="treeitem"
         tabIndex={-1}
         aria-level={row.level}
-        aria-label={say("Not read yet")}
+        aria-label={say("Not loaded yet")}
         style={style}
       />
     );

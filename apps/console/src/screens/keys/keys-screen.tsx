@@ -43,19 +43,14 @@ export function KeysScreen() {
               <Icon name="plus" size={16} /> {say("New key")}
             </button>
           ) : undefined}
-          <button
-            type="button"
-            onClick={() => setTurn(turn + 1)}
-            aria-label={say("Read again")}
-            title={say("Read again")}
-          >
+          <button type="button" onClick={() => setTurn(turn + 1)} aria-label={say("Refresh")} title={say("Refresh")}>
             <Icon name="again" size={16} />
           </button>
         </ScreenHead>
         <SearchBar key={`${prefix}\0${part}`} prefix={prefix} part={part} />
         <div class="options">
           <label>
-            {say("Folders by")}{" "}
+            {say("Separator")}{" "}
             <select
               value={separator}
               onChange={({ currentTarget }) => {
@@ -72,7 +67,7 @@ export function KeysScreen() {
           </label>
           {ranges.length > 1 ? (
             <label>
-              {say("Keys you may read")}{" "}
+              {say("Readable keys")}{" "}
               <select value={chosen} onChange={({ currentTarget }) => setChosen(Number(currentTarget.value))}>
                 {ranges.map((one, at) => (
                   <option key={one.from} value={at}>
@@ -86,7 +81,9 @@ export function KeysScreen() {
         <UnsavedEdits current={key} />
         {range === undefined ? (
           <p class="faint">
-            {ranges.length === 0 ? say("You may read no keys.") : say("You may read no keys with this beginning.")}
+            {ranges.length === 0
+              ? say("You have no read permission for any key.")
+              : say("You have no read permission for this prefix.")}
           </p>
         ) : part === undefined ? (
           <KeyRows
@@ -134,7 +131,7 @@ function SearchBar({ prefix, part }: { prefix: ByteString; part: ByteString | un
       onSend={(bytes) => go("keys", { [kind]: bytes })}
     >
       <select
-        aria-label={say("Where to look")}
+        aria-label={say("Search mode")}
         value={kind}
         onChange={({ currentTarget }) => setKind(currentTarget.value)}
       >
@@ -153,7 +150,7 @@ function UnsavedEdits({ current }: { current: ByteString | undefined }) {
   return (
     <p class="banner">
       <span>
-        {say("Edited and not saved:")}{" "}
+        {say("Unsaved changes:")}{" "}
         {others.map(({ key }) => (
           <a key={key} href={addressOfKey(key)}>
             {visibleText(key)}

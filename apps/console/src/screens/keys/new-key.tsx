@@ -24,10 +24,10 @@ export function NewKey({
   const value = fromText(text);
   const act = async (): Promise<string> => {
     const change = await store.put({ key, value }, "0");
-    if (change.kind === "overtaken") throw new Error(say("This key is there already. Open it to change it."));
+    if (change.kind === "overtaken") throw new Error(say("This key already exists. Open it to edit it."));
     onAdded();
     location.hash = addressOfKey(key);
-    return say("{key} is written.", { key: visibleText(key) });
+    return say("{key} was saved.", { key: visibleText(key) });
   };
   const command = key === "" ? undefined : putIfSame({ key, value, keepsLease: false }, { modRevision: "0" });
   return (
@@ -53,7 +53,7 @@ export function NewKey({
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      <p class="faint">{say("Any byte can be part of a key: \\x00 to \\xff, \\n, \\t.")}</p>
+      <p class="faint">{say("Keys can contain any byte: \\x00 to \\xff, \\n, \\t.")}</p>
     </ActionDialog>
   );
 }

@@ -43,7 +43,7 @@ export function ValueEditor({
       const done = await store.put({ key, value, lease: keepsLease ? "keep" : "none" }, seen);
       if (done.kind === "done") {
         drafts.drop(key);
-        notice.value = say("{key} is written.", { key: visibleText(key) });
+        notice.value = say("{key} was saved.", { key: visibleText(key) });
       }
       onSaved();
     });
@@ -53,18 +53,18 @@ export function ValueEditor({
       {isOvertaken ? (
         <div class="overtaken" role="alert">
           <p>
-            <strong>{say("Somebody else has changed this key.")}</strong>{" "}
+            <strong>{say("Another client has modified this key.")}</strong>{" "}
             {entry === undefined
               ? say("The key was deleted while you edited it.")
-              : say("This is how your text differs from what is there now:")}
+              : say("Your changes compared with the current value:")}
           </p>
           {entry === undefined || value === undefined ? undefined : <DiffView before={entry.value} after={value} />}
           <div class="buttons">
             <button type="button" onClick={() => change({ seen: entry?.modRevision ?? "0" })}>
-              {say("Keep my text and go on")}
+              {say("Keep my changes")}
             </button>
             <button type="button" onClick={() => drafts.drop(key)}>
-              {say("Take what is there")}
+              {say("Use the current value")}
             </button>
           </div>
         </div>
@@ -81,11 +81,9 @@ export function ValueEditor({
         />
       </label>
       {value === undefined ? (
-        <p class="problem">{say("Bytes are written as two digits from 0 to f each: 00 ff 41.")}</p>
+        <p class="problem">{say("Enter each byte as two hexadecimal digits: 00 ff 41.")}</p>
       ) : undefined}
-      {isBroken ? (
-        <p class="problem">{say("This was JSON and is none any more. It can be saved all the same.")}</p>
-      ) : undefined}
+      {isBroken ? <p class="problem">{say("The value is no longer valid JSON. You can still save it.")}</p> : undefined}
       <Problem error={error} />
       <div class="buttons">
         <button type="submit" class="main" disabled={value === undefined || isBusy || !isRead || isOvertaken}>

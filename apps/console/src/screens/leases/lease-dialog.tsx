@@ -33,7 +33,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
   const revoke = async (): Promise<string> => {
     await connection.ask("lease/revoke", { ID: id });
     onClose();
-    return say("The lease and its keys are gone.");
+    return say("The lease was revoked and its keys were deleted.");
   };
   const keys = lease?.keys ?? [];
   const fault = error ?? problem;
@@ -47,7 +47,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
         act={revoke}
         onClose={() => setRevoking(false)}
       >
-        <p>{say("{count} {count|key is|keys are} deleted at once.", { count: keys.length })}</p>
+        <p>{say("{count} {count|key|keys} will be deleted immediately.", { count: keys.length })}</p>
       </ActionDialog>
     );
   }

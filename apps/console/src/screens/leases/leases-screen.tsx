@@ -41,8 +41,8 @@ export function LeasesScreen() {
         {listed.value === undefined
           ? ""
           : ids.length === 0
-            ? say("There are no leases. Keys of a lease are deleted when nobody renews it in time.")
-            : say("{count} {count|lease|leases}. Keys of a lease are deleted when nobody renews it in time.", {
+            ? say("There are no leases. When a lease expires, its keys are deleted.")
+            : say("{count} {count|lease|leases}. When a lease expires, its keys are deleted.", {
                 count: ids.length,
               })}
       </p>

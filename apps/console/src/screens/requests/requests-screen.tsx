@@ -35,9 +35,9 @@ export function RequestsScreen() {
   if (id !== null) return <Waterfall id={id} />;
   const traces = value?.traces ?? [];
   const names: Readonly<Record<Choice, string>> = {
-    slowest: say("The slowest"),
-    newest: say("The newest"),
-    failed: say("Those that failed"),
+    slowest: say("Slowest"),
+    newest: say("Newest"),
+    failed: say("Failed"),
   };
   return (
     <>
@@ -80,9 +80,7 @@ export function RequestsScreen() {
         </div>
       ) : undefined}
       {value?.count === undefined ? undefined : (
-        <p class="faint">
-          {say("{count} {count|request is|requests are} remembered.", { count: Number(value.count) })}
-        </p>
+        <p class="faint">{say("{count} {count|request|requests} recorded.", { count: Number(value.count) })}</p>
       )}
       <CommandLine command={plainCommand("trace")} />
     </>

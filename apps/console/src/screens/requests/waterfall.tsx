@@ -26,7 +26,7 @@ export function Waterfall({ id }: { id: string }) {
   const members = [...new Set(spans.map(({ member_id: member }) => member))];
   return (
     <>
-      <ScreenHead title={trace === undefined ? say("A request") : shortMethod(trace.method ?? "")}>
+      <ScreenHead title={trace === undefined ? say("Request trace") : shortMethod(trace.method ?? "")}>
         <a class="button" href={addressOf("requests")}>
           <Icon name="back" size={16} /> {say("All requests")}
         </a>
@@ -40,17 +40,17 @@ export function Waterfall({ id }: { id: string }) {
         </p>
       )}
       {silent.length === 0 ? undefined : (
-        <p class="faint">{say("{count} {count|member|members} did not tell their part.", { count: silent.length })}</p>
+        <p class="faint">{say("Spans from {count} {count|member|members} are missing.", { count: silent.length })}</p>
       )}
       {spans.length === 0 ? undefined : (
         <table class="waterfall">
           <thead>
             <tr>
-              <th scope="col">{say("Piece of work")}</th>
+              <th scope="col">{say("Span")}</th>
               <th scope="col">{say("Member")}</th>
               <th scope="col">{say("Duration")}</th>
               <th scope="col">
-                <span class="hidden">{say("When")}</span>
+                <span class="hidden">{say("Timeline")}</span>
               </th>
             </tr>
           </thead>
@@ -64,7 +64,7 @@ export function Waterfall({ id }: { id: string }) {
                     {shortMethod(span.name ?? "")}
                   </td>
                   <td>{span.member_name}</td>
-                  <td class="number">{span.open === true ? say("still open") : sayMicroseconds(took)}</td>
+                  <td class="number">{span.open === true ? say("in progress") : sayMicroseconds(took)}</td>
                   <td class="times">
                     <span
                       class={`colour-${members.indexOf(span.member_id) % colours}`}

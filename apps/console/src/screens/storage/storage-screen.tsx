@@ -24,10 +24,10 @@ export function StorageScreen() {
   const address = (to: ByteString): string => addressOf("storage", { prefix: toBase64(to) });
   return (
     <>
-      <ScreenHead title={say("What fills the store")} />
+      <ScreenHead title={say("Storage usage")} />
       <BytesForm
         key={prefix}
-        label={say("Keys that begin with")}
+        label={say("Key prefix")}
         value={prefix}
         verb={say("Show")}
         onSend={(next) => go("storage", { prefix: next })}

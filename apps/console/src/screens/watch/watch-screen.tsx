@@ -44,12 +44,12 @@ export function WatchScreen() {
           onClick={() => setPaused(paused === undefined ? live : undefined)}
         >
           <Icon name={paused === undefined ? "pause" : "play"} size={16} />
-          {paused === undefined ? say("Pause") : say("Go on")}
+          {paused === undefined ? say("Pause") : say("Resume")}
         </button>
       </ScreenHead>
       <BytesForm
         key={prefix}
-        label={say("Keys that begin with")}
+        label={say("Key prefix")}
         value={prefix}
         verb={say("Watch")}
         onSend={(next) => {
@@ -58,7 +58,7 @@ export function WatchScreen() {
         }}
       />
       {mayWatch ? undefined : (
-        <p class="faint">{say("You may not read all keys with this beginning, so you cannot watch them.")}</p>
+        <p class="faint">{say("Watching this prefix requires read permission for all of its keys.")}</p>
       )}
       {live?.error === undefined ? undefined : (
         <p class="problem" role="alert">
@@ -86,7 +86,7 @@ function sayState(live: Watching, paused: Watching | undefined): string {
   if (live.error !== undefined) return "";
   if (!live.isConnected) return say("Connecting…");
   if (paused !== undefined)
-    return say("Paused. {count} {count|event has|events have} come since.", { count: live.count - paused.count });
+    return say("Paused. {count} new {count|event|events}.", { count: live.count - paused.count });
   if (live.count === 0) return say("Waiting for the first change.");
   if (live.count > eventsMax)
     return say("{count} events. The last {kept} are kept.", { count: live.count, kept: eventsMax });

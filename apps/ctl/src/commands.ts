@@ -37,7 +37,7 @@ export function rootCommand(programName: string): Command {
     short: "A command line client for Quorate and etcd v3.",
     long: `A command line client for Quorate and etcd v3.
 
-Try this, with a member on this machine, or with --endpoints=<host>:2379 for another one:
+Examples (add --endpoints=<host>:2379 for a remote member):
   ${programName} put greeting hello
   ${programName} get greeting
   ${programName} watch --prefix ''        (shows every change until Ctrl-C)

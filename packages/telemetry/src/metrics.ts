@@ -182,7 +182,7 @@ async function libraryTexts(registry: Registry, ours: readonly string[]): Promis
 
 /** How busy the event loop is: its rate comes to 1 when requests have to wait for the processor. */
 function countBusyTime(own: Metrics["own"]): () => void {
-  const help = "Time in which the event loop of the main thread was not waiting for anything.";
+  const help = "Total time that the event loop of the main thread was busy.";
   const family = own("quorate_event_loop_active_seconds_total", {
     type: "counter",
     help,

@@ -13,9 +13,9 @@ import { checkRangeWords, readRange } from "./key-range.js";
 
 /** Flags of del, also inside a transaction. */
 export const delFlags = {
-  "from-key": { kind: "bool", help: "delete this key and all behind it" },
+  "from-key": { kind: "bool", help: "delete all keys greater than or equal to <key>" },
   prefix: { kind: "bool", help: "delete all keys that begin with <key>" },
-  "prev-kv": { kind: "bool", help: "print the pairs that were deleted" },
+  "prev-kv": { kind: "bool", help: "print the deleted key-value pairs" },
   range: { kind: "bool", help: "delete the range up to range_end without a delay" },
 } as const satisfies FlagTable;
 

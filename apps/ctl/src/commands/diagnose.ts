@@ -13,11 +13,11 @@ const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [v
 
 export const diagnose = defineCommand({
   name: "diagnose",
-  short: "Says what is wrong in the cluster, and what to do",
-  long: `Asks one member, which asks all others, and says what is wrong: slow disks and links, clocks that are apart, stores near
-their quota, watchers that cannot keep up, members that are away or have other data. The worst comes first.
+  short: "Diagnoses cluster problems and suggests fixes",
+  long: `Collects the state of all members through one endpoint and reports problems, most severe first: disk and network latency,
+clock skew, databases near their quota, slow watchers, and unreachable or inconsistent members.
 
-If no member can give a diagnosis, it says which endpoints are unreachable or have no leader, and fails.`,
+If no member can give a diagnosis, it reports which endpoints are unreachable or have no leader, and fails.`,
   group: "Cluster maintenance commands",
   async run(context) {
     const { timeoutMs } = context;

@@ -19,9 +19,9 @@ import { checkRangeWords, readRange } from "./key-range.js";
 export const getFlags = {
   consistency: { kind: "string", default: "l", help: "l: linearizable, s: serializable" },
   "count-only": { kind: "bool", help: "get the count only (with -w fields)" },
-  "from-key": { kind: "bool", help: "get this key and all behind it" },
+  "from-key": { kind: "bool", help: "get all keys greater than or equal to <key>" },
   "keys-only": { kind: "bool", help: "get keys without values" },
-  limit: { kind: "int", help: "so many results at most" },
+  limit: { kind: "int", help: "maximum number of results" },
   "max-create-rev": { kind: "int", help: "keys created at this revision or before" },
   "max-mod-rev": { kind: "int", help: "keys modified at this revision or before" },
   "min-create-rev": { kind: "int", help: "keys created at this revision or after" },
@@ -29,9 +29,9 @@ export const getFlags = {
   order: { kind: "string", help: "order of the results: ASCEND or DESCEND" },
   prefix: { kind: "bool", help: "get all keys that begin with <key>" },
   "print-value-only": { kind: "bool", help: "print values without keys (with -w simple)" },
-  rev: { kind: "int", help: "get what was there at this revision" },
-  "sort-by": { kind: "string", help: "what to sort by: CREATE, KEY, MODIFY, VALUE, or VERSION" },
-  stream: { kind: "bool", help: "let the member send the answer in pieces (RangeStream)" },
+  rev: { kind: "int", help: "read at this revision" },
+  "sort-by": { kind: "string", help: "sort target: CREATE, KEY, MODIFY, VALUE, or VERSION" },
+  stream: { kind: "bool", help: "stream the response in chunks (RangeStream)" },
 } as const satisfies FlagTable;
 
 type GetValues = FlagValues<typeof getFlags>;

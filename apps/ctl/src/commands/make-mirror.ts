@@ -16,15 +16,15 @@ const pageKeys = 1_000n;
 const tellEveryMs = 30_000;
 
 const mirrorFlags = {
-  prefix: { kind: "string", help: "mirror keys that begin with this only" },
-  rev: { kind: "int", help: "mirror changes from this revision on only" },
-  "max-txn-ops": { kind: "uint", default: 128n, help: "most changes in one transaction (0: no limit)" },
-  "dest-prefix": { kind: "string", help: "prefix in the place of --prefix at the destination" },
-  "no-dest-prefix": { kind: "bool", help: "take --prefix off at the destination" },
-  "dest-cert": { kind: "string", help: "file with this client's certificate for the destination" },
-  "dest-key": { kind: "string", help: "file with the key of --dest-cert" },
-  "dest-cacert": { kind: "string", help: "file with the authorities of the destination's certificates" },
-  "dest-insecure-transport": { kind: "bool", default: true, help: "use no TLS for a destination without a scheme" },
+  prefix: { kind: "string", help: "mirror only keys with this prefix" },
+  rev: { kind: "int", help: "mirror only changes from this revision onward" },
+  "max-txn-ops": { kind: "uint", default: 128n, help: "maximum operations per transaction (0: no limit)" },
+  "dest-prefix": { kind: "string", help: "prefix that replaces --prefix at the destination" },
+  "no-dest-prefix": { kind: "bool", help: "strip --prefix from keys at the destination" },
+  "dest-cert": { kind: "string", help: "TLS client certificate file for the destination" },
+  "dest-key": { kind: "string", help: "private key file for --dest-cert" },
+  "dest-cacert": { kind: "string", help: "CA bundle for verifying the destination's certificates" },
+  "dest-insecure-transport": { kind: "bool", default: true, help: "disable TLS for a destination without a scheme" },
   "dest-user": { kind: "string", help: "name[:password] at the destination" },
   "dest-password": { kind: "string", help: "password at the destination; --dest-user is then the name alone" },
 } as const satisfies FlagTable;
@@ -35,8 +35,8 @@ export const makeMirror = defineCommand({
   name: "make-mirror",
   usage: "[options] <destination>",
   short: "Makes a mirror at the destination etcd cluster",
-  long: `Copies all keys to another cluster, then every change, until it fails or is ended. The number of keys that were copied is printed every
-30 seconds. Leases are not copied. A cluster that has answered once is waited for whenever it is away.`,
+  long: `Copies all keys to another cluster, then every change, until it fails or is interrupted. The number of keys that were copied is printed every
+30 seconds. Leases are not copied. Once a cluster has responded, the command waits for it through outages.`,
   group: "Utility commands",
   flags: mirrorFlags,
   async run(context) {

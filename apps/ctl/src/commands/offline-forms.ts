@@ -8,7 +8,7 @@ export const statusSpec = {
   name: "status",
   usage: "<filename>",
   short: "Gets backend snapshot status of a given file",
-  long: `Reads a whole snapshot, of etcd or Quorate, checks it, and tells its hash, last revision, number of keys, size and storage version.`,
+  long: `Reads a whole snapshot, of etcd or Quorate, verifies it, and prints its hash, last revision, number of keys, size and storage version.`,
 } as const;
 
 /** `snapshot restore`, as both programs describe it. */
@@ -16,31 +16,31 @@ export const restoreSpec = {
   name: "restore",
   usage: "<filename>",
   short: "Restores an etcd member snapshot to a data directory",
-  long: `Makes a member of a new cluster from a snapshot of etcd or Quorate. Keys, revisions, leases, users and alarms are kept.
+  long: `Creates the data directory for a member of a new cluster from a snapshot of etcd or Quorate. Keys, revisions, leases, users and alarms are kept.
 
-Each member of the new cluster is made from the same snapshot, with its own --name and the same --initial-cluster. Members restored from different
+Restore each member of the new cluster from the same snapshot, with its own --name and the same --initial-cluster. Members restored from different
 snapshots refuse to form a cluster.
 
 The directory must be empty or absent; lost+found may be in it. Nothing is overwritten. After an interruption, run the same command again.`,
   flags: {
-    "bump-revision": { kind: "uint", help: "raise the revision by so much, so that no revision is seen twice" },
-    "data-dir": { kind: "string", help: "directory to make (default <name>.etcd)" },
+    "bump-revision": { kind: "uint", help: "increase the revision by this amount, so that clients never see a revision twice" },
+    "data-dir": { kind: "string", help: "data directory to create (default <name>.etcd)" },
     "initial-advertise-peer-urls": {
       kind: "string",
       default: "http://localhost:2380",
-      help: "where the other members will reach this one",
+      help: "peer URLs that this member advertises to the cluster",
     },
     "initial-cluster": {
       kind: "string",
       default: "default=http://localhost:2380",
-      help: "all members: name=url,name=url",
+      help: "initial cluster configuration: name=url,name=url",
     },
-    "initial-cluster-token": { kind: "string", default: "etcd-cluster", help: "tells clusters apart" },
-    "initial-memory-map-size": { kind: "uint", help: "taken for the sake of scripts; it has no effect here" },
-    "mark-compacted": { kind: "bool", help: "compact at the raised revision, so that old watches are refused" },
+    "initial-cluster-token": { kind: "string", default: "etcd-cluster", help: "token that distinguishes the new cluster from others" },
+    "initial-memory-map-size": { kind: "uint", help: "ignored; accepted for compatibility with etcd" },
+    "mark-compacted": { kind: "bool", help: "mark the bumped revision as compacted, so that older watches are canceled" },
     name: { kind: "string", default: "default", help: "name of this member" },
-    "skip-hash-check": { kind: "bool", help: "take a file without a digest, as one copied from a data directory" },
-    "wal-dir": { kind: "string", help: "directory for the log (default <data-dir>/member/wal)" },
+    "skip-hash-check": { kind: "bool", help: "accept a file without an integrity hash, such as one copied from a data directory" },
+    "wal-dir": { kind: "string", help: "WAL directory (default <data-dir>/member/wal)" },
   },
 } as const;
 

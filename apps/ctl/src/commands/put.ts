@@ -16,7 +16,7 @@ export const putFlags = {
   "ignore-lease": { kind: "bool", help: "keep the key's lease" },
   "ignore-value": { kind: "bool", help: "keep the key's value" },
   lease: { kind: "string", default: "0", help: "lease to attach the key to, in hexadecimal" },
-  "prev-kv": { kind: "bool", help: "print the pair as it was before" },
+  "prev-kv": { kind: "bool", help: "print the previous key-value pair" },
 } as const satisfies FlagTable;
 
 export const put = defineCommand({
@@ -25,7 +25,7 @@ export const put = defineCommand({
   short: "Puts the given key into the store",
   long: `Puts the given key into the store.
 
-A <value> that begins with '-' is taken for a flag, unless '--' stands before it:
+A <value> that begins with '-' is parsed as a flag unless '--' precedes it:
 
 $ put <key> -- <value>
 $ put -- <key> <value>

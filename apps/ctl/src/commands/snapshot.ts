@@ -22,13 +22,13 @@ const snapshotSave = defineCommand({
   name: "save",
   usage: "<filename>",
   short: "Stores an etcd node backend snapshot to a given file",
-  long: `Stores the database of one member in a file, while the member goes on.
+  long: `Saves a snapshot of one member's database to a file while the member keeps serving.
 
-The file ends with a digest of what is before it. It is written beside its place and moved there when it is whole and on disk.
-There is no limit in time unless --command-timeout is given, but the member has to begin.
+The file ends with an integrity hash. It is written under a temporary name and renamed once it is complete and synced.
+Unless --command-timeout is given, only the start of the transfer has a timeout.
 
-The snapshot is one that etcd's tools restore. A member of Quorate also gives its own database, for programs that look into it with SQLite: --format sqlite.`,
-  flags: { format: { kind: "string", default: "etcd", help: "what the member sends: etcd, or sqlite" } },
+etcd's tools can restore the snapshot. With --format sqlite, a Quorate member sends its native SQLite database instead.`,
+  flags: { format: { kind: "string", default: "etcd", help: "snapshot format: etcd or sqlite" } },
   async run(context) {
     const [path = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("snapshot save expects one argument <filename>");

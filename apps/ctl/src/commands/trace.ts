@@ -9,22 +9,22 @@ import { drawWaterfall, shownTime } from "../output/waterfall.js";
 import { badArguments } from "./message-forms.js";
 
 const flags = {
-  after: { kind: "string", help: "go on behind this request, the last one of the list before" },
+  after: { kind: "string", help: "continue after this request, the last one of the previous page" },
   failed: { kind: "bool", help: "only requests that failed" },
-  limit: { kind: "uint", default: 20n, help: "most requests to list" },
-  method: { kind: "string", help: "only this method, as etcdserverpb.KV/Put" },
+  limit: { kind: "uint", default: 20n, help: "maximum number of requests to list" },
+  method: { kind: "string", help: "only this method, for example etcdserverpb.KV/Put" },
   "min-duration": { kind: "duration", help: "only requests that took at least this long" },
-  newest: { kind: "bool", help: "the newest first, not the slowest" },
+  newest: { kind: "bool", help: "sort by time, newest first, instead of by latency" },
 } as const satisfies FlagTable;
 
 export const trace = defineCommand({
   name: "trace",
   usage: "[options] [id]",
-  short: "Shows where the time of slow and failed requests went",
-  long: `Lists the slowest requests of each method and the failed ones of the last hour, as all members remember them.
-With the id of one of them it draws what each member did for it, and when.
+  short: "Shows traces of slow and failed requests",
+  long: `Lists the slowest requests of each method and the failed ones of the last hour, as recorded by all members.
+Given a request ID, shows that request's spans on each member as a timeline.
 
-To see a request that you make yourself: put --trace <key> <value>`,
+To trace a request of your own: put --trace <key> <value>`,
   group: "Cluster maintenance commands",
   flags,
   async run(context) {

@@ -16,17 +16,17 @@ import { putForms } from "./put.js";
 import { parseOperation } from "./txn-operation.js";
 
 const txnFlags = {
-  interactive: { kind: "bool", short: "i", help: "say what is to be typed next" },
+  interactive: { kind: "bool", short: "i", help: "prompt for each part of the transaction" },
 } as const satisfies FlagTable;
 
 export const txn = defineCommand({
   name: "txn",
   usage: "[options]",
   short: "Txn processes all the requests in one transaction",
-  long: `Txn reads a transaction from standard input and carries it out as one step.
+  long: `Txn reads a transaction from standard input and executes it atomically.
 
-It has three parts, each ended by an empty line: conditions; requests to carry out if all of them hold; requests to carry out
-if one of them does not. Targets of conditions are ver, c, m, val and lease (or version, create, mod, value), operators =, !=, < and >:
+It has three parts, each ended by an empty line: conditions; requests to execute if all of them hold; requests to execute
+otherwise. Targets of conditions are ver, c, m, val and lease (or version, create, mod, value), operators =, !=, < and >:
 
 mod("key1") > "0"
 

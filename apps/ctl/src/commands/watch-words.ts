@@ -8,10 +8,10 @@ import type { World } from "../world.js";
 /** Flags of a watch, on the command line and in a line of the interactive form. */
 export const watchFlags = {
   interactive: { kind: "bool", short: "i", help: "read `watch ...` and `progress` from standard input, line by line" },
-  prefix: { kind: "bool", help: "watch all keys that begin with this one" },
-  "prev-kv": { kind: "bool", help: "print each pair as it was before the event" },
-  "progress-notify": { kind: "bool", help: "print a line now and then when nothing happens" },
-  rev: { kind: "int", help: "begin with the events of this revision" },
+  prefix: { kind: "bool", help: "watch all keys with this prefix" },
+  "prev-kv": { kind: "bool", help: "print the previous key-value pair with each event" },
+  "progress-notify": { kind: "bool", help: "print periodic progress notifications while there are no events" },
+  rev: { kind: "int", help: "revision to start watching from" },
 } as const satisfies FlagTable;
 
 export type WatchValues = FlagValues<typeof watchFlags>;

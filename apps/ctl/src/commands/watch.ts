@@ -9,9 +9,9 @@ export const watch = defineCommand({
   name: "watch",
   usage: "[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
   short: "Watches events stream on keys or prefixes",
-  long: `Prints what happens to a key, a range of keys, or all keys with a prefix, until it is interrupted.
+  long: `Prints the events of a key, a range of keys, or all keys with a prefix, until it is interrupted.
 
-With a command behind '--', it is run for each event, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and
+A command after '--' is run for each event, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and
 ETCD_WATCH_VALUE in its environment. The key can also come from ${watchVariables.join(" and ")}.`,
   group: "Key-value commands",
   flags: watchFlags,

@@ -20,7 +20,7 @@ type Size = Readonly<{ totalBytes: number; inUseBytes: number }>;
 export const defrag = defineCommand({
   name: "defrag",
   short: "Defragments the storage of the etcd",
-  long: `Gives the free space of a stopped member's database back to the file system. A running member does it itself: quoratectl defrag.`,
+  long: `Releases the free space in a stopped member's database to the file system. For a running member, use quoratectl defrag.`,
   flags: { "data-dir": { kind: "string", help: "data directory of the member (required)" } },
   async run(context) {
     requireFlags(context, "data-dir");

@@ -17,9 +17,9 @@ export const hashKv = defineCommand({
   name: "hashkv",
   usage: "<filename>",
   short: "Prints the KV history hash of a database or a snapshot",
-  long: `Prints the hash of all changes up to a revision, as HashKV of a member does. Equal stores have equal hashes, whoever keeps them.
+  long: `Prints the hash of all changes up to a revision, as a member's HashKV does. Equal data has the same hash in Quorate and etcd.
 
-The file may be a snapshot, or the database of a stopped member (member/snap/db). It is left as it is.`,
+The file may be a snapshot, or the database of a stopped member (member/snap/db). It is not modified.`,
   flags: { rev: { kind: "int", help: "last revision to hash (0: the latest)" } },
   async run(context) {
     requireArguments(context, 1);

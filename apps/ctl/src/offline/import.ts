@@ -10,17 +10,17 @@ import { requireArguments, requireFlags } from "./offline-flags.js";
 export const importCommand = defineCommand({
   name: "import",
   usage: "<data-dir of etcd>",
-  short: "Makes a member of Quorate from the data directory of a stopped etcd",
-  long: `Takes over a stopped member of etcd, 3.4 to 3.7: its keys with all revisions, leases, users, alarms, ids and its place in the log. Start the new member with the
-flags of the old one and the new --data-dir. Of a cluster, stop and import every member before the first one is started again.
+  short: "Imports the data directory of a stopped etcd member",
+  long: `Imports a stopped member of etcd 3.4 to 3.7: its keys with all revisions, leases, users, alarms, IDs and log position. Start the new member with the
+flags of the old one and the new --data-dir. In a cluster, stop and import every member before the first one is started again.
 
 The old directory is only read. The new one must be empty or absent; lost+found may be in it. A directory with keys of the v2 API is refused, since they cannot
 be imported.`,
   flags: {
-    "data-dir": { kind: "string", help: "directory to make (required)" },
-    "from-wal-dir": { kind: "string", help: "where the log of the old member is, if it had a --wal-dir" },
-    "skip-v2-keys": { kind: "bool", help: "import although keys of the v2 API are left behind" },
-    "wal-dir": { kind: "string", help: "directory for the new log (default <data-dir>/member/wal)" },
+    "data-dir": { kind: "string", help: "data directory to create (required)" },
+    "from-wal-dir": { kind: "string", help: "WAL directory of the etcd member, if it used --wal-dir" },
+    "skip-v2-keys": { kind: "bool", help: "import without the keys of the v2 API" },
+    "wal-dir": { kind: "string", help: "new WAL directory (default <data-dir>/member/wal)" },
   },
   async run(context) {
     requireArguments(context, 1);

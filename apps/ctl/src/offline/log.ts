@@ -18,15 +18,15 @@ const textMax = 200;
 export const log = defineCommand({
   name: "log",
   short: "Lists the entries in the log of a stopped member",
-  long: `Lists what the log of a stopped member holds, of Quorate or etcd: an entry a line, as text or with -w json.
+  long: `Lists the WAL entries of a stopped Quorate or etcd member, one per line, as text or with -w json.
 
-With --as-etcd the entries are written as log files of etcd's, for tools that read those.`,
+With --as-etcd the entries are written as WAL files in etcd's format, for tools that read those.`,
   flags: {
-    "as-etcd": { kind: "string", help: "directory to make, for log files of etcd's format" },
+    "as-etcd": { kind: "string", help: "directory to create for WAL files in etcd's format" },
     "data-dir": { kind: "string", help: "data directory of the member (required)" },
-    from: { kind: "uint", help: "first entry to list (0: the first there is)" },
-    to: { kind: "uint", help: "last entry to list (0: the last there is)" },
-    "wal-dir": { kind: "string", help: "where its log is, if it has a --wal-dir" },
+    from: { kind: "uint", help: "index of the first entry to list (0: the oldest)" },
+    to: { kind: "uint", help: "index of the last entry to list (0: the newest)" },
+    "wal-dir": { kind: "string", help: "WAL directory of the member, if it uses --wal-dir" },
   },
   async run(context) {
     requireFlags(context, "data-dir");

@@ -14,12 +14,12 @@ const known = ["3.5", "3.6", "3.7"];
 export const migrate = defineCommand({
   name: "migrate",
   short: "Migrates schema of etcd data dir files to make them compatible with different etcd version",
-  long: `Sets the version of etcd for which the snapshots of a stopped member are laid out. The member's own files are the same for all of them.
+  long: `Sets the etcd storage version of the snapshots that a stopped member will produce. The member's own file format is the same for all versions.
 
-The data directory of an etcd is left alone: its own etcdutl migrates it, and "import" takes in every version from 3.4 on.`,
+An etcd data directory is not modified: migrate it with etcd's etcdutl. "import" accepts every version from 3.4 on.`,
   flags: {
     "data-dir": { kind: "string", help: "data directory of the member (required)" },
-    force: { kind: "bool", help: "taken for the sake of scripts: nothing here has to be forced" },
+    force: { kind: "bool", help: "ignored; accepted for compatibility with etcd" },
     "target-version": { kind: "string", help: "version to migrate to: 3.5, 3.6 or 3.7 (required)" },
   },
   async run(context) {

@@ -4,12 +4,12 @@ import type { FlagTable, FlagValues } from "../frame/flag-table.js";
 
 /** Flags that every command for files has. */
 export const offlineFlags = {
-  timeout: { kind: "duration", default: 10_000, help: "time to wait for a file that a member has open (0: for ever)" },
+  timeout: { kind: "duration", default: 10_000, help: "time to wait for the lock on a database file (0: no timeout)" },
   "write-out": {
     kind: "string",
     short: "w",
     default: "simple",
-    help: "form of the output: fields, json, simple, table",
+    help: "output format: fields, json, simple, table",
   },
 } as const satisfies FlagTable;
 

@@ -15,7 +15,7 @@ import { version } from "./version.js";
 export function offlineProgram(programName: string): Command {
   const root: Command = {
     name: programName,
-    short: "Works on data directories and snapshots of Quorate and etcd, without a member.",
+    short: "An offline administration tool for data directories and snapshots of Quorate and etcd.",
     globals: offlineFlags,
     commands: [
       defrag,

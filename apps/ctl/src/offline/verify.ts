@@ -8,13 +8,13 @@ import { whenFree } from "./wait-for-file.js";
 
 export const verify = defineCommand({
   name: "verify",
-  short: "Says whether the log and the database of a stopped member are sound",
-  long: `Reads the whole log and the whole database of a stopped member, of Quorate or etcd, and says in sentences whether they are sound and belong together. Nothing is changed.
+  short: "Checks the integrity of a stopped member's WAL and database",
+  long: `Reads the whole WAL and database of a stopped Quorate or etcd member, and reports whether they are intact and consistent with each other. Nothing is changed.
 
 The exit code is 1 when something is wrong.`,
   flags: {
     "data-dir": { kind: "string", help: "data directory of the member (required)" },
-    "wal-dir": { kind: "string", help: "where its log is, if it has a --wal-dir" },
+    "wal-dir": { kind: "string", help: "WAL directory of the member, if it uses --wal-dir" },
   },
   async run(context) {
     requireFlags(context, "data-dir");

@@ -9,11 +9,11 @@ const minute = 60 * second;
 const member = {
   name: text("default", "Human-readable name for this member."),
   "data-dir": text("", "Path to the data directory. Default: the name followed by .etcd."),
-  "wal-dir": text("", "Path to a directory for the log alone."),
+  "wal-dir": text("", "Path to a dedicated directory for the write-ahead log (WAL)."),
   "snapshot-count": integer(10_000, "uint64", "Number of committed transactions to trigger a snapshot to disk."),
   "snapshot-catchup-entries": integer(5000, "uint64", "Number of entries kept for slow followers after a snapshot."),
   "max-snapshots": integer(5, "uint", "Maximum number of snapshot files to retain (0 is unlimited). Deprecated."),
-  "max-wals": integer(5, "uint", "Maximum number of log files to retain (0 is unlimited)."),
+  "max-wals": integer(5, "uint", "Maximum number of WAL files to retain (0 is unlimited)."),
   "heartbeat-interval": integer(100, "uint", "Time (in milliseconds) of a heartbeat interval."),
   "election-timeout": integer(1000, "uint", "Time (in milliseconds) for an election to timeout."),
   "initial-election-tick-advance": flag(
@@ -27,11 +27,11 @@ const member = {
   ),
   "listen-client-http-urls": urls([], "List of URLs to listen on for http only client traffic."),
   "listen-metrics-urls": urls([], "List of URLs to listen on for the metrics and health endpoints."),
-  "memory-mlock": flag(false, "Enable to enforce the database to stay in RAM."),
+  "memory-mlock": flag(false, "Lock the database in RAM."),
   "quota-backend-bytes": integer(0, "int64", "Sets the maximum size (in bytes) of the database (0 defaults to 2 GiB)."),
-  "backend-bbolt-freelist-type": text("", "Type of etcd's backend freelist (array or map). Without effect here."),
-  "backend-batch-interval": duration(0, "Maximum time before changes are handed to the database."),
-  "backend-batch-limit": integer(0, "int", "Maximum operations before changes are handed to the database."),
+  "backend-bbolt-freelist-type": text("", "Type of etcd's backend freelist (array or map). Ignored."),
+  "backend-batch-interval": duration(0, "Maximum time before buffered changes are flushed to the database."),
+  "backend-batch-limit": integer(0, "int", "Maximum operations in one of etcd's backend transactions. Ignored."),
   "max-txn-ops": integer(128, "uint", "Maximum number of operations permitted in a transaction."),
   "max-request-bytes": integer(1_572_864, "uint", "Maximum client request size in bytes the server will accept."),
   "max-concurrent-streams": integer(
@@ -42,7 +42,7 @@ const member = {
   "front-threads": integer(
     0,
     "uint",
-    "Number of threads that serve clients. 0 leaves that to the main thread, which is best on up to two processors.",
+    "Number of API threads that serve clients. With 0 the main thread serves them, which is best on up to two CPU cores.",
   ),
   "grpc-keepalive-min-time": duration(
     5 * second,
@@ -62,12 +62,12 @@ const member = {
   "socket-reuse-address": flag(false, "Enable to set socket option SO_REUSEADDR on listeners.", {
     fileKey: "socket-options.reuse-address",
   }),
-  "enable-grpc-gateway": flag(true, "Enable GRPC gateway."),
-  "enable-console": flag(true, "Enable the web console, under /console/ of the client URLs. Needs the GRPC gateway."),
-  "console-read-only": flag(false, "Have the web console offer nothing that changes data or the cluster."),
+  "enable-grpc-gateway": flag(true, "Enable the gRPC gateway (the JSON API)."),
+  "enable-console": flag(true, "Serve the web console at /console/ on the client URLs. Requires the gRPC gateway."),
+  "console-read-only": flag(false, "Hide the web console's actions that change data or the cluster."),
   "raft-read-timeout": duration(5 * second, "Read timeout set on each peer connection.", { fileKey: "" }),
   "raft-write-timeout": duration(5 * second, "Write timeout set on each peer connection.", { fileKey: "" }),
-  "feature-gates": featureGates("Name=true or Name=false pairs, between commas, that turn features on and off."),
+  "feature-gates": featureGates("Comma-separated Name=true or Name=false pairs that enable or disable features."),
 };
 
 const discovery = "discovery-config";
@@ -130,7 +130,7 @@ const clustering = {
   "v2-deprecation": choice(
     "write-only",
     ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
-    "Deprecated and without effect.",
+    "Deprecated and ignored.",
     { isList: true },
   ),
   "max-learners": integer(1, "int", "Maximum number of learners in a cluster."),
@@ -211,13 +211,13 @@ const security = {
     "Acceptable hostnames from HTTP client requests, if server is not secure (empty or * means allow all).",
     { isTextInFile: true },
   ),
-  "auth-token": text("simple", "Specify auth token."),
+  "auth-token": text("simple", "Authentication token type and its options: 'simple' or 'jwt'."),
   "bcrypt-cost": integer(
     10,
     "uint",
     "Specify the cost / strength of the bcrypt algorithm for hashing auth passwords (4 to 31).",
   ),
-  "auth-token-ttl": integer(300, "uint", "Time (in seconds) of the auth-token-ttl."),
+  "auth-token-ttl": integer(300, "uint", "Lifetime (in seconds) of simple authentication tokens."),
 };
 
 const monitoring = {
@@ -229,13 +229,13 @@ const monitoring = {
     "basic",
     "Set level of detail for exported metrics, specify 'extensive' to include server side grpc histogram metrics.",
   ),
-  "metrics-prefixes": words([], "List of key prefixes to count keys and writes of, at most 32."),
+  "metrics-prefixes": words([], "Key prefixes for which key and write counts are exported as metrics (at most 32)."),
   "metrics-export-address": text(
     "",
-    "Address of a collector that metrics are sent to by OTLP, over gRPC. Empty: none.",
+    "Address of an OTLP/gRPC collector to export metrics to (empty disables the export).",
   ),
-  "metrics-export-interval": duration(15 * second, "Time between two sendings of metrics."),
-  logger: text("zap", "Only 'zap', etcd's form of log lines."),
+  "metrics-export-interval": duration(15 * second, "Interval between metric exports."),
+  logger: text("zap", "Logger to use. Only 'zap', etcd's log format, is supported."),
   "log-outputs": words(["default"], "Specify 'stdout' or 'stderr', or list of comma separated output targets."),
   "log-level": text("info", "Configures log level. Only supports debug, info, warn, error, panic, or fatal."),
   "log-format": text("json", "Configures log format. Only supports json, console."),
@@ -264,19 +264,19 @@ const monitoring = {
 
 const tuning = {
   "corrupt-check-time": duration(0, "Duration of time between cluster corruption check passes."),
-  "compact-hash-check-time": duration(minute, "Duration of time between leader checks followers compaction hashes."),
+  "compact-hash-check-time": duration(minute, "Interval at which the leader checks the followers' compaction hashes."),
   "compaction-batch-limit": integer(0, "int", "Sets the maximum revisions deleted in each compaction batch."),
   "compaction-sleep-interval": duration(0, "Sets the sleep interval between each compaction batch."),
   "watch-progress-notify-interval": duration(0, "Duration of periodical watch progress notification."),
   "downgrade-check-time": duration(5 * second, "Duration of time between two downgrade status checks."),
   "move-leader-from-slow-disk": flag(
     false,
-    "Let another member lead when the disk of the leader is far slower than that member's.",
+    "Transfer leadership automatically when another member's disk is much faster than the leader's.",
   ),
   "bootstrap-defrag-threshold-megabytes": integer(
     0,
     "uint",
-    "Defragment at start if that frees this much disk space at least. 0 to disable.",
+    "Defragment at startup if that frees at least this many megabytes (0 to disable).",
   ),
 };
 

@@ -22,10 +22,10 @@ export const usageText = `Usage:
     Path to the server configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
 
   etcd gateway
-    Carry TCP connections to members that work.
+    Run a TCP proxy that forwards connections to available members.
 
   etcd grpc-proxy
-    Serve many clients with few calls and watches to members.
+    Run a gRPC proxy that caches reads and coalesces watches.
 `;
 
 const titles: Readonly<Record<keyof typeof settingGroups, string>> = {

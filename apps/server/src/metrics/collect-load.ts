@@ -7,23 +7,23 @@ const peerLabels = ["To", "name"];
 
 const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: PeerLoad) => number | undefined]>> = {
   quorate_peer_connected: [
-    "1 while there is a link to the member.",
+    "Whether the peer is connected (1) or not (0).",
     ({ status }) => Number(status?.isConnected === true),
   ],
   quorate_peer_round_trip_seconds: [
-    "Round trip of the last probe.",
+    "Round-trip time of the last probe to the peer.",
     ({ status }) => (status?.isConnected === true ? seconds(status.roundTripMs) : undefined),
   ],
   quorate_peer_clock_difference_seconds: [
-    "Clock of the member minus our own, at the last probe.",
+    "Clock offset at the last probe: the peer's clock minus the local clock.",
     ({ status }) => (status?.isConnected === true ? seconds(status.clockDifferenceMs) : undefined),
   ],
   quorate_peer_lag_entries: [
-    "Entries of the log that the member has not confirmed. Only the leader knows.",
+    "Replication lag: log entries that the peer has not acknowledged. Reported by the leader only.",
     ({ following }) => following?.lagEntries,
   ],
   quorate_peer_inflight_messages: [
-    "Messages with entries that are on their way to the member. Only the leader knows.",
+    "Append messages in flight to the peer. Reported by the leader only.",
     ({ following }) => following?.inflight,
   ],
 };
@@ -37,10 +37,10 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     const spec: FamilySpec = { type: "gauge", help, labels };
     return metrics.own(name, spec) as Family<GaugeCell>;
   };
-  const uncommitted = gauge("quorate_uncommitted_entries", "Entries that wait for the disk or for a majority.");
-  const unapplied = gauge("quorate_unapplied_entries", "Committed entries that wait to be applied.");
-  const headBytes = gauge("quorate_mvcc_head_bytes", "Bytes of changes in memory that the database does not have yet.");
-  const watchLag = gauge("quorate_watch_lag_revisions", "Revisions that the watcher furthest behind has not had.");
+  const uncommitted = gauge("quorate_uncommitted_entries", "Log entries waiting for a disk sync or a quorum.");
+  const unapplied = gauge("quorate_unapplied_entries", "Committed log entries that have not been applied yet.");
+  const headBytes = gauge("quorate_mvcc_head_bytes", "Size of the write buffer: bytes of changes not yet flushed to the database.");
+  const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
   const peers = Object.entries(peerGauges).map(([name, [help, read]]) => ({
     family: gauge(name, help, peerLabels),
     read,

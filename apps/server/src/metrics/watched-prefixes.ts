@@ -23,12 +23,12 @@ export class WatchedPrefixes {
       metrics.own(name, { type: "counter", help, labels: ["prefix"] }) as Family<CounterCell>;
     const keys = metrics.own("quorate_prefix_keys", {
       type: "gauge",
-      help: "Keys that begin with the prefix.",
+      help: "Number of keys with the prefix.",
       labels: ["prefix"],
     }) as Family<GaugeCell>;
-    const puts = counter("quorate_prefix_puts_total", "Puts below the prefix.");
-    const deletes = counter("quorate_prefix_deletes_total", "Keys deleted below the prefix.");
-    const bytes = counter("quorate_prefix_written_bytes_total", "Bytes of the records put below the prefix.");
+    const puts = counter("quorate_prefix_puts_total", "Total number of puts to keys with the prefix.");
+    const deletes = counter("quorate_prefix_deletes_total", "Total number of deleted keys with the prefix.");
+    const bytes = counter("quorate_prefix_written_bytes_total", "Total bytes of records written to keys with the prefix.");
     this.#watched = prefixes.map((prefix) => {
       const start = Buffer.from(prefix);
       return {

@@ -11,8 +11,8 @@ import { gatewayFlags, grpcProxyFlags } from "./words/flags.js";
 export type ProgramName = "gateway" | "grpc-proxy";
 
 const abouts: Readonly<Record<ProgramName, string>> = {
-  gateway: "start the gateway: carries TCP connections to members that work",
-  "grpc-proxy": "start the gRPC proxy: serves many clients with few calls and watches to members",
+  gateway: "start the gateway, a TCP proxy that forwards connections to available members",
+  "grpc-proxy": "start the gRPC proxy, which caches reads and coalesces watches",
 };
 /** A stop may take so long. */
 const deadlineMs = 5_000;

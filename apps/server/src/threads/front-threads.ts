@@ -112,11 +112,11 @@ export class FrontThreads {
     this.#counters = {
       activeSeconds: counter(
         "quorate_front_thread_active_seconds_total",
-        "Time in which the event loop of a front thread was not waiting for anything.",
+        "Total time that the event loop of an API thread was busy.",
       ),
       ownReads: counter(
         "quorate_front_thread_own_reads_total",
-        "Ranges that a front thread has answered by itself: the main thread only said what was new.",
+        "Total number of range requests that an API thread served itself, with only recent changes supplied by the main thread.",
       ),
     };
     this.#ports.metrics.onCollect(() => this.#count());

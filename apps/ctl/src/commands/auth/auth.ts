@@ -9,7 +9,7 @@ const root = "root";
 const enable = defineCommand({
   name: "enable",
   short: "Enables authentication",
-  long: "Enables authentication. The user root has to exist; it gets the role root if it does not have it.",
+  long: "Enables authentication. The root user must exist; it is granted the root role if necessary.",
   async run(context) {
     const { timeoutMs } = context;
     refuseArguments(context.args, "enable");

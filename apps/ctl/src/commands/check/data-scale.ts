@@ -28,7 +28,7 @@ export const checkDataScale = defineCommand({
   name: "datascale",
   usage: "[options]",
   short: "Check the memory usage of holding data for different workloads on a given server endpoint.",
-  long: "Writes keys, compares the member's resident memory before and after, and deletes what it has written. The first endpoint is asked for its memory.",
+  long: "Writes keys, compares the resident memory of the first endpoint before and after, and deletes the keys.",
   flags: checkFlags("/etcdctl-check-datascale/"),
   async run(context) {
     const { prefix, load } = context.flags;

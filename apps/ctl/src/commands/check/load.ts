@@ -21,10 +21,10 @@ const cleanUpMs = 600_000;
 /** The flags of all checks. @param prefix where one writes its keys unless told otherwise. */
 export function checkFlags(prefix: string) {
   return {
-    load: { kind: "string", default: "s", help: "size of the work: s(small), m(medium), l(large), xl(xLarge)" },
-    "auto-compact": { kind: "bool", help: "compact the history when it is over" },
-    "auto-defrag": { kind: "bool", help: "defragment the storage when it is over" },
-    prefix: { kind: "string", default: prefix, help: "where keys are written: nothing may be there yet" },
+    load: { kind: "string", default: "s", help: "workload size: s(small), m(medium), l(large), xl(xLarge)" },
+    "auto-compact": { kind: "bool", help: "compact the history after the check" },
+    "auto-defrag": { kind: "bool", help: "defragment the storage after the check" },
+    prefix: { kind: "string", default: prefix, help: "prefix for the test keys; it must not contain any keys" },
   } as const satisfies FlagTable;
 }
 

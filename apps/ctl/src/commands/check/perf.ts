@@ -29,7 +29,7 @@ export const checkPerf = defineCommand({
   name: "perf",
   usage: "[options]",
   short: "Check the performance of the etcd cluster",
-  long: "Writes at a steady rate for a minute, says whether the cluster has kept up, and deletes what it has written.",
+  long: "Writes at a constant rate for a minute, checks throughput and latency, and deletes the test keys.",
   flags: checkFlags("/etcdctl-check-perf/"),
   async run(context) {
     const { prefix, load } = context.flags;

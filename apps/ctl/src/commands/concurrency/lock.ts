@@ -17,16 +17,16 @@ const ttlDefaultSeconds = 60;
 const signalledCode = 255;
 
 const lockFlags = {
-  ttl: { kind: "int", default: 10n, help: "seconds that the lock outlives a holder who has gone" },
+  ttl: { kind: "int", default: 10n, help: "session TTL in seconds: how long the lock outlives a failed holder" },
 } as const satisfies FlagTable;
 
 export const lock = defineCommand({
   name: "lock",
   usage: "<lockname> [exec-command arg1 arg2 ...]",
   short: "Acquires a named lock",
-  long: `Waits for a lock, holds it until SIGINT or SIGTERM, and prints the key that stands for it.
+  long: `Waits for a lock, holds it until SIGINT or SIGTERM, and prints the lock key.
 
-With a command, the lock is held while that runs, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Its flags need '--' in front:
+With a command, the lock is held while that runs, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Put '--' before a command that has flags:
 
 $ lock <lockname> -- <command> --flag
 

@@ -28,7 +28,7 @@ const alarmWords = new Map<number, string>([
 export const endpointHealth = defineCommand({
   name: "health",
   short: "Checks the healthiness of endpoints specified in `--endpoints` flag",
-  long: "Asks each endpoint for a key, which takes a leader and a quorum to answer, and for alarms.",
+  long: "Sends each endpoint a linearizable read, which requires a leader and a quorum, and checks for alarms.",
   flags: clusterFlags,
   async run(context) {
     const session = await connectToChosen(context);

@@ -12,7 +12,7 @@ import { readSubject } from "./subject.js";
 import { diffValues } from "./text-diff.js";
 
 const flags = {
-  from: { kind: "string", help: 'the revision to begin with, or a time: "2h ago", 2026-12-18T10:00' },
+  from: { kind: "string", help: 'base revision, or a time: "2h ago", 2026-12-18T10:00' },
   prefix: { kind: "bool", help: "all keys that begin with <key>" },
   to: { kind: "string", help: "the revision or time to compare it with (default: now)" },
 } as const satisfies FlagTable;
@@ -20,9 +20,9 @@ const flags = {
 export const diff = defineCommand({
   name: "diff",
   usage: "[options] --from=<revision> <key>",
-  short: "Shows what differs between two revisions",
-  long: `Shows how a key, or all keys with a prefix, differ between two revisions: texts line by line, other values by size and hash, and the keys that
-came and went. With -w json there is one object for each key, with both values.`,
+  short: "Shows the differences between two revisions",
+  long: `Shows how a key, or all keys with a prefix, differ between two revisions: text line by line, other values by size and hash, and the keys that
+were created or deleted. With -w json there is one object for each key, with both values.`,
   group: "Key-value commands",
   flags,
   async run(context) {

@@ -25,7 +25,7 @@ const keptBytes = 1_024;
 const shownCharacters = 60;
 
 const flags = {
-  limit: { kind: "int", default: 100n, help: "most changes to show: the newest ones" },
+  limit: { kind: "int", default: 100n, help: "maximum number of changes to show, newest first" },
   prefix: { kind: "bool", help: "all keys that begin with <key>" },
   rev: { kind: "string", help: 'only these revisions: 5, 5..9, 5.. or ..9; times as well: "2h ago.."' },
 } as const satisfies FlagTable;
@@ -33,9 +33,9 @@ const flags = {
 export const log = defineCommand({
   name: "log",
   usage: "[options] <key>",
-  short: "Shows what has happened to a key or a prefix, the newest first",
-  long: `Shows every change since the last compaction, the newest first: its revision, what happened, the key, the size of the value, and how the value
-begins. Of what was changed before the compaction, the last change of each key is left.
+  short: "Shows the change history of a key or a prefix, newest first",
+  long: `Shows every change since the last compaction, newest first: revision, event type, key, value size and the start of the
+value. From before the compaction, only the last change of each key remains.
 
 The whole value at a revision: get <key> --rev=<revision>`,
   group: "Key-value commands",

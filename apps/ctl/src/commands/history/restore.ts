@@ -16,9 +16,9 @@ import { newestRevision } from "./revisions.js";
 import { readSubject } from "./subject.js";
 
 const flags = {
-  "dry-run": { kind: "bool", help: "only say what would be done" },
+  "dry-run": { kind: "bool", help: "show the changes without applying them" },
   "include-leased": { kind: "bool", help: "also delete, create, attach and detach keys of live leases" },
-  "max-txn-ops": { kind: "int", default: 128n, help: "most operations in one transaction, as the members have it" },
+  "max-txn-ops": { kind: "int", default: 128n, help: "maximum operations per transaction, as configured on the members" },
   prefix: { kind: "bool", help: "all keys that begin with <key>" },
   rev: { kind: "string", help: 'the revision to go back to, or a time: "2h ago", 2026-12-18T10:00' },
 } as const satisfies FlagTable;
@@ -26,12 +26,12 @@ const flags = {
 export const restore = defineCommand({
   name: "restore",
   usage: "[options] --rev=<revision> <key>",
-  short: "Makes a key or a prefix what it was at a revision",
-  long: `Writes the values that keys had at a revision, and deletes the keys that were not there. Keys that are as they were are not written.
+  short: "Restores a key or a prefix to its state at a revision",
+  long: `Writes the values that keys had at a revision, and deletes the keys that did not exist then. Unchanged keys are not written.
 
-All of it is one transaction, or several if there are more keys than --max-txn-ops allows. A key that somebody else changes meanwhile is left alone and
-named, and so is one whose lease has ended. Keys of live leases stand for locks, leaders and running services: without --include-leased they are not
-deleted, created, attached or detached. If a key is left alone, the exit code is 1.`,
+The restore is one transaction, or several if there are more keys than --max-txn-ops allows. A key that is modified concurrently is skipped and
+reported, and so is one whose lease has expired. Keys of live leases represent locks, leaders and running services: without --include-leased they are not
+deleted, created, attached or detached. If a key is skipped, the exit code is 1.`,
   group: "Key-value commands",
   flags,
   async run(context) {

@@ -11,7 +11,7 @@ export const leaseGrant = defineCommand({
   name: "grant",
   usage: "<ttl>",
   short: "Creates leases",
-  long: "Creates a lease that lives for at least <ttl> seconds unless it is renewed. Members raise a time that is too short for them.",
+  long: "Creates a lease that lives for at least <ttl> seconds unless it is renewed. A TTL below the server's minimum is raised to that minimum.",
   async run(context) {
     const { timeoutMs } = context;
     const [ttl = ""] = context.args;

@@ -31,8 +31,8 @@ export const leaseKeepAlive = defineCommand({
   name: "keep-alive",
   usage: "[options] <leaseID>",
   short: "Keeps leases alive (renew)",
-  long: "Renews a lease, three times in the time that it lives for, until it is gone or the command is ended. Losing it ends with exit code 1.",
-  flags: { once: { kind: "bool", help: "renew it once and end" } },
+  long: "Renews a lease three times per TTL until the command is interrupted. If the lease expires or is revoked, the exit code is 1.",
+  flags: { once: { kind: "bool", help: "renew the lease once and exit" } },
   async run(context) {
     const [text = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("lease keep-alive command needs lease ID as argument");

@@ -12,7 +12,7 @@ export const leaseRevoke = defineCommand({
   name: "revoke",
   usage: "<leaseID>",
   short: "Revokes leases",
-  long: "Ends a lease and deletes the keys that are attached to it.",
+  long: "Revokes a lease and deletes the keys attached to it.",
   async run(context) {
     const { timeoutMs } = context;
     const [text = ""] = context.args;

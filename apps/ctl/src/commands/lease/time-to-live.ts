@@ -9,7 +9,7 @@ export const leaseTimeToLive = defineCommand({
   name: "timetolive",
   usage: "<leaseID> [options]",
   short: "Get lease information",
-  long: "Shows how long a lease was granted for and how much of that is left.",
+  long: "Shows the granted and the remaining TTL of a lease.",
   flags: { keys: { kind: "bool", help: "show the keys that are attached to the lease, too" } },
   async run(context) {
     const [text = ""] = context.args;

@@ -10,7 +10,7 @@ export const memberAdd = defineCommand({
   name: "add",
   usage: "<memberName> [options]",
   short: "Adds a member into the cluster",
-  long: "Adds a member into the cluster, and prints the settings that it is to be started with.",
+  long: "Adds a member into the cluster, and prints the settings to start it with.",
   flags: {
     "peer-urls": { kind: "string", help: "comma separated peer URLs of the new member" },
     learner: { kind: "bool", help: "add it as a learner, which has no vote until it is promoted" },

@@ -31,7 +31,7 @@ export const memberPromote = defineCommand({
   name: "promote",
   usage: "<memberID>",
   short: "Promotes a non-voting member in the cluster",
-  long: "Gives a learner a vote. It has to be in step with the leader by then.",
+  long: "Promotes a learner to a voting member. The learner must have caught up with the leader.",
   async run(context) {
     const { timeoutMs } = context;
     const ID = readMemberId(context.args);

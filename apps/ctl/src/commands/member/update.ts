@@ -11,7 +11,7 @@ export const memberUpdate = defineCommand({
   usage: "<memberID> [options]",
   short: "Updates a member in the cluster",
   long: "Changes the peer URLs of a member.",
-  flags: { "peer-urls": { kind: "string", help: "comma separated peer URLs of the member from now on" } },
+  flags: { "peer-urls": { kind: "string", help: "new comma separated peer URLs of the member" } },
   async run(context) {
     const { timeoutMs } = context;
     const ID = readMemberId(context.args);

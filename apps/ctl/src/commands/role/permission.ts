@@ -12,8 +12,8 @@ import { isOpen } from "./role-forms.js";
 const zeroByte = Uint8Array.of(0);
 
 const rangeFlags = {
-  prefix: { kind: "bool", help: "the permission is for all keys that begin with <key>" },
-  "from-key": { kind: "bool", help: "the permission is for <key> and all keys behind it" },
+  prefix: { kind: "bool", help: "apply the permission to all keys with the prefix <key>" },
+  "from-key": { kind: "bool", help: "apply the permission to all keys greater than or equal to <key>" },
 } as const satisfies FlagTable;
 
 export const roleGrantPermission = defineCommand({

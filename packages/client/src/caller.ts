@@ -253,7 +253,7 @@ export class Caller {
       throw new ClientError({
         ...partsOf(error),
         code: "client/deadline",
-        message: `gave up before the deadline, after ${attempt} attempts; the last said: ${error.message}`,
+        message: `gave up before the deadline, after ${attempt} attempts; last error: ${error.message}`,
         status: StatusCode.DeadlineExceeded,
         cause: error,
       });
@@ -310,7 +310,7 @@ export function decodeAnswer<Request, Answer>(
     if (!(error instanceof ProtoError)) throw error;
     throw new ClientError({
       code: "client/bad-answer",
-      message: `the answer to ${rpc.path} is not a ${rpc.answer.name}`,
+      message: `the response to ${rpc.path} is not a ${rpc.answer.name}`,
       mayHaveRun: rpc.effect === "write",
       method: rpc.path,
       cause: error,

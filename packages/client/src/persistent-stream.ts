@@ -185,7 +185,7 @@ export class PersistentStream {
   }
 
   #silence(): ClientError {
-    const message = `nothing was answered within ${firstAnswerMs} ms`;
+    const message = `no response within ${firstAnswerMs} ms`;
     return new ClientError({
       code: "etcd/unavailable",
       message,

@@ -45,7 +45,7 @@ function formsOf(answer: DiagnoseResponse): Forms {
   const { findings, members } = answer;
   return {
     simple: (page) => {
-      if (findings.length === 0) page.line(`Nothing is wrong. Members asked: ${members.length}`);
+      if (findings.length === 0) page.line(`No problems found. Members checked: ${members.length}`);
       for (const one of findings)
         page.line(rowOf(one).slice(0, 2).join("  ")).line(`          ${harmless(one.advice)}`);
     },

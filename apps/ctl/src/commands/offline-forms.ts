@@ -23,7 +23,10 @@ snapshots refuse to form a cluster.
 
 The directory must be empty or absent; lost+found may be in it. Nothing is overwritten. After an interruption, run the same command again.`,
   flags: {
-    "bump-revision": { kind: "uint", help: "increase the revision by this amount, so that clients never see a revision twice" },
+    "bump-revision": {
+      kind: "uint",
+      help: "increase the revision by this amount, so that clients never see a revision twice",
+    },
     "data-dir": { kind: "string", help: "data directory to create (default <name>.etcd)" },
     "initial-advertise-peer-urls": {
       kind: "string",
@@ -35,11 +38,21 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
       default: "default=http://localhost:2380",
       help: "initial cluster configuration: name=url,name=url",
     },
-    "initial-cluster-token": { kind: "string", default: "etcd-cluster", help: "token that distinguishes the new cluster from others" },
+    "initial-cluster-token": {
+      kind: "string",
+      default: "etcd-cluster",
+      help: "token that distinguishes the new cluster from others",
+    },
     "initial-memory-map-size": { kind: "uint", help: "ignored; accepted for compatibility with etcd" },
-    "mark-compacted": { kind: "bool", help: "mark the bumped revision as compacted, so that older watches are canceled" },
+    "mark-compacted": {
+      kind: "bool",
+      help: "mark the bumped revision as compacted, so that older watches are canceled",
+    },
     name: { kind: "string", default: "default", help: "name of this member" },
-    "skip-hash-check": { kind: "bool", help: "accept a file without an integrity hash, such as one copied from a data directory" },
+    "skip-hash-check": {
+      kind: "bool",
+      help: "accept a file without an integrity hash, such as one copied from a data directory",
+    },
     "wal-dir": { kind: "string", help: "WAL directory (default <data-dir>/member/wal)" },
   },
 } as const;

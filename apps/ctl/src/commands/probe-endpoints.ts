@@ -38,7 +38,7 @@ export function findingsOf(probes: readonly Probe[]): Finding[] {
   const noLeader = Finding.create({
     severity,
     kind: "no-leader",
-    sentence: `There is no leader at ${leaderless.join(", ")}: nothing can be written there, and password authentication needs a quorum.`,
+    sentence: `There is no leader at ${leaderless.join(", ")}: writes are unavailable there, and password authentication needs a quorum.`,
     advice:
       "Start the missing members again: a majority of the voting members is required. If that is impossible, make sure that none of them is still running behind a network partition. Then stop the survivors, copy their data directories, start one of them once with --force-new-cluster, and add new members with empty data directories.",
   });

@@ -3,8 +3,8 @@ import type { TlsSettings } from "./transport-options.js";
 /** How an endpoint is spoken to. */
 export type SocketOptions = { readonly isTls: boolean; readonly tls: TlsSettings | undefined };
 
-const wantsTls = "does the member want TLS (https://, --cacert)?";
-const wantsCertificate = "does the member want a certificate of this client (--cert, --key)?";
+const wantsTls = "does the member require TLS (https://, --cacert)?";
+const wantsCertificate = "does the member require a client certificate (--cert, --key)?";
 
 /** What to look for when a connection ends before the member has said anything. */
 export function closedTooSoon(options: SocketOptions): string {
@@ -16,8 +16,8 @@ export function closedTooSoon(options: SocketOptions): string {
 /** A failed connection in a sentence that says what to look for. */
 export function explainFailure(error: Error, options: SocketOptions): string {
   const code = "code" in error ? String(error.code) : "";
-  if (code === "ECONNREFUSED") return `${error.message}: nobody listens there`;
-  if (code === "ENOTFOUND") return `${error.message}: the name is not known`;
+  if (code === "ECONNREFUSED") return `${error.message}: nothing is listening at that address`;
+  if (code === "ENOTFOUND") return `${error.message}: the host name cannot be resolved`;
   const { syscall, port } = error as { syscall?: string; port?: number };
   if (code === "EINVAL" && port === undefined) return "connect: the path of the socket is too long";
   // Nothing has reached the member, so TLS cannot be the cause.
@@ -28,7 +28,7 @@ export function explainFailure(error: Error, options: SocketOptions): string {
     return "the member does not speak TLS there: use http://";
   }
   if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code)) {
-    return `${error.message}: name the authority of the member's certificate with --cacert`;
+    return `${error.message}: pass the CA of the member's certificate with --cacert`;
   }
   return code.includes("ALERT") && code.includes("CERTIFICATE")
     ? `${error.message}: ${wantsCertificate}`

@@ -51,7 +51,7 @@ class Http2Transport implements Transport {
           if (failure !== undefined) resolve({ kind: "failed", failure });
           else if (answer !== undefined) resolve({ kind: "answer", message: answer });
           else {
-            const why = "the answer has no message";
+            const why = "the response has no message";
             resolve({ kind: "failed", failure: { status: StatusCode.Internal, message: why, wasSent: true } });
           }
         },
@@ -111,7 +111,7 @@ function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel 
           case "late":
             return `no connection within ${formatGoDuration(lost.afterMs)}`;
           case "silent":
-            return `no sign of life within ${formatGoDuration(lost.afterMs)}`;
+            return `no keepalive response within ${formatGoDuration(lost.afterMs)}`;
         }
       },
     },

@@ -53,7 +53,7 @@ function readAuthorities(path: string, world: World): Uint8Array {
       throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });
     // etcdctl reads every block of PEM, a key for instance, as a certificate, and says no more than this.
     const fields = { file: path, error: error.fault.reason };
-    const entry = { level: "warn", logger: "etcd-client", message: "cannot use the authorities", fields } as const;
+    const entry = { level: "warn", logger: "etcd-client", message: "cannot use the CA bundle", fields } as const;
     world.stderr.write(logLine(world, entry));
     throw new CommandFailure(ExitCode.BadArguments, "x509: malformed tbs certificate", { cause: error });
   }

@@ -8,7 +8,11 @@ export const globalFlags = {
   },
   cacert: { kind: "string", help: "CA bundle for verifying member certificates" },
   cert: { kind: "string", help: "TLS client certificate file; requires --key" },
-  "command-timeout": { kind: "duration", default: 5_000, help: "timeout for short-running commands, including the connection" },
+  "command-timeout": {
+    kind: "duration",
+    default: 5_000,
+    help: "timeout for short-running commands, including the connection",
+  },
   debug: { kind: "bool", help: "print the global options on standard error, as variables" },
   "dial-timeout": { kind: "duration", default: 2_000, help: "timeout for one connection attempt" },
   "discovery-srv": { kind: "string", short: "d", help: "domain to query for SRV records of the endpoints" },

@@ -26,7 +26,7 @@ function faultText(fault: DatadirFault): string {
     case "datadir/not-a-database":
       return `${fault.path} is neither a database nor a snapshot of etcd or Quorate`;
     case "datadir/corrupt":
-      return `${fault.path} is damaged: ${fault.reason}`;
+      return `${fault.path} is corrupt: ${fault.reason}`;
     case "datadir/in-use":
       return `${fault.path} is in use by ${fault.process > 0 ? `process ${fault.process}` : "another process"}: stop that member first`;
     case "datadir/busy":
@@ -49,7 +49,7 @@ function faultText(fault: DatadirFault): string {
     case "datadir/newer":
       return `${fault.path} was written by a later version (${fault.version}) than what this program knows`;
     case "datadir/log-mismatch":
-      return `log and database do not fit together (${fault.path}): ${fault.reason}`;
+      return `log and database are inconsistent (${fault.path}): ${fault.reason}`;
     case "datadir/io":
       return `${fault.path}: ${fault.reason}`;
   }

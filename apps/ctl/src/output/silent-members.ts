@@ -7,7 +7,7 @@ const answerMs = 2_000;
 /** A line for each member that has not told what it knows. */
 export async function silentLines(session: Session, silent: readonly bigint[]): Promise<string> {
   const names = silent.length === 0 ? new Map<bigint, string>() : await readNames(session);
-  return silent.map((id) => `No word of member ${harmless(names.get(id) || id.toString(16))}.\n`).join("");
+  return silent.map((id) => `No response from member ${harmless(names.get(id) || id.toString(16))}.\n`).join("");
 }
 
 /** Asks one member alone: with those that are silent the majority may be gone. Without an answer their ids have to do. */

@@ -39,7 +39,7 @@ export function drawWaterfall({ trace, spans }: TraceResponse): string {
   const labelCells = Math.max(0, ...rows.map(({ label }) => label.length));
   const memberCells = Math.max(0, ...rows.map(({ member }) => member.length));
   const lines = rows.map(({ label, member, span }) => {
-    const time = span.open ? "not over yet" : shownTime(Number(span.durationUs));
+    const time = span.open ? "in progress" : shownTime(Number(span.durationUs));
     return `${label.padEnd(labelCells)}  ${member.padEnd(memberCells)}  ${barOf(span, totalUs)}  ${time}`;
   });
   const summary = harmless(trace?.explanation || `${trace?.method} took ${shownTime(totalUs)}`);

@@ -76,7 +76,7 @@ async function check(argv: readonly string[]): Promise<void> {
   const isLong = argv.some((word) => /^--command-timeout=\d+h/.test(word));
   const run = await runFake(argv, {
     clock: hastyClock(),
-    unanswered: isLong ? undefined : { status: 14, message: "nobody listens there", wasSent: false },
+    unanswered: isLong ? undefined : { status: 14, message: "nothing is listening at that address", wasSent: false },
     readFile: readSmallFile,
     stdin: "\n\n\n",
     passwords: ["pw", "pw"],

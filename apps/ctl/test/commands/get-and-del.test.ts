@@ -124,11 +124,15 @@ describe("refusals", () => {
   });
 
   it("for want of a member come when the time is up, with the reason in the log", async () => {
-    const failure = { status: 14, message: "connect ECONNREFUSED: nobody listens there", wasSent: false };
+    const failure = {
+      status: 14,
+      message: "connect ECONNREFUSED: nothing is listening at that address",
+      wasSent: false,
+    };
     const answers = { "/etcdserverpb.KV/Range": () => failure };
     const run = await runFake(["get", "a", "--command-timeout=200ms"], { answers });
     expect(run).toMatchObject({ exitCode: 1, stderr: "Error: context deadline exceeded\n" });
-    expect(run.log).toMatchObject([{ error: expect.stringContaining("nobody listens there") }]);
+    expect(run.log).toMatchObject([{ error: expect.stringContaining("nothing is listening at that address") }]);
     expect(run.requests.length).toBeGreaterThan(1);
   });
 });

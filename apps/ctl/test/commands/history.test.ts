@@ -62,7 +62,7 @@ describe("restore", () => {
     expect(run.stdout.split("\n")).toEqual([
       "left      c: its lease has ended",
       "restored  a",
-      "left      b: somebody else has changed it meanwhile",
+      "left      b: it was modified concurrently",
       "deleted   e",
       "1 restored, 1 deleted, 2 left as they are",
       "",

@@ -75,8 +75,8 @@ const drawing = [
   `etcdserverpb.KV/Put  one    ${"█".repeat(48)}  800 ms`,
   `  core.replicate     one    ${"█".repeat(48)}  795 ms`,
   `    core.sync        two    ${" ".repeat(24)}${"█".repeat(24)}  400 ms`,
-  `    core.sync        \ufffd[2Jx  ▏${" ".repeat(47)}  not over yet`,
-  "No word of member ff.",
+  `    core.sync        \ufffd[2Jx  ▏${" ".repeat(47)}  in progress`,
+  "No response from member ff.",
   "",
 ].join("\n");
 
@@ -84,7 +84,7 @@ describe("trace", () => {
   it("lists what the members remember, as it was asked", async () => {
     const run = await runFake(["trace", "--failed", "--min-duration=1.5s", "--method=etcdserverpb.KV/Put"], member);
     expect(run.stdout).toBe(
-      `2026-01-01T00:00:00.000Z   800 ms  one  ${id}  ${summary.explanation}\nNo word of member ff.\n`,
+      `2026-01-01T00:00:00.000Z   800 ms  one  ${id}  ${summary.explanation}\nNo response from member ff.\n`,
     );
     expect(TracesRequest.decode(run.requests[0]?.message ?? new Uint8Array())).toMatchObject({
       failed: true,
@@ -107,7 +107,7 @@ describe("trace", () => {
       "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
     };
     for (const words of [["trace"], ["trace", id]]) {
-      expect((await runFake(words, { answers })).stdout).toMatch(/\nNo word of member two\.\n$/);
+      expect((await runFake(words, { answers })).stdout).toMatch(/\nNo response from member two\.\n$/);
     }
   });
 
@@ -146,7 +146,7 @@ describe("diagnose", () => {
       "/quoratepb.Insight/Diagnose": () =>
         DiagnoseResponse.encode({ members: [MemberCondition.create({}), MemberCondition.create({})] }),
     };
-    expect((await runFake(["diagnose"], { answers })).stdout).toBe("Nothing is wrong. Members asked: 2\n");
+    expect((await runFake(["diagnose"], { answers })).stdout).toBe("No problems found. Members checked: 2\n");
   });
 
   const refusal = (status: number, message: string) => ({ status, message, wasSent: true });

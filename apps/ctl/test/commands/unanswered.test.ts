@@ -3,7 +3,11 @@ import { type FakeSettings, runFake } from "../fake-world.js";
 import { hastyClock } from "../hasty-clock.js";
 import { everyCommand } from "./every-command.js";
 
-const nobody = { status: 14, message: "connect ECONNREFUSED 127.0.0.1:2379: nobody listens there", wasSent: false };
+const nobody = {
+  status: 14,
+  message: "connect ECONNREFUSED 127.0.0.1:2379: nothing is listening at that address",
+  wasSent: false,
+};
 /** These ask no member. */
 const alone = new Set(["version", "options", "completion", "help", "snapshot restore", "snapshot status"]);
 const asking = everyCommand().filter(({ name }) => !alone.has(name));
@@ -28,8 +32,8 @@ describe("without an answer", () => {
         expect(run.stderr).toMatch(oneSentence);
         const reason =
           settings.unanswered === "silent"
-            ? "(127.0.0.1:2379 is silent|nothing was answered)"
-            : ".*nobody listens there";
+            ? "(127.0.0.1:2379 is silent|no response within)"
+            : ".*nothing is listening at that address";
         const sentence = `context deadline exceeded|no member has answered within 10s: ${reason}|unhealthy cluster`;
         expect(run.stderr).toMatch(new RegExp(sentence));
         expect(clock.nowMs()).toBeLessThan(30_000);

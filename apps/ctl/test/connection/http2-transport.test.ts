@@ -170,7 +170,10 @@ describe("a member that stops", () => {
       pings: { everyMs: 20, timeoutMs: 20 },
     });
     const failure = await ask(transport);
-    expect(failure).toMatchObject({ status: 14, message: "error reading from server: no sign of life within 20ms" });
+    expect(failure).toMatchObject({
+      status: 14,
+      message: "error reading from server: no keepalive response within 20ms",
+    });
     for (const socket of held) socket.end();
     server.close();
   });
@@ -181,7 +184,7 @@ describe("no connection", () => {
     using transport = open("127.0.0.1:1");
     const failure = await ask(transport);
     expect(failure).toMatchObject({ status: 14, wasSent: false });
-    expect((failure as CallFailure).message).toContain("nobody listens there");
+    expect((failure as CallFailure).message).toContain("nothing is listening at that address");
   });
 
   it("to a server that never speaks HTTP/2", async () => {
@@ -269,10 +272,10 @@ describe("TLS", () => {
   });
 
   const hints: [string, "server" | "mutual" | undefined, string, TransportOptions["tls"], RegExp][] = [
-    ["an authority that is not known", "server", "https", undefined, /name the authority .* with --cacert/],
+    ["an authority that is not known", "server", "https", undefined, /pass the CA .* with --cacert/],
     ["a client certificate that is missing", "mutual", "https", { ca }, /certificate/],
     ["TLS to a member without", undefined, "https", { ca }, /use http:\/\//],
-    ["no TLS to a member with", "server", "http", undefined, /does the member want TLS/],
+    ["no TLS to a member with", "server", "http", undefined, /does the member require TLS/],
   ];
   for (const [what, tls, scheme, settingsOfTls, hint] of hints) {
     it(`says what to do about ${what}, and has sent nothing`, async () => {

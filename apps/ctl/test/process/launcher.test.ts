@@ -226,7 +226,10 @@ describe("a connection from the command line", () => {
     const { code, stdout, stderr } = await shell("exec $CTL --endpoints=127.0.0.1:1 --command-timeout=300ms get a");
     expect([code, stdout.length]).toEqual([1, 0]);
     const [log = "", error] = stderr.split("\n");
-    expect(JSON.parse(log)).toMatchObject({ level: "warn", error: expect.stringContaining("nobody listens there") });
+    expect(JSON.parse(log)).toMatchObject({
+      level: "warn",
+      error: expect.stringContaining("nothing is listening at that address"),
+    });
     expect(error).toBe("Error: context deadline exceeded");
   });
 

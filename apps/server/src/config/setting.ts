@@ -135,7 +135,9 @@ export function words(
   const take = (given: readonly string[]): Parsed<readonly string[]> => {
     const found = given.map((word) => word.trim()).filter((word) => word !== "" || keepsEmpty === true);
     if (found.length > 0 || given.length === 0) return value(found);
-    return isRestriction === true ? invalid("the list names nobody, and would let nobody in") : value(fallback);
+    return isRestriction === true
+      ? invalid("the list has no names and would reject every connection")
+      : value(fallback);
   };
   const parse = (given: string): Parsed<readonly string[]> => take(given.split(","));
   const readList = (json: unknown): Parsed<readonly string[]> | undefined =>

@@ -7,23 +7,23 @@ import type { SettingName, Settings } from "./settings.js";
  * existing set-ups start, and their owner is told why nothing changes.
  */
 const settingsWithoutEffect: Readonly<Partial<Record<SettingName, string>>> = {
-  "backend-batch-limit": "changes go to the database when they have reached a size, not a number",
+  "backend-batch-limit": "the write buffer is flushed by size, not by operation count",
   "backend-bbolt-freelist-type": "the database is SQLite, which keeps its free pages itself",
   "client-cert-file": "this member never connects to a client port of its own",
   "client-key-file": "this member never connects to a client port of its own",
   "max-snapshots": "a member keeps one database and no files of older snapshots",
-  "socket-reuse-address": "every listener may take an address whose last connections still close",
+  "socket-reuse-address": "listeners always set SO_REUSEADDR",
 };
 
 /** Feature gates of the same kind. */
 const gatesWithoutEffect: Readonly<Partial<Record<FeatureGate, string>>> = {
   FastLeaseKeepAlive: "a renewal waits for the log only where it has to",
-  LeaseCheckpoint: "the remaining time of leases is always written down",
-  LeaseCheckpointPersist: "the remaining time of leases is always written down",
-  PriorityRequest: "leases that end do not wait behind requests of clients",
+  LeaseCheckpoint: "the remaining TTL of leases is always checkpointed",
+  LeaseCheckpointPersist: "the remaining TTL of leases is always checkpointed",
+  PriorityRequest: "lease expiry does not wait behind client requests",
   SetMemberLocalAddr: "the system chooses the address from which other members are connected to",
   StopGRPCServiceOnDefrag: "a member goes on serving while it defragments",
-  TxnModeWriteWithSharedBuffer: "it is about a buffer of etcd's own database",
+  TxnModeWriteWithSharedBuffer: "it applies to a buffer of etcd's bbolt backend",
 };
 
 /** One line for each of them that is set. */

@@ -39,7 +39,10 @@ export function collectLoad(metrics: Metrics, member: Member): void {
   };
   const uncommitted = gauge("quorate_uncommitted_entries", "Log entries waiting for a disk sync or a quorum.");
   const unapplied = gauge("quorate_unapplied_entries", "Committed log entries that have not been applied yet.");
-  const headBytes = gauge("quorate_mvcc_head_bytes", "Size of the write buffer: bytes of changes not yet flushed to the database.");
+  const headBytes = gauge(
+    "quorate_mvcc_head_bytes",
+    "Size of the write buffer: bytes of changes not yet flushed to the database.",
+  );
   const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
   const peers = Object.entries(peerGauges).map(([name, [help, read]]) => ({
     family: gauge(name, help, peerLabels),

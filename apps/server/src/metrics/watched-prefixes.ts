@@ -28,7 +28,10 @@ export class WatchedPrefixes {
     }) as Family<GaugeCell>;
     const puts = counter("quorate_prefix_puts_total", "Total number of puts to keys with the prefix.");
     const deletes = counter("quorate_prefix_deletes_total", "Total number of deleted keys with the prefix.");
-    const bytes = counter("quorate_prefix_written_bytes_total", "Total bytes of records written to keys with the prefix.");
+    const bytes = counter(
+      "quorate_prefix_written_bytes_total",
+      "Total bytes of records written to keys with the prefix.",
+    );
     this.#watched = prefixes.map((prefix) => {
       const start = Buffer.from(prefix);
       return {

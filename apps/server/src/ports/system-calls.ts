@@ -54,7 +54,9 @@ function loadKoffi(): typeof import("koffi") {
     // As `require`, since an import would be loaded by everybody or not at once.
     return createRequire(import.meta.url)("koffi") as typeof import("koffi");
   } catch (cause) {
-    throw new Error("the package koffi, by which the system is called, is not there for this machine", { cause });
+    throw new Error("the koffi package, which is needed for system calls, is not available on this platform", {
+      cause,
+    });
   }
 }
 

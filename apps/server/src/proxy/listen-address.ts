@@ -6,7 +6,7 @@ export function readAddress(text: string): { host: string; port: number } {
   const port = Number(digits);
   if (digits === "" || port > 65_535) {
     throw new CannotStart(
-      `cannot listen on ${JSON.stringify(text)}: a host and a port are wanted, as in 127.0.0.1:23790`,
+      `cannot listen on ${JSON.stringify(text)}: expected a host and a port, as in 127.0.0.1:23790`,
     );
   }
   return { host: bracketed ?? (plain === "" ? "::" : plain), port };

@@ -256,7 +256,7 @@ function refuseUnusable(flags: Flags): void {
 function readPagesUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
   const [, scheme, rest = ""] = /^(https?):\/\/([^/?#]+)/i.exec(url) ?? [];
   if (scheme === undefined) {
-    throw new CannotStart(`cannot parse "${url}": a URL is wanted, as in http://127.0.0.1:23791`);
+    throw new CannotStart(`cannot parse "${url}": expected a URL, as in http://127.0.0.1:23791`);
   }
   return { address: readAddress(rest.replace("%25", "%")), isSecure: scheme.toLowerCase() === "https" };
 }

@@ -201,7 +201,7 @@ describe("a diagnosis", () => {
     const [finding, ...others] = await troublesAt(harness, leader);
     expect(others).toEqual([]);
     expect([finding?.kind, finding?.memberIds]).toEqual(["slow-disk", [slow]]);
-    expect(finding?.sentence).toContain(`The disk of member m${slow} is slow: half of its syncs take 300 ms`);
+    expect(finding?.sentence).toContain(`The disk of member m${slow} is slow: median fsync latency is 300 ms`);
   });
 
   it("tells a link that is cut from a member that is away", async () => {
@@ -211,7 +211,7 @@ describe("a diagnosis", () => {
     harness.cluster.network.cut(one, other);
     const [cut, ...others] = await troublesAt(harness, leader);
     expect(others).toEqual([]);
-    expect(cut?.sentence).toBe(`Members m${one} and m${other} cannot reach each other, although both are there.`);
+    expect(cut?.sentence).toBe(`Members m${one} and m${other} cannot reach each other, although both are running.`);
     harness.cluster.network.heal();
     harness.cluster.crash(other, "process");
     const [away] = await troublesAt(harness, leader);

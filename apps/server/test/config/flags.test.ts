@@ -75,7 +75,7 @@ describe("parseFlags", () => {
     [["--v2-deprecation=never"], 'invalid value "never" for flag -v2-deprecation: invalid value "never"'],
     [
       ["--peer-cert-allowed-cn="],
-      'invalid value "" for flag -peer-cert-allowed-cn: the list names nobody, and would let nobody in',
+      'invalid value "" for flag -peer-cert-allowed-cn: the list has no names and would reject every connection',
     ],
     [
       ["--feature-gates=Nope=true"],

@@ -45,7 +45,7 @@ describe("runProgram", () => {
   }
 
   const wrong = ["--listen-addr=1", "--endpoints=ftp://a,b:1,c/d"];
-  const address = 'cannot listen on "1": a host and a port are wanted, as in 127.0.0.1:23790';
+  const address = 'cannot listen on "1": expected a host and a port, as in 127.0.0.1:23790';
   const endpoints = [
     'cannot use the endpoint "ftp://a": the scheme "ftp" is not one of http, https, unix, unixs',
     'cannot use the endpoint "c/d": it has a path',
@@ -71,7 +71,7 @@ describe("runProgram", () => {
       "--max-send-bytes has to be at least 1",
       "--cert-file and --key-file are needed together",
       address,
-      'cannot parse "c": a URL is wanted, as in http://127.0.0.1:23791',
+      'cannot parse "c": expected a URL, as in http://127.0.0.1:23791',
       ...endpoints,
     ];
     const stderr = `Error: ${problems.join("; ")}\n`;

@@ -48,7 +48,7 @@ export async function* readSnapshot(
 
 function checkDigest(found: Uint8Array, expected: Uint8Array): void {
   if (expected.length !== digestBytes) throw damaged(`the digest has ${expected.length} bytes`);
-  if (!found.every((byte, index) => byte === expected[index])) throw damaged("its SHA-256 digest does not fit");
+  if (!found.every((byte, index) => byte === expected[index])) throw damaged("its SHA-256 digest does not match");
 }
 
 function damaged(why: string): ClientError {

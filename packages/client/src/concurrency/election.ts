@@ -112,7 +112,7 @@ export class Election {
     if (answer.succeeded) return;
     throw new ClientError({
       code: "client/not-leader",
-      message: "this lease does not stand for election any more",
+      message: "this lease is no longer a candidate in the election",
     });
   }
 }

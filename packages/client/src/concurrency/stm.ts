@@ -60,7 +60,7 @@ export async function runStm<T>(
     if (answer.succeeded) return result;
     if (lock !== undefined && answer.results[0]?.createRevision !== lock.revision) throw lockLost(lock.key);
   }
-  const message = `others changed what was read, ${runsMax} times in a row`;
+  const message = `the transaction conflicted with concurrent writes ${runsMax} times in a row`;
   throw new ClientError({ code: "client/conflict", message });
 }
 

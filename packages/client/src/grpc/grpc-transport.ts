@@ -216,7 +216,7 @@ function toDeadline(settings: CallSettings): { deadline?: number } {
  */
 function toFailure(error: ServiceError | null, peer: string, target: string): CallFailure {
   const wasSent = peer !== target;
-  if (error === null) return { status: grpcStatus.INTERNAL, message: "the answer has no message", wasSent };
+  if (error === null) return { status: grpcStatus.INTERNAL, message: "the response has no message", wasSent };
   return { status: error.code ?? grpcStatus.UNKNOWN, message: error.details ?? error.message, wasSent };
 }
 

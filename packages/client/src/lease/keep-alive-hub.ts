@@ -155,6 +155,6 @@ function silence(): ClientError {
 }
 
 function badAnswer(cause: unknown): ClientError {
-  const message = "an answer is not a LeaseKeepAliveResponse";
+  const message = "a response is not a LeaseKeepAliveResponse";
   return new ClientError({ code: "client/bad-answer", message, method: streamPaths.leaseKeepAlive, cause });
 }

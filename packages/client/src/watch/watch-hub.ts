@@ -120,7 +120,7 @@ export class WatchHub {
       response = WatchResponse.decode(message);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
-      this.#stream.restart(this.#badAnswer("an answer is not a WatchResponse", error));
+      this.#stream.restart(this.#badAnswer("a response is not a WatchResponse", error));
       return;
     }
     if (response.created) this.#created(response);
@@ -131,7 +131,7 @@ export class WatchHub {
   #created(response: WatchResponse): void {
     const watcher = this.#creating.shift();
     if (watcher === undefined) {
-      this.#stream.restart(this.#badAnswer("a watch was created that nobody asked for"));
+      this.#stream.restart(this.#badAnswer("the server created a watch that was not requested"));
       return;
     }
     if (response.canceled) {

@@ -207,7 +207,7 @@ function eventOf<K, V>(event: Event, codecs: Codecs<K, V>): WatchEvent<K, V> {
 function deadlineError(): ClientError {
   return new ClientError({
     code: "client/deadline",
-    message: "the time of the watch is over",
+    message: "the watch deadline has passed",
     status: StatusCode.DeadlineExceeded,
     method: streamPaths.watch,
   });

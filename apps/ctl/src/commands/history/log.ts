@@ -226,7 +226,7 @@ function formsOf(rows: readonly Row[], { compacted, authors }: Findings): Forms 
         page.line(parts.join("  ").trimEnd());
       }
       if (compacted > 0n)
-        page.line(`Compacted at revision ${compacted}: of what was before, the last changes are left.`);
+        page.line(`Compacted at revision ${compacted}: before it, only the last change of each key remains.`);
     },
     json: () => ({ compact_revision: compacted, changes: rows.map((row) => jsonOf(row, authors.get(row.revision))) }),
     table: () => ({

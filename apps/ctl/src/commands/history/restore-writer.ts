@@ -87,7 +87,7 @@ export class RestoreWriter {
     if (!isDry) report.committed();
     for (const [index, { key, put }] of steps.entries()) {
       if (areDone[index] === true) report.done(key, put === undefined ? "deleted" : "restored");
-      else report.left(key, "somebody else has changed it meanwhile");
+      else report.left(key, "it was modified concurrently");
     }
   }
 

@@ -18,7 +18,11 @@ import { readSubject } from "./subject.js";
 const flags = {
   "dry-run": { kind: "bool", help: "show the changes without applying them" },
   "include-leased": { kind: "bool", help: "also delete, create, attach and detach keys of live leases" },
-  "max-txn-ops": { kind: "int", default: 128n, help: "maximum operations per transaction, as configured on the members" },
+  "max-txn-ops": {
+    kind: "int",
+    default: 128n,
+    help: "maximum operations per transaction, as configured on the members",
+  },
   prefix: { kind: "bool", help: "all keys that begin with <key>" },
   rev: { kind: "string", help: 'the revision to go back to, or a time: "2h ago", 2026-12-18T10:00' },
 } as const satisfies FlagTable;

@@ -18,7 +18,10 @@ export async function newestRevision(
   const newest = (await session.call(rpcs.range, request, { timeoutMs })).header?.revision ?? 0n;
   if (revision === undefined) return newest;
   if (revision > newest) {
-    throw new CommandFailure(ExitCode.Error, `revision ${revision} is yet to come: the newest one is ${newest}`);
+    throw new CommandFailure(
+      ExitCode.Error,
+      `revision ${revision} is a future revision: the current revision is ${newest}`,
+    );
   }
   try {
     await session.client.call(rpcs.range, { ...request, revision }, { timeoutMs });

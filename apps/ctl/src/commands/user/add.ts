@@ -13,7 +13,10 @@ const interactiveFlag = {
 const addFlags = {
   ...interactiveFlag,
   "new-user-password": { kind: "string", help: "the password; the argument is then the whole name" },
-  "no-password": { kind: "bool", help: "create a user who authenticates by certificate only; the argument is the whole name" },
+  "no-password": {
+    kind: "bool",
+    help: "create a user who authenticates by certificate only; the argument is the whole name",
+  },
 } as const satisfies FlagTable;
 
 export const userAdd = defineCommand({

@@ -37,7 +37,7 @@ function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf
   const servedMs = (work.kind === "read" ? work.servedMs : undefined) ?? endMs;
   const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isAlone;
   const what = isLeaderAsked
-    ? "waiting for the leader's word that nothing newer is committed"
+    ? "waiting for the read index from the leader"
     : `waiting for the main thread of member ${nameOf(self)}`;
   return [
     { startMs, endMs: servedMs, what, members: [self], needsLeader: isLeaderAsked },
@@ -51,7 +51,7 @@ function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, name
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
-    return [{ startMs, endMs, what: "waiting for a leader to take it", members: [self] }];
+    return [{ startMs, endMs, what: "waiting for a leader to accept the proposal", members: [self] }];
   }
   const busy = { what: `waiting for the main thread of member ${nameOf(self)}`, members: [self] };
   const replicate = pieceNamed(leader, "core.replicate");
@@ -63,7 +63,7 @@ function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, name
     ...majorityWaits(parts, leader, { propose, replicate }, nameOf),
   ];
   if (committedMs === undefined) {
-    return [...waits, { startMs: propose.startMs, endMs, what: "waiting for a majority", members: [leader.member] }];
+    return [...waits, { startMs: propose.startMs, endMs, what: "waiting for a quorum", members: [leader.member] }];
   }
   if (apply?.endMs === undefined) return waits;
   const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
@@ -74,7 +74,7 @@ function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, name
     { startMs: committedMs, endMs: knownMs, ...between(leader.member, self, nameOf) },
     { startMs: knownMs, endMs: apply.startMs, what: `waiting for earlier entries on member ${name}`, members: [] },
     { startMs: apply.startMs, endMs: appliedMs, what: `applying it on member ${name}`, members: [] },
-    { startMs: appliedMs, endMs: apply.endMs, what: `handing its events to watchers on member ${name}`, members: [] },
+    { startMs: appliedMs, endMs: apply.endMs, what: `delivering watch events on member ${name}`, members: [] },
     { startMs: apply.endMs, endMs, ...busy },
   ];
 }
@@ -95,7 +95,7 @@ function majorityWaits(
   const sync = pieceNamed(last, "core.sync");
   if (replicate === undefined || last === leader) return [{ ...periodOf(propose), ...syncOn(leader.member) }];
   if (last === undefined || sync === undefined) {
-    return [{ ...periodOf(replicate), what: "waiting for a majority", members: [leader.member] }];
+    return [{ ...periodOf(replicate), what: "waiting for a quorum", members: [leader.member] }];
   }
   const [whole, synced] = [periodOf(replicate), periodOf(sync)];
   const way = between(leader.member, last.member, nameOf);
@@ -107,7 +107,7 @@ function majorityWaits(
 }
 
 function between(one: MemberId, other: MemberId, nameOf: NameOf): Cause {
-  return { what: `on the way between members ${nameOf(one)} and ${nameOf(other)}`, members: [one, other] };
+  return { what: `in transit between members ${nameOf(one)} and ${nameOf(other)}`, members: [one, other] };
 }
 
 /** A piece that has not ended has no length. */

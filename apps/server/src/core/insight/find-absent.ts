@@ -11,14 +11,14 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
   const [asked] = members;
   const leader = members.find((member) => member.leader && member !== asked);
   if (!isLost && asked !== undefined && leader !== undefined) {
-    const sentence = `Member ${asked.memberName} has no leader, although member ${leader.memberName} leads: it serves only serializable reads.`;
+    const sentence = `Member ${asked.memberName} has no leader, although member ${leader.memberName} is the leader: it serves only serializable reads.`;
     const advice = "Send requests to another member. If this persists, check the link between the two and their logs.";
     return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [asked.memberId] })];
   }
-  const sentence = "There is no leader: nothing can be written, and only serializable reads are answered.";
+  const sentence = "There is no leader: writes are unavailable, and only serializable reads are served.";
   const advice = isLost
     ? recoveryAdvice(members)
-    : "Wait for the election. If it does not end, look at the links between the members and at their logs.";
+    : "Wait for the election. If no leader is elected, check the network between the members and their logs.";
   return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [] })];
 }
 
@@ -43,14 +43,14 @@ export function findSilent(members: Members): Finding[] {
   // Removing a member is a write, so it takes a quorum.
   const ifLost = isQuorumLost(members)
     ? "It cannot be removed until the cluster has a quorum again."
-    : "If it is lost for good, remove it and add a new one.";
+    : "If it is permanently lost, remove it and add a new one.";
   return members
     .filter((member) => isAway(member, members))
     .map((member) => {
       const sentence = isConnected(members[0], member)
         ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded.`
-        : `Member ${member.memberName} is away: no other member can reach it.`;
-      const advice = `Start it again, or look at its machine and its network. ${ifLost}`;
+        : `Member ${member.memberName} is unreachable from all other members.`;
+      const advice = `Restart it, or check its host and network. ${ifLost}`;
       const words = { severity: Severity.WARNING, kind: "member-away", sentence, advice, about: [member.memberId] };
       return finding(words, { member: member.memberName });
     });

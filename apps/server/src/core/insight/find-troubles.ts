@@ -51,21 +51,21 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   const name = members.find(({ memberId }) => memberId === memberID)?.memberName ?? memberID.toString(16);
   const about = memberID === 0n ? [] : [memberID];
   if (alarm === AlarmType.NOSPACE) {
-    const sentence = `The store is full: member ${name} has raised the alarm NOSPACE, and nothing can be written.`;
+    const sentence = `The database quota is exceeded: member ${name} has raised the NOSPACE alarm, and writes are rejected.`;
     const advice =
-      "Delete what is not needed, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members.";
+      "Delete unneeded keys, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members.";
     return [finding({ severity: Severity.CRITICAL, kind: "quota-reached", sentence, advice, about }, { member: name })];
   }
   if (alarm !== AlarmType.CORRUPT) return [];
   const who =
     memberID === 0n
-      ? "Members have different data, and no majority agrees"
-      : `Member ${name} has other data than the rest`;
+      ? "The members' data is inconsistent, and no majority agrees"
+      : `The data of member ${name} is inconsistent with the other members`;
   const advice =
     memberID === 0n
       ? "Stop writing, take a snapshot of each member, and compare them before one is restored."
-      : `Remove member ${name}, delete its data, and add it again: it gets a good copy. Then run: alarm disarm.`;
-  const sentence = `${who}: the alarm CORRUPT stops all writes.`;
+      : `Remove member ${name}, delete its data, and add it again: it receives a consistent copy. Then run: alarm disarm.`;
+  const sentence = `${who}: the CORRUPT alarm blocks all writes.`;
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }
 
@@ -83,13 +83,13 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   const { syncMedianUs, syncMaxUs, databaseBytes, quotaBytes } = member;
   const syncs = { syncMedianUs, syncMaxUs };
   if (syncMedianUs >= slowSyncUs) {
-    const sentence = `The disk of member ${name} is slow: half of its syncs take ${shown(syncMedianUs)} or longer, the longest took ${shown(syncMaxUs)}.`;
-    const advice = "Give the log a disk of its own (--wal-dir), a faster one, or find out what else writes to it.";
+    const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
+    const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
     tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
   } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs) {
     // A sync during which the whole process was stalled says nothing about the disk.
-    const sentence = `The disk of member ${name} has hung: one sync took ${shown(syncMaxUs)}, while most take ${shown(syncMedianUs)}.`;
-    tell(Severity.NOTE, "slow-disk", [sentence, "Find out what else writes to that disk."], syncs);
+    const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
+    tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
   }
   if (member.diskWaitUs >= stuckSyncUs) {
     const { diskWaitUs } = member;
@@ -98,31 +98,31 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     tell(Severity.CRITICAL, "disk-stalled", [sentence, advice], { diskWaitUs });
   }
   if (member.diskFull) {
-    const sentence = `The disk of member ${name} is full: it refuses what adds data.`;
-    tell(Severity.CRITICAL, "disk-full", [sentence, "Make room on it; the member goes on by itself."], {});
+    const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
+    tell(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
   }
   if (quotaBytes > 0n && Number(databaseBytes) >= Number(quotaBytes) * quotaShare) {
     const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));
-    const sentence = `The store of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
-    const advice = "Compact the history and defragment, delete what is not needed, or raise --quota-backend-bytes.";
+    const sentence = `The database of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
+    const advice = "Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes.";
     tell(Severity.WARNING, "near-quota", [sentence, advice], { databaseBytes, quotaBytes });
   }
   if (member.pendingEvents >= pendingEventsMax) {
     const { slowWatchers, pendingEvents } = member;
-    const sentence = `${slowWatchers} watchers of member ${name} cannot keep up: ${pendingEvents} events wait for them.`;
-    const advice = "Their clients read too slowly. Have them watch fewer keys, or do their work beside the stream.";
+    const sentence = `${slowWatchers} watchers of member ${name} cannot keep up: ${pendingEvents} events are pending.`;
+    const advice = "Their clients read too slowly. Watch fewer keys, or process events asynchronously.";
     tell(Severity.NOTE, "slow-watcher", [sentence, advice], { slowWatchers, pendingEvents });
   }
   if (member.busyMaxUs >= busyUsMax) {
-    const sentence = `Member ${name} stood still for ${shown(member.busyMaxUs)}: its requests had to wait.`;
-    const advice = "Give its machine more processor time, or ask for fewer keys at once.";
+    const sentence = `Member ${name} was stalled for ${shown(member.busyMaxUs)}, which delayed its requests.`;
+    const advice = "Give it more CPU time, or read fewer keys per request.";
     tell(Severity.WARNING, "busy-member", [sentence, advice], { busyMaxUs: member.busyMaxUs });
   }
   const newest = Math.max(...members.map(({ committedIndex }) => Number(committedIndex)));
   const behind = newest - Number(member.appliedIndex);
   if (behind >= behindMax) {
     const sentence = `Member ${name} is ${behind} entries behind.`;
-    const advice = "It catches up by itself if its disk and its link are fast enough; look at them if it does not.";
+    const advice = "If the replication lag does not shrink, check the member's disk and network latency.";
     tell(Severity.WARNING, "member-behind", [sentence, advice], { behind });
   }
   return found;
@@ -160,19 +160,19 @@ function judgeLink(
     );
   if (!peer.connected) {
     if (isAway(at, members)) return [];
-    const sentence = `Members ${one} and ${other} cannot reach each other, although both are there.`;
-    return [make("cut-link", sentence, "Look at the network and the firewalls between their peer URLs.")];
+    const sentence = `Members ${one} and ${other} cannot reach each other, although both are running.`;
+    return [make("cut-link", sentence, "Check the network and the firewalls between their peer URLs.")];
   }
   const found: Finding[] = [];
   if (Number(roundTripUs) >= heartbeatMs * 1000) {
-    const sentence = `The link between members ${one} and ${other} is slow: a round trip takes ${shown(roundTripUs)}.`;
-    const advice = "Look at the network. If it cannot be faster, raise --heartbeat-interval and --election-timeout.";
+    const sentence = `The link between members ${one} and ${other} is slow: the round-trip time is ${shown(roundTripUs)}.`;
+    const advice = "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout.";
     found.push(make("slow-link", sentence, advice));
   }
   const apart = clockDifferenceUs < 0n ? -clockDifferenceUs : clockDifferenceUs;
   if (apart >= clockDifferenceUsMax) {
     const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
-    found.push(make("clocks-apart", sentence, "Have both machines set their clocks by NTP."));
+    found.push(make("clocks-apart", sentence, "Synchronize both clocks with NTP."));
   }
   return found;
 }
@@ -181,8 +181,8 @@ function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   const better = findBetterLeader(members);
   if (better === undefined) return [];
   const [leader, best] = better;
-  const sentence = `The leader, member ${leader.memberName}, has a slow disk: a sync takes it ${shown(leader.syncMedianUs)}, and member ${best.memberName} ${shown(best.syncMedianUs)}.`;
-  const advice = `Let member ${best.memberName} lead: move-leader ${best.memberId.toString(16)}`;
+  const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
+  const advice = `Transfer leadership to member ${best.memberName}: move-leader ${best.memberId.toString(16)}`;
   const about = [leader.memberId, best.memberId];
   const facts = { leader: leader.memberName, better: best.memberName, betterId: best.memberId.toString(16) };
   return [finding({ severity: Severity.WARNING, kind: "leader-should-move", sentence, advice, about }, facts)];
@@ -198,7 +198,7 @@ function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
     severity: Severity.NOTE,
     kind: "slow-request",
     sentence: `${explanation}.${more}`,
-    advice: `See where its time went: trace ${id}`,
+    advice: `Show its spans: trace ${id}`,
     about: [memberId],
   };
   return [finding(words, { id })];

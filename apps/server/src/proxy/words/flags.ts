@@ -41,7 +41,10 @@ export const grpcProxyFlags = {
   "max-send-bytes": int("maximum size of a request to a member, in bytes", 1_572_864),
   "max-recv-bytes": int("maximum size of a response from a member, in bytes", 2_147_483_647),
   "grpc-keepalive-min-time": duration("minimum interval between a client's keepalive pings", 5_000),
-  "grpc-keepalive-interval": duration("idle time before a keepalive ping is sent to a client; 0 disables pings", 7_200_000),
+  "grpc-keepalive-interval": duration(
+    "idle time before a keepalive ping is sent to a client; 0 disables pings",
+    7_200_000,
+  ),
   "grpc-keepalive-timeout": duration("time to wait for the response to a keepalive ping", 20_000),
   cert: string("TLS client certificate presented to members"),
   key: string("private key for --cert"),
@@ -56,7 +59,9 @@ export const grpcProxyFlags = {
   "self-signed-cert-validity": uint("validity of generated certificates, in years", 1),
   "tls-min-version": string("minimum TLS version for client connections", "TLS1.2"),
   "tls-max-version": string("maximum TLS version for client connections; empty selects the newest"),
-  "experimental-serializable-ordering": bool("ensure that serializable reads never return an older revision than an earlier response"),
+  "experimental-serializable-ordering": bool(
+    "ensure that serializable reads never return an older revision than an earlier response",
+  ),
   "experimental-leasing-prefix": string("not supported: key prefix of etcd's leasing cache"),
   "experimental-enable-grpc-logging": bool("log every gRPC request"),
   debug: bool("enable debug logging"),

@@ -31,29 +31,32 @@ describe("a diagnosis", () => {
 
   const cases: readonly (readonly [string, Evidence])[] = [
     [
-      "The disk of member two is slow: half of its syncs take 60 ms or longer, the longest took 1.25 s.",
+      "The disk of member two is slow: median fsync latency is 60 ms, the maximum 1.25 s.",
       buildEvidence({ two: { syncMedianUs: 60_000n, syncMaxUs: 1_250_000n } }),
     ],
     [
-      "The disk of member two has hung: one sync took 3 s, while most take 0.9 ms.",
+      "The disk of member two had a latency spike: one fsync took 3 s, while the median is 0.9 ms.",
       buildEvidence({ two: { syncMaxUs: 3_000_000n } }),
     ],
     [
       "The disk of member two is stalled: the member has been waiting for it for 4 s.",
       buildEvidence({ two: { diskWaitUs: 4_000_000n } }),
     ],
-    ["The disk of member three is full: it refuses what adds data.", buildEvidence({ three: { diskFull: true } })],
     [
-      "The store of member one is near its quota: 90 % of 2048 MiB are used.",
+      "The disk of member three is full: it rejects writes that add data.",
+      buildEvidence({ three: { diskFull: true } }),
+    ],
+    [
+      "The database of member one is near its quota: 90 % of 2048 MiB are used.",
       buildEvidence({ one: { databaseBytes: 1_932_735_300n } }),
     ],
     [
-      "3 watchers of member one cannot keep up: 5000 events wait for them.",
+      "3 watchers of member one cannot keep up: 5000 events are pending.",
       buildEvidence({ one: { slowWatchers: 3n, pendingEvents: 5000n } }),
     ],
-    ["Member two stood still for 2 s: its requests had to wait.", buildEvidence({ two: { busyMaxUs: 2_000_000n } })],
+    ["Member two was stalled for 2 s, which delayed its requests.", buildEvidence({ two: { busyMaxUs: 2_000_000n } })],
     [
-      "The link between members one and two is slow: a round trip takes 250 ms.",
+      "The link between members one and two is slow: the round-trip time is 250 ms.",
       buildEvidence({ two: { peers: link(1n, { roundTripUs: 250_000n }) } }),
     ],
     [
@@ -61,7 +64,7 @@ describe("a diagnosis", () => {
       buildEvidence({ three: { peers: link(1n, { clockDifferenceUs: -4_200_000n }) } }),
     ],
     [
-      "Member two has other data than the rest: the alarm CORRUPT stops all writes.",
+      "The data of member two is inconsistent with the other members: the CORRUPT alarm blocks all writes.",
       buildEvidence({}, { alarms: [{ memberID: 2n, alarm: AlarmType.CORRUPT }] }),
     ],
     [
@@ -94,8 +97,8 @@ describe("a diagnosis", () => {
     const evidence = buildEvidence({ one: lonely, two: away, three: away }, { hasLeader: false });
     expect(findTroubles(evidence).map(({ kind, advice }) => [kind, advice.slice(0, 41)])).toEqual([
       ["no-leader", "Start members two and three again: a majo"],
-      ["member-away", "Start it again, or look at its machine an"],
-      ["member-away", "Start it again, or look at its machine an"],
+      ["member-away", "Restart it, or check its host and network"],
+      ["member-away", "Restart it, or check its host and network"],
     ]);
   });
 
@@ -122,7 +125,7 @@ describe("a diagnosis", () => {
   it("does not say that the cluster has no leader when only the asked member has none", () => {
     const evidence = buildEvidence({ one: { leader: false }, two: { leader: true } }, { hasLeader: false });
     expect(sentencesOf(evidence)).toEqual([
-      "Member one has no leader, although member two leads: it serves only serializable reads.",
+      "Member one has no leader, although member two is the leader: it serves only serializable reads.",
     ]);
   });
 

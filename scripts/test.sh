@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1 QUORATE_TESTS="${1:-quick}"
 case $QUORATE_TESTS in
-  quick) steps="test:scripts tidy unused check:scripts check:exports check test:packages" ;;
+  quick) steps="test:scripts tidy unused check:scripts check:exports docs:check check test:packages" ;;
   long) steps="test:packages" ;;
   *) echo "usage: npm test, or npm run test:long" >&2; exit 2 ;;
 esac

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { memberBinary } from "@quorate/tests-compat";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page, Route } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
 import { base64, Cluster } from "../src/cluster.js";
@@ -95,7 +95,12 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await page.getByRole("button", { name: "Edit" }).click();
     const field = page.getByLabel("Value", { exact: true });
     await field.fill('{"image":"shop:mine"}');
-    await cluster.put("app/config/web", '{"image":"shop:theirs"}');
+    // The other write lands while the save is in flight. Any earlier, its watch event could disable Save before the click.
+    const overtake = async (route: Route): Promise<void> => {
+      await cluster.put("app/config/web", '{"image":"shop:theirs"}');
+      await route.continue();
+    };
+    await page.route("**/v3/kv/txn", overtake, { times: 1 });
     await page.getByRole("button", { name: "Save" }).click();
     await see("Another client has modified this key.");
     expect(await page.locator(".diff del").textContent()).toContain("shop:theirs");

@@ -58,6 +58,20 @@ export const testEdges = {
  * A file that is named here stands on a floor of its own.
  */
 export const floors = {
+  "packages/mvcc/src": [
+    "", // the files at the top
+    "jobs",
+    "watch",
+    "mirror",
+    "offline",
+    "read",
+    "cache",
+    "head",
+    "body",
+    "mvcc.ts",
+    "mvcc-error.ts",
+    "record",
+  ],
   "apps/server/src": [
     "main.ts",
     "index.ts",

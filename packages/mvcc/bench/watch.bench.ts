@@ -1,8 +1,8 @@
 import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
 import { test } from "vitest";
-import { bytesFromLatin1, type KeyRange } from "../src/key-range.js";
+import { bytesFromLatin1, type KeyRange } from "../src/record/key-range.js";
 import type { Change, Committed } from "../src/mvcc.js";
-import { encodeRecord } from "../src/record.js";
+import { encodeRecord } from "../src/record/record.js";
 import { WatchHub } from "../src/watch/watch-hub.js";
 import type { WatchBatch, Watcher, WatchSink, WatchSource } from "../src/watch/watch-types.js";
 

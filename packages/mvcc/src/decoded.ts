@@ -2,7 +2,7 @@
 // without copying. Bytes returned from here are copies, so callers may keep and change them.
 import { assert, type Revision } from "@quorate/common";
 import type { Change, KeyMeta, Mvcc, RangeQuery, RangeResult } from "./mvcc.js";
-import { parseRecord } from "./record.js";
+import { parseRecord } from "./record/record.js";
 import { kvTag, prevKvTag, typeTag } from "./watch/event-list.js";
 import type { WatchBatch } from "./watch/watch-types.js";
 

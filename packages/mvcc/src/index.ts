@@ -1,4 +1,3 @@
-export type { CopyProgram, CopyRequest } from "./body/copy.js";
 export { lowerThreadPriority } from "./body/thread-priority.js";
 export {
   type DecodedEvent,
@@ -10,9 +9,9 @@ export {
   readKey,
   readRange,
 } from "./decoded.js";
-export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./inspect-database.js";
-export { type KeyRange, keyRangeFromWire } from "./key-range.js";
-export { arrangeRecords, recordsNeeded } from "./range.js";
+export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
+export { type KeyRange, keyRangeFromWire } from "./record/key-range.js";
+export { arrangeRecords, recordsNeeded } from "./read/range.js";
 export { type BuiltState, DatabaseBuilder } from "./offline/database-builder.js";
 export { DatabaseReader } from "./offline/database-reader.js";
 export { changeBuckets, findDamage } from "./offline/edit-database.js";
@@ -22,12 +21,16 @@ export type {
   Backup,
   Change,
   Committed,
+  CopyProgram,
+  CopyRequest,
   DeleteResult,
   EntryId,
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
   KeyMeta,
+  MirrorPlace,
+  MirrorState,
   Mvcc,
   MvccOptions,
   MvccPorts,
@@ -43,7 +46,6 @@ export type {
 } from "./mvcc.js";
 export { isDamage } from "./body/failures.js";
 export { Mirror } from "./mirror/mirror.js";
-export type { MirrorPlace, MirrorState } from "./mirror/news.js";
 export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
 export { openMvcc } from "./open-mvcc.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";

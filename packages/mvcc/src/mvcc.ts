@@ -1,7 +1,5 @@
 import type { Clock, LeaseId, LogIndex, Logger, Meter, Revision, SpanContext, Term, Tracer } from "@quorate/common";
-import type { CopyProgram } from "./body/copy.js";
-import type { KeyRange } from "./key-range.js";
-import type { MirrorPlace, MirrorState } from "./mirror/news.js";
+import type { KeyRange } from "./record/key-range.js";
 
 /** How the store is opened. Sizes are bytes. */
 export type MvccOptions = Readonly<{
@@ -310,3 +308,27 @@ export interface Mvcc {
   /** Flushes, syncs and closes. What needs the file afterwards is refused with "mvcc/closed". */
   close(): Promise<void>;
 }
+
+/** One change of a side table. `value` undefined: removed. */
+export type BucketChange = Readonly<{ bucket: string; key: string; value: Uint8Array | undefined }>;
+
+/** Where a store lies that is to be mirrored. Plain data, for other threads. */
+export type MirrorPlace = Readonly<{ path: string; guard: SharedArrayBuffer }>;
+
+/** Up to where a mirror knows its store. `file` is -1 before it has opened one. */
+export type MirrorState = Readonly<{
+  /** Which of the files that the store has had in its life. */
+  file: number;
+  /** The last change that it has found in the file. */
+  flushedSeq: number;
+  lastSeq: number;
+}>;
+
+/**
+ * What makes a copy, in whatever form: `write` copies in the calling thread, and `thread` is a
+ * module that does the same in a thread of its own, with the request as its `workerData`.
+ */
+export type CopyProgram = Readonly<{ thread: URL; write(request: CopyRequest): void }>;
+
+/** Where from and where to a database is copied. `to` is an empty file. */
+export type CopyRequest = Readonly<{ from: string; to: string }>;

@@ -1,7 +1,7 @@
 import { withDefaultPorts } from "@quorate/common";
-import { Backups } from "./backup.js";
+import { Backups } from "./jobs/backup.js";
 import { failureFault } from "./body/failures.js";
-import { BlockFile, blockFileBytesMax } from "./block-file.js";
+import { BlockFile, blockFileBytesMax } from "./cache/block-file.js";
 import type { Body } from "./body/jobs.js";
 import { LocalBody } from "./body/local-body.js";
 import { BodyReader } from "./body/reader.js";
@@ -12,7 +12,7 @@ import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { ReplaceableStore } from "./replaceable-store.js";
 import { Store } from "./store.js";
-import { MvccTelemetry } from "./telemetry.js";
+import { MvccTelemetry } from "./jobs/telemetry.js";
 
 const mebibyte = 1024 * 1024;
 

@@ -1,18 +1,19 @@
 import { assert, type Revision, type SpanContext } from "@quorate/common";
-import type { CopyProgram } from "./body/copy.js";
 import { holdFiles } from "./body/files.js";
 import type { Body } from "./body/jobs.js";
-import { inspectDatabase, replaceDatabase } from "./inspect-database.js";
-import type { KeyRange } from "./key-range.js";
+import { inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
+import type { KeyRange } from "./record/key-range.js";
 import { FileGuard } from "./mirror/file-guard.js";
-import type { MirrorPlace, MirrorState } from "./mirror/news.js";
 import type {
   Attachment,
   Backup,
+  CopyProgram,
   EntryId,
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  MirrorPlace,
+  MirrorState,
   Mvcc,
   RangeCursor,
   RangeQuery,

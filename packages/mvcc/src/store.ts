@@ -1,33 +1,33 @@
 import { assert, ByteSlab, type LogIndex, type Revision, type SpanContext, type Term } from "@quorate/common";
-import type { Backups } from "./backup.js";
-import type { CopyProgram } from "./body/copy.js";
+import type { Backups } from "./jobs/backup.js";
 import { Fences } from "./body/fences.js";
-import { BlockCache } from "./block-cache.js";
-import type { BlockFile } from "./block-file.js";
-import { BlockGathering } from "./block-gathering.js";
+import { BlockCache } from "./cache/block-cache.js";
+import type { BlockFile } from "./cache/block-file.js";
+import { BlockGathering } from "./jobs/block-gathering.js";
 import { type Consequence, failureFault } from "./body/failures.js";
 import { isRemoval } from "./body/file-identity.js";
 import type { Body, BodyJob, BodyResult, BodySize } from "./body/jobs.js";
 import type { BodyReader } from "./body/reader.js";
-import { BodyView } from "./body-view.js";
-import { Buckets } from "./buckets.js";
-import { Compactions } from "./compaction.js";
-import { Flusher, type FlushSettings } from "./flusher.js";
+import { BodyView } from "./read/body-view.js";
+import { Buckets } from "./head/buckets.js";
+import { Compactions } from "./jobs/compaction.js";
+import { Flusher, type FlushSettings } from "./jobs/flusher.js";
 import { NewsDesk } from "./mirror/news-desk.js";
-import type { MirrorState } from "./mirror/news.js";
-import { HashLock } from "./hash-lock.js";
-import { Hashes } from "./hashes.js";
-import { Head } from "./head.js";
-import type { HeadLayer, LayerState } from "./head-layer.js";
-import { readHistory } from "./history.js";
-import { type KeyRange, latin1FromBytes } from "./key-range.js";
+import { HashLock } from "./jobs/hash-lock.js";
+import { Hashes } from "./jobs/hashes.js";
+import { Head } from "./head/head.js";
+import type { HeadLayer, LayerState } from "./head/head-layer.js";
+import { readHistory } from "./read/history.js";
+import { type KeyRange, latin1FromBytes } from "./record/key-range.js";
 import type {
   Attachment,
   Backup,
+  CopyProgram,
   EntryId,
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  MirrorState,
   Mvcc,
   MvccPorts,
   RangeCursor,
@@ -38,16 +38,16 @@ import type {
   WriteTransaction,
 } from "./mvcc.js";
 import { isPassing, MvccError } from "./mvcc-error.js";
-import { Pins } from "./pins.js";
-import { checkReadable, type ReadBounds, readRange } from "./range.js";
-import { Cursor } from "./range-cursor.js";
-import { ReadView } from "./read-view.js";
-import { RecentKeys } from "./recent-keys.js";
-import { RecordMemory } from "./record-memory.js";
-import { Scheduler } from "./scheduler.js";
-import type { TransactionSpan } from "./request-spans.js";
-import type { MvccTelemetry } from "./telemetry.js";
-import { VacuumTask } from "./vacuum-task.js";
+import { Pins } from "./jobs/pins.js";
+import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
+import { Cursor } from "./read/range-cursor.js";
+import { ReadView } from "./read/read-view.js";
+import { RecentKeys } from "./cache/recent-keys.js";
+import { RecordMemory } from "./record/record-memory.js";
+import { Scheduler } from "./jobs/scheduler.js";
+import type { TransactionSpan } from "./jobs/request-spans.js";
+import type { MvccTelemetry } from "./jobs/telemetry.js";
+import { VacuumTask } from "./jobs/vacuum-task.js";
 import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write-transaction.js";
 
 /** What the store is put together from. */

@@ -1,11 +1,12 @@
 import { assert, type ByteSlab, type LeaseId, type Revision } from "@quorate/common";
-import type { Head } from "./head.js";
-import { type BucketChange, HeadVersion, type PreviousRecords } from "./head-layer.js";
-import type { KeyRange } from "./key-range.js";
-import type { RecentKeys } from "./recent-keys.js";
-import type { RecordMemory } from "./record-memory.js";
-import { runHeadBytes, writeRunHead } from "./run.js";
+import type { Head } from "./head/head.js";
+import { HeadVersion, type PreviousRecords } from "./head/head-layer.js";
+import type { KeyRange } from "./record/key-range.js";
+import type { RecentKeys } from "./cache/recent-keys.js";
+import type { RecordMemory } from "./record/record-memory.js";
+import { runHeadBytes, writeRunHead } from "./record/run.js";
 import type {
+  BucketChange,
   Change,
   Committed,
   DeleteResult,
@@ -17,9 +18,9 @@ import type {
   WriteTransaction,
 } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
-import { checkReadable, type ReadBounds, readRange } from "./range.js";
-import type { ReadView } from "./read-view.js";
-import { type LongRecord, mayStay } from "./long-record.js";
+import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
+import type { ReadView } from "./read/read-view.js";
+import { type LongRecord, mayStay } from "./record/long-record.js";
 import {
   encodeLongRecord,
   type FoundKey,
@@ -30,7 +31,7 @@ import {
   recordValue,
   writeKey,
   writeRecord,
-} from "./record.js";
+} from "./record/record.js";
 
 /** What a transaction works on: the store's insides. */
 export interface TransactionHost extends PreviousRecords {

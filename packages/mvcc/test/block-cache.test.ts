@@ -1,11 +1,11 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import { Block } from "../src/block.js";
-import { BlockCache } from "../src/block-cache.js";
+import { Block } from "../src/record/block.js";
+import { BlockCache } from "../src/cache/block-cache.js";
 import { Fences } from "../src/body/fences.js";
 import type { BodyReader } from "../src/body/reader.js";
-import type { TextSpan } from "../src/key-range.js";
-import { encodeRecord, keyLatin1Of } from "../src/record.js";
+import type { TextSpan } from "../src/record/key-range.js";
+import { encodeRecord, keyLatin1Of } from "../src/record/record.js";
 import { bytes } from "./support/open.js";
 
 const slab = new ByteSlab();

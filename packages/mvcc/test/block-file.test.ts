@@ -2,13 +2,13 @@ import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ByteSlab, type Revision, silentMeter } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
-import { Block } from "../src/block.js";
-import { BlockCache } from "../src/block-cache.js";
-import { BlockFile, type Slot } from "../src/block-file.js";
+import { Block } from "../src/record/block.js";
+import { BlockCache } from "../src/cache/block-cache.js";
+import { BlockFile, type Slot } from "../src/cache/block-file.js";
 import { Fences } from "../src/body/fences.js";
 import type { BodyReader } from "../src/body/reader.js";
-import type { TextSpan } from "../src/key-range.js";
-import { encodeRecord, keyLatin1Of, recordValue } from "../src/record.js";
+import type { TextSpan } from "../src/record/key-range.js";
+import { encodeRecord, keyLatin1Of, recordValue } from "../src/record/record.js";
 import {
   buildPorts,
   bytes,

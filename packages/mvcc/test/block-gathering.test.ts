@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Block } from "../src/block.js";
-import type { BlockCache } from "../src/block-cache.js";
-import { BlockGathering } from "../src/block-gathering.js";
-import { keyLatin1Of } from "../src/record.js";
+import type { Block } from "../src/record/block.js";
+import type { BlockCache } from "../src/cache/block-cache.js";
+import { BlockGathering } from "../src/jobs/block-gathering.js";
+import { keyLatin1Of } from "../src/record/record.js";
 import { ManualClock } from "./support/open.js";
 
 const size = { pageBytes: 4096, pages: 1, freePages: 0, walBytes: 0, historyRows: 0 };

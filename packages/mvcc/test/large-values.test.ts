@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import type { Mvcc } from "../src/index.js";
 import { Model } from "./model/model.js";
 import { bytes, mustOpen, nextEntry, removeScratch } from "./support/open.js";
-import { valueBytesOf } from "../src/record.js";
+import { valueBytesOf } from "../src/record/record.js";
 import { compact, everything, oneKey, put, remove, revision } from "./support/write.js";
 
 afterEach(() => {

@@ -1,8 +1,8 @@
 import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
-import { mayStay } from "../src/long-record.js";
-import { encodeLongRecord, encodeRecord, valueBytesOf } from "../src/record.js";
-import { encodeRun, PackedChanges, RunMemory } from "../src/run.js";
+import { mayStay } from "../src/record/long-record.js";
+import { encodeLongRecord, encodeRecord, valueBytesOf } from "../src/record/record.js";
+import { encodeRun, PackedChanges, RunMemory } from "../src/record/run.js";
 import { bytes, mustOpen, nextEntry, removeScratch } from "./support/open.js";
 import { oneKey, put } from "./support/write.js";
 

@@ -1,13 +1,13 @@
 import type { LeaseId, Revision } from "@quorate/common";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { HeadLayer, HeadVersion } from "../src/head-layer.js";
-import { latin1FromBytes } from "../src/key-range.js";
-import { keyHashOf } from "../src/key-hash.js";
-import { RecentKeys } from "../src/recent-keys.js";
-import { RecordMemory } from "../src/record-memory.js";
-import { recordBytesOf, writeRecord } from "../src/record.js";
-import { RunMemory } from "../src/run.js";
+import { HeadLayer, HeadVersion } from "../src/head/head-layer.js";
+import { latin1FromBytes } from "../src/record/key-range.js";
+import { keyHashOf } from "../src/cache/key-hash.js";
+import { RecentKeys } from "../src/cache/recent-keys.js";
+import { RecordMemory } from "../src/record/record-memory.js";
+import { recordBytesOf, writeRecord } from "../src/record/record.js";
+import { RunMemory } from "../src/record/run.js";
 import { bytes } from "./support/open.js";
 
 const layer = new HeadLayer(

@@ -1,7 +1,7 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import { encodeRecord } from "../src/record.js";
-import { encodeRun, PackedChanges, type RunChange, RunMemory } from "../src/run.js";
+import { encodeRecord } from "../src/record/record.js";
+import { encodeRun, PackedChanges, type RunChange, RunMemory } from "../src/record/run.js";
 import { bytes } from "./support/open.js";
 
 const changeOf = (key: string, valueBytes: number): RunChange => {

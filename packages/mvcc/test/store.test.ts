@@ -10,7 +10,7 @@ import {
   type MvccError,
   type RangeQuery,
 } from "../src/index.js";
-import { parseRecord } from "../src/record.js";
+import { parseRecord } from "../src/record/record.js";
 import { buildPorts, bytes, ManualClock, mustOpen, nextEntry, realClock, removeScratch, text } from "./support/open.js";
 
 afterEach(removeScratch);

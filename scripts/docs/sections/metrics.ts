@@ -1,7 +1,7 @@
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
 import { WatchedPrefixes } from "../../../apps/server/dist/metrics/watched-prefixes.js";
-import { MvccTelemetry } from "../../../packages/mvcc/dist/telemetry.js";
+import { MvccTelemetry } from "../../../packages/mvcc/dist/jobs/telemetry.js";
 import { createMeter, createMetrics } from "../../../packages/telemetry/dist/index.js";
 import { GrpcServices } from "../../../packages/transport/dist/index.js";
 import { LimitLog } from "../../../packages/transport/dist/limit-log.js";
@@ -14,7 +14,7 @@ type Metric = Readonly<{ type: string; help: string; labels: readonly string[] }
 
 /** The source files that define metrics through a `Meter`. `registeredMetrics` runs each but the last. */
 const definingFiles = [
-  "packages/mvcc/src/telemetry.ts",
+  "packages/mvcc/src/jobs/telemetry.ts",
   "packages/transport/src/limit-log.ts",
   "packages/transport/src/peers/peer-metrics.ts",
   "packages/wal/src/instruments.ts",

@@ -1,4 +1,4 @@
-import { latin1FromBytes } from "../key-range.js";
+import { latin1FromBytes } from "../record/key-range.js";
 import type { BodyOpened, BodyState } from "./jobs.js";
 import type { Connection } from "./schema.js";
 

@@ -1,6 +1,6 @@
 import type { Statement } from "better-sqlite3";
-import { keyEndOf, keyStartOf, parseRecord } from "../record.js";
-import type { PackedChanges } from "../run.js";
+import { keyEndOf, keyStartOf, parseRecord } from "../record/record.js";
+import type { PackedChanges } from "../record/run.js";
 import { BulkInsert } from "./bulk-insert.js";
 import type { FenceKeeper } from "./fence-keeper.js";
 import { type Connection, rowKind } from "./schema.js";

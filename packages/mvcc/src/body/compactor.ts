@@ -1,5 +1,5 @@
 import type { Statement } from "better-sqlite3";
-import { keyOf } from "../record.js";
+import { keyOf } from "../record/record.js";
 import { type Connection, givenLimit, rowKind } from "./schema.js";
 import { type HistoryEnd, seqOfRevision } from "./seq-search.js";
 

@@ -1,5 +1,6 @@
+import type { CopyProgram, CopyRequest } from "../mvcc.js";
 import { Worker } from "node:worker_threads";
-import { type CopyProgram, type CopyRequest, copyDatabase } from "./copy.js";
+import { copyDatabase } from "./copy.js";
 
 const workerUrl = new URL(
   import.meta.url.endsWith(".ts") ? "../../dist/body/copy-worker.js" : "./copy-worker.js",

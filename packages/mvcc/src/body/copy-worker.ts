@@ -1,5 +1,6 @@
+import type { CopyRequest } from "../mvcc.js";
 import { workerData } from "node:worker_threads";
-import { type CopyRequest, copyDatabase } from "./copy.js";
+import { copyDatabase } from "./copy.js";
 import { lowerThreadPriority } from "./thread-priority.js";
 
 // A thread for one backup: the store thread goes on writing. What it throws reaches its starter as an error.

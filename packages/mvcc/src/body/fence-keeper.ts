@@ -1,5 +1,5 @@
 import type { Statement } from "better-sqlite3";
-import { bytesFromLatin1, latin1FromBytes, latin1FromSlice } from "../key-range.js";
+import { bytesFromLatin1, latin1FromBytes, latin1FromSlice } from "../record/key-range.js";
 import { type FenceEdits, type FenceSplice, Fences, fenceKeys, fenceKeysMax, fenceKeysMin } from "./fences.js";
 import { readFences } from "./body-state.js";
 import type { Connection } from "./schema.js";

@@ -1,5 +1,5 @@
-import type { Block } from "../block.js";
-import type { TextSpan } from "../key-range.js";
+import type { Block } from "../record/block.js";
+import type { TextSpan } from "../record/key-range.js";
 import { fenceKeysMax } from "./fences.js";
 import type { GatheredBlock } from "./jobs.js";
 import { BodyReader } from "./reader.js";

@@ -1,8 +1,8 @@
 import { crc32c } from "@node-rs/crc32";
 import type { Statement } from "better-sqlite3";
 import type { HashRequest } from "./jobs.js";
-import { splitRecords } from "../block.js";
-import { isBlank } from "../record.js";
+import { splitRecords } from "../record/block.js";
+import { isBlank } from "../record/record.js";
 import { isStandIn, join, joinedRecord } from "./large-records.js";
 import { type Connection, givenLimit, rowKind } from "./schema.js";
 import { seqOfRevision } from "./seq-search.js";

@@ -1,5 +1,5 @@
-import type { BucketChange } from "../head-layer.js";
-import type { TextSpan } from "../key-range.js";
+import type { BucketChange } from "../mvcc.js";
+import type { TextSpan } from "../record/key-range.js";
 import type { FenceEdits } from "./fences.js";
 
 /** Numbers kept in table `meta`. 0 stands for "none yet" of the two compaction numbers (no compaction is at 0 with rows). */

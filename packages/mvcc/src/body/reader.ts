@@ -1,9 +1,9 @@
 import type { Statement } from "better-sqlite3";
 import { assert, type Clock, type LeaseId, type Revision, type Timer } from "@quorate/common";
-import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, type TextSpan } from "../key-range.js";
+import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, type TextSpan } from "../record/key-range.js";
 import type { Attachment } from "../mvcc.js";
-import { Block, splitRecords } from "../block.js";
-import { isBlank, keyLatin1Of } from "../record.js";
+import { Block, splitRecords } from "../record/block.js";
+import { isBlank, keyLatin1Of } from "../record/record.js";
 import { stateNames } from "./body-state.js";
 import { isStandIn, join, joinedRecord, joinedRecordBytesMax, seqOfStandIn } from "./large-records.js";
 import { type Connection, givenLimit, rowKind } from "./schema.js";

@@ -1,8 +1,8 @@
+import type { BucketChange } from "../mvcc.js";
 import { assert } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
-import type { BucketChange } from "../head-layer.js";
-import { bytesFromLatin1 } from "../key-range.js";
-import { PackedChanges } from "../run.js";
+import { bytesFromLatin1 } from "../record/key-range.js";
+import { PackedChanges } from "../record/run.js";
 import { readBuckets, readState, stateNames } from "./body-state.js";
 import { ChangeWriter } from "./change-writer.js";
 import { FenceKeeper } from "./fence-keeper.js";

@@ -1,8 +1,8 @@
 import { assert, type Clock } from "@quorate/common";
-import type { RangeQuery, RangeResult } from "../mvcc.js";
+import type { MirrorPlace, MirrorState, RangeQuery, RangeResult } from "../mvcc.js";
 import { FileGuard } from "./file-guard.js";
 import { MirroredFile } from "./mirrored-file.js";
-import { type MirrorPlace, type MirrorState, readNews } from "./news.js";
+import { readNews } from "./news.js";
 
 /**
  * A store as another thread of its process sees it: the same file, and what the store has told of its memory. It is read like the store itself, which

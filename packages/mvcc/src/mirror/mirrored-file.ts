@@ -1,20 +1,20 @@
 import type { Clock, LogIndex, Revision, Term } from "@quorate/common";
 import { threadId } from "node:worker_threads";
-import { BlockCache } from "../block-cache.js";
-import { BlockFile, blockFileBytesMax } from "../block-file.js";
+import { BlockCache } from "../cache/block-cache.js";
+import { BlockFile, blockFileBytesMax } from "../cache/block-file.js";
 import { readFences, readState } from "../body/body-state.js";
 import { Fences } from "../body/fences.js";
 import { BodyReader } from "../body/reader.js";
 import { openForReading } from "../body/schema.js";
-import { BodyView } from "../body-view.js";
-import { Head } from "../head.js";
-import { HeadVersion } from "../head-layer.js";
+import { BodyView } from "../read/body-view.js";
+import { Head } from "../head/head.js";
+import { HeadVersion } from "../head/head-layer.js";
 import type { RangeQuery, RangeResult } from "../mvcc.js";
-import { checkReadable, type ReadBounds, readRange, recordsNeeded } from "../range.js";
-import { ReadView } from "../read-view.js";
-import { RecentKeys } from "../recent-keys.js";
-import { parseRecord } from "../record.js";
-import { PackedChanges } from "../run.js";
+import { checkReadable, type ReadBounds, readRange, recordsNeeded } from "../read/range.js";
+import { ReadView } from "../read/read-view.js";
+import { RecentKeys } from "../cache/recent-keys.js";
+import { parseRecord } from "../record/record.js";
+import { PackedChanges } from "../record/run.js";
 import type { FlushNews, StoreNews } from "./news.js";
 
 /** A block is read by the thread that wants it: after some reads in part, since the next ones would each take a hundredth of that. */

@@ -1,7 +1,8 @@
+import type { MirrorState } from "../mvcc.js";
 import type { Revision } from "@quorate/common";
-import type { Head } from "../head.js";
-import { encodeRun, RunMemory } from "../run.js";
-import { encodeNews, type FlushNews, type MirrorState } from "./news.js";
+import type { Head } from "../head/head.js";
+import { encodeRun, RunMemory } from "../record/run.js";
+import { encodeNews, type FlushNews } from "./news.js";
 
 /** Flushes that are remembered. Whoever has missed more opens the file anew. */
 const flushesMax = 16;

@@ -2,18 +2,6 @@ import { deserialize, serialize } from "node:v8";
 import type { Revision } from "@quorate/common";
 import type { FenceEdits } from "../body/fences.js";
 
-/** Where a store lies that is to be mirrored. Plain data, for other threads. */
-export type MirrorPlace = Readonly<{ path: string; guard: SharedArrayBuffer }>;
-
-/** Up to where a mirror knows its store. `file` is -1 before it has opened one. */
-export type MirrorState = Readonly<{
-  /** Which of the files that the store has had in its life. */
-  file: number;
-  /** The last change that it has found in the file. */
-  flushedSeq: number;
-  lastSeq: number;
-}>;
-
 /** A flush that a mirror has to follow. */
 export type FlushNews = Readonly<{ fromSeq: number; lastSeq: number; revision: number; fenceEdits: FenceEdits }>;
 

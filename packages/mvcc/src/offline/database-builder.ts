@@ -3,11 +3,10 @@ import type { Statement } from "better-sqlite3";
 import { BodyWriter } from "../body/writer.js";
 import { syncFile } from "../body/files.js";
 import { type Connection, openForBuilding } from "../body/schema.js";
-import type { BucketChange } from "../head-layer.js";
-import type { EntryId } from "../mvcc.js";
+import type { BucketChange, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
-import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record.js";
-import { encodeRun, type RunChange, RunMemory } from "../run.js";
+import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
+import { encodeRun, type RunChange, RunMemory } from "../record/run.js";
 import type { StoredRecord } from "./stored-record.js";
 
 /** Records that are sorted and written together: the more, the fewer pages are visited twice. */

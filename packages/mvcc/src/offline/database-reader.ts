@@ -1,8 +1,8 @@
 import type { Revision } from "@quorate/common";
 import { readState } from "../body/body-state.js";
 import { type Connection, openForReading, openWhole, rowKind, withOpenFaults } from "../body/schema.js";
-import { type DatabaseFacts, factsOf } from "../inspect-database.js";
-import { isBlank } from "../record.js";
+import { type DatabaseFacts, factsOf } from "./inspect-database.js";
+import { isBlank } from "../record/record.js";
 import type { StoredRecord } from "./stored-record.js";
 
 const cacheBytes = 8 * 1024 * 1024;

@@ -1,4 +1,4 @@
-import type { BucketChange } from "../head-layer.js";
+import type { BucketChange } from "../mvcc.js";
 import { readState } from "../body/body-state.js";
 import { openForWriting, openWhole } from "../body/schema.js";
 import { BodyWriter } from "../body/writer.js";

@@ -1,6 +1,6 @@
 import { type Revision, varintLength, writeVarint } from "@quorate/common";
 import type { Change } from "../mvcc.js";
-import { keyEndOf } from "../record.js";
+import { keyEndOf } from "../record/record.js";
 import type { WatchBatch } from "./watch-types.js";
 
 // Tags of etcdserverpb.WatchResponse.events (11) and of mvccpb.Event.

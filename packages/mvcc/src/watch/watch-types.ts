@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import type { KeyRange } from "../key-range.js";
+import type { KeyRange } from "../record/key-range.js";
 import type { Mvcc } from "../mvcc.js";
 
 /** What the hub reads of the store. */

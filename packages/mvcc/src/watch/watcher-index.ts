@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
-import type { KeyRange } from "../key-range.js";
-import { latin1FromBytes } from "../key-range.js";
+import type { KeyRange } from "../record/key-range.js";
+import { latin1FromBytes } from "../record/key-range.js";
 import { type Interval, IntervalTree } from "./interval-tree.js";
 
 /** Something that watches a range. Owned by one index while it is in it. */

@@ -2,7 +2,7 @@ import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { Fences, fenceKeysMax } from "../../src/body/fences.js";
 import { type Mvcc, openMvcc } from "../../src/index.js";
-import { keyLatin1Of } from "../../src/record.js";
+import { keyLatin1Of } from "../../src/record/record.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory } from "../support/open.js";
 import { everything, put, remove, revision } from "../support/write.js";
 

@@ -1,6 +1,6 @@
 import type { LeaseId, Revision } from "@quorate/common";
 import type { Change, KeyRange, RangeQuery } from "../../src/index.js";
-import { parseRecord } from "../../src/record.js";
+import { parseRecord } from "../../src/record/record.js";
 import type { ModelQuery, ModelRecord, ModelSpan } from "../model/model.js";
 import { bytes, text } from "./open.js";
 

@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
-import type { KeyRange } from "../../src/key-range.js";
-import { bytesFromLatin1 } from "../../src/key-range.js";
+import type { KeyRange } from "../../src/record/key-range.js";
+import { bytesFromLatin1 } from "../../src/record/key-range.js";
 import type { Watcher, WatchBatch, WatchRequest, WatchSink } from "../../src/watch/watch-types.js";
 
 /** One event as a client sees it. */

@@ -1,8 +1,8 @@
 import { assert, ByteSlab, type LeaseId, type Revision } from "@quorate/common";
-import { bytesFromLatin1, latin1FromBytes } from "../../src/key-range.js";
+import { bytesFromLatin1, latin1FromBytes } from "../../src/record/key-range.js";
 import type { Change, Committed, HistoryBatch, HistoryLimits } from "../../src/mvcc.js";
 import { MvccError } from "../../src/mvcc-error.js";
-import { encodeDeletion, encodeRecord } from "../../src/record.js";
+import { encodeDeletion, encodeRecord } from "../../src/record/record.js";
 import type { WatchSource } from "../../src/watch/watch-types.js";
 
 /** One write: a value, or undefined to delete. */

@@ -1,8 +1,8 @@
 import type { Revision } from "@quorate/common";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { KeyRange } from "../../src/key-range.js";
-import { spanHas, textSpanOf } from "../../src/key-range.js";
+import type { KeyRange } from "../../src/record/key-range.js";
+import { spanHas, textSpanOf } from "../../src/record/key-range.js";
 import type { Change } from "../../src/mvcc.js";
 import type { Watcher, WatchBatch, WatchRequest } from "../../src/watch/watch-types.js";
 import { WatchHub } from "../../src/watch/watch-hub.js";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import type { Revision } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { bytesFromLatin1 } from "../../src/key-range.js";
+import { bytesFromLatin1 } from "../../src/record/key-range.js";
 import type { Committed, Mvcc } from "../../src/mvcc.js";
 import { WatchHub } from "../../src/watch/watch-hub.js";
 import { mustOpen, nextEntry, removeScratch, scratchDirectory } from "../support/open.js";

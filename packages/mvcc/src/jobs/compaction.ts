@@ -1,8 +1,8 @@
 import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
-import type { BodyJob, BodyResult, BodySize } from "./body/jobs.js";
+import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
-import type { CompactionRequest } from "./head-layer.js";
-import type { MvccPorts } from "./mvcc.js";
+import type { CompactionRequest } from "../head/head-layer.js";
+import type { MvccPorts } from "../mvcc.js";
 import type { Pins } from "./pins.js";
 import type { BackgroundTask, Scheduler } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";

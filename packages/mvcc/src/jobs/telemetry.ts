@@ -1,6 +1,6 @@
 import { SpanStatusCode } from "@opentelemetry/api";
 import type { Meter, Span, SpanContext, Tracer } from "@quorate/common";
-import type { BodyJob, BodyResult, BodySize } from "./body/jobs.js";
+import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
 import { RequestSpans } from "./request-spans.js";
 
 /** The background spans of this package: one for each job of the store thread. */

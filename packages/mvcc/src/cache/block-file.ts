@@ -1,8 +1,8 @@
 import { ByteSlab, type Clock, type Timer } from "@quorate/common";
-import { Block } from "./block.js";
+import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
-import { keyLatin1Of } from "./record.js";
-import { lookForRoom, ScratchFile } from "./body/files.js";
+import { keyLatin1Of } from "../record/record.js";
+import { lookForRoom, ScratchFile } from "../body/files.js";
 
 /** What blocks take on the disk at most. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;

@@ -1,9 +1,9 @@
 import { ByteSlab, type Revision } from "@quorate/common";
-import type { BodyKey } from "./body/reader.js";
+import type { BodyKey } from "../body/reader.js";
 import type { BodyView } from "./body-view.js";
-import type { Head } from "./head.js";
-import type { HeadVersion } from "./head-layer.js";
-import type { RecentKeys } from "./recent-keys.js";
+import type { Head } from "../head/head.js";
+import type { HeadVersion } from "../head/head-layer.js";
+import type { RecentKeys } from "../cache/recent-keys.js";
 import {
   bytesFromLatin1,
   isEmptySpan,
@@ -12,8 +12,8 @@ import {
   spanHas,
   type TextSpan,
   textSpanOf,
-} from "./key-range.js";
-import { encodeRecord, type FoundKey, keyLatin1Of } from "./record.js";
+} from "../record/key-range.js";
+import { encodeRecord, type FoundKey, keyLatin1Of } from "../record/record.js";
 
 const noValue = new Uint8Array(0);
 

@@ -1,10 +1,10 @@
 import type { LogIndex, Revision, Term } from "@quorate/common";
-import { readBuckets, readState } from "./body/body-state.js";
-import { replaceFile } from "./body/files.js";
-import { type Connection, openWhole } from "./body/schema.js";
-import { Buckets } from "./buckets.js";
-import type { EntryId } from "./mvcc.js";
-import { MvccError } from "./mvcc-error.js";
+import { readBuckets, readState } from "../body/body-state.js";
+import { replaceFile } from "../body/files.js";
+import { type Connection, openWhole } from "../body/schema.js";
+import { Buckets } from "../head/buckets.js";
+import type { EntryId } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
 
 /** What a database file holds, as far as it can be told without reading its keys. */
 export type DatabaseFacts = Readonly<{

@@ -1,7 +1,7 @@
 import { type Attributes, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import type { Span, SpanContext, Tracer } from "@quorate/common";
-import type { Committed, EntryId, Mvcc, RangeCursor, RangeQuery, RangeResult } from "./mvcc.js";
-import { MvccError } from "./mvcc-error.js";
+import type { Committed, EntryId, Mvcc, RangeCursor, RangeQuery, RangeResult } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
 
 /** The span of an open write transaction. */
 export interface TransactionSpan {

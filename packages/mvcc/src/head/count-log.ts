@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import { spanHas, type TextSpan } from "./key-range.js";
+import { spanHas, type TextSpan } from "../record/key-range.js";
 
 /** Entries remembered at most; the older half goes when there are more. About 100 bytes each. */
 const entriesMax = 65_536;

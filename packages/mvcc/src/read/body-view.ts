@@ -1,13 +1,13 @@
 import { assert, giveAway, type Revision } from "@quorate/common";
-import type { BlockCache } from "./block-cache.js";
-import type { Fences } from "./body/fences.js";
-import type { BodyKey, BodyReader } from "./body/reader.js";
-import { seqOfRevision } from "./body/seq-search.js";
-import type { CountLog } from "./count-log.js";
-import { isStandIn, seqOfStandIn } from "./body/large-records.js";
-import { bytesFromLatin1, latin1FromBytes, spanHas, type TextSpan } from "./key-range.js";
-import { LentRecords } from "./lent-records.js";
-import { type FoundKey, keyLatin1Of, keyOf, modRevisionOf } from "./record.js";
+import type { BlockCache } from "../cache/block-cache.js";
+import type { Fences } from "../body/fences.js";
+import type { BodyKey, BodyReader } from "../body/reader.js";
+import { seqOfRevision } from "../body/seq-search.js";
+import type { CountLog } from "../head/count-log.js";
+import { isStandIn, seqOfStandIn } from "../body/large-records.js";
+import { bytesFromLatin1, latin1FromBytes, spanHas, type TextSpan } from "../record/key-range.js";
+import { LentRecords } from "../cache/lent-records.js";
+import { type FoundKey, keyLatin1Of, keyOf, modRevisionOf } from "../record/record.js";
 
 /** Bytes meant to be read from the body in one piece: a few milliseconds. */
 const pieceBytes = 2 * 1024 * 1024;

@@ -1,5 +1,5 @@
 import type { Span } from "@quorate/common";
-import type { BodyJob, BodyResult, HashRequest } from "./body/jobs.js";
+import type { BodyJob, BodyResult, HashRequest } from "../body/jobs.js";
 import { hashRowsPerSlice } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
 import type { BackgroundTask } from "./scheduler.js";

@@ -1,6 +1,5 @@
 import type { Clock } from "@quorate/common";
-import type { CopyProgram } from "./body/copy.js";
-import { CopyThread, ownCopy } from "./body/copy-thread.js";
+import { CopyThread, ownCopy } from "../body/copy-thread.js";
 import {
   backupPath,
   createEmptyAside,
@@ -9,11 +8,11 @@ import {
   PieceFile,
   removeAside,
   removeFile,
-} from "./body/files.js";
-import { failureFault } from "./body/failures.js";
-import { MvccError } from "./mvcc-error.js";
-import { type DatabaseFacts, inspectDatabase } from "./inspect-database.js";
-import type { Backup, EntryId, StoreCopy } from "./mvcc.js";
+} from "../body/files.js";
+import { failureFault } from "../body/failures.js";
+import { MvccError } from "../mvcc-error.js";
+import { type DatabaseFacts, inspectDatabase } from "../offline/inspect-database.js";
+import type { Backup, CopyProgram, EntryId, StoreCopy } from "../mvcc.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /**

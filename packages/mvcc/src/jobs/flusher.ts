@@ -1,9 +1,9 @@
 import { assert, type Clock, type LogIndex, type Term, type Timer } from "@quorate/common";
-import type { BodyJob, BodyResult, BodySize, BodyState } from "./body/jobs.js";
+import type { BodyJob, BodyResult, BodySize, BodyState } from "../body/jobs.js";
 import type { Work } from "./scheduler.js";
-import type { Head } from "./head.js";
-import type { HeadLayer } from "./head-layer.js";
-import type { EntryId } from "./mvcc.js";
+import type { Head } from "../head/head.js";
+import type { HeadLayer } from "../head/head-layer.js";
+import type { EntryId } from "../mvcc.js";
 import { PeriodicCheckpoint } from "./periodic-checkpoint.js";
 import type { MvccTelemetry } from "./telemetry.js";
 

@@ -1,8 +1,8 @@
 import { ByteSlab, compareBytes, type Revision } from "@quorate/common";
-import { MvccError } from "./mvcc-error.js";
-import type { RangeQuery, RangeResult, RangeSort } from "./mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import type { RangeQuery, RangeResult, RangeSort } from "../mvcc.js";
 import type { ReadView } from "./read-view.js";
-import { keyOf, type ParsedRecord, parseRecord, recordValue, withoutValue } from "./record.js";
+import { keyOf, type ParsedRecord, parseRecord, recordValue, withoutValue } from "../record/record.js";
 
 /** The revisions of the store that a read is judged by. */
 export type ReadBounds = Readonly<{ current: Revision; compacted: Revision | undefined }>;

@@ -1,8 +1,8 @@
 import type { LeaseId, Revision } from "@quorate/common";
-import type { HeadVersion } from "./head-layer.js";
+import type { HeadVersion } from "../head/head-layer.js";
 import { keyHashOf } from "./key-hash.js";
 import { RecentRecords } from "./recent-records.js";
-import type { FoundKey } from "./record.js";
+import type { FoundKey } from "../record/record.js";
 
 /** A record with a buffer of its own is not kept: a few of them would push out thousands. */
 const recordBytesMax = 8192;

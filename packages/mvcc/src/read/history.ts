@@ -1,13 +1,13 @@
 import { ByteSlab, type Revision } from "@quorate/common";
-import type { BodyReader, HistoryRow } from "./body/reader.js";
-import type { Head } from "./head.js";
-import type { PreviousRecords } from "./head-layer.js";
-import { spanHas, textSpanOf } from "./key-range.js";
-import type { Change, HistoryBatch, HistoryLimits } from "./mvcc.js";
-import { MvccError } from "./mvcc-error.js";
+import type { BodyReader, HistoryRow } from "../body/reader.js";
+import type { Head } from "../head/head.js";
+import type { PreviousRecords } from "../head/head-layer.js";
+import { spanHas, textSpanOf } from "../record/key-range.js";
+import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "./range.js";
 import type { ReadView } from "./read-view.js";
-import { encodeDeletion, isBlank, keyLatin1Of, keyOf, valueBytesOf } from "./record.js";
+import { encodeDeletion, isBlank, keyLatin1Of, keyOf, valueBytesOf } from "../record/record.js";
 
 /** Rows of the body's history read at a time. */
 const pieceRows = 256;

@@ -2,8 +2,8 @@ import { assert, type Revision } from "@quorate/common";
 import { CountLog } from "./count-log.js";
 import { HeadLayer, type HeadKey, type HeadVersion, type LayerState, type PreviousRecords } from "./head-layer.js";
 import type { KeyWalk } from "./key-order.js";
-import type { TextSpan } from "./key-range.js";
-import { RunMemory } from "./run.js";
+import type { TextSpan } from "../record/key-range.js";
+import { RunMemory } from "../record/run.js";
 
 /** A layer that grows past this is sealed, so that no single run, sort or flush gets long. */
 const layerBytesMax = 8 * 1024 * 1024;

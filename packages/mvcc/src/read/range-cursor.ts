@@ -1,8 +1,8 @@
 import { assert, type Revision } from "@quorate/common";
-import { type KeyRange, latin1FromBytes, bytesFromLatin1 } from "./key-range.js";
-import type { RangeChunk, RangeCursor } from "./mvcc.js";
+import { type KeyRange, latin1FromBytes, bytesFromLatin1 } from "../record/key-range.js";
+import type { RangeChunk, RangeCursor } from "../mvcc.js";
 import type { ReadView } from "./read-view.js";
-import { keyLatin1Of } from "./record.js";
+import { keyLatin1Of } from "../record/record.js";
 
 /** Bytes that are read at once at least: each read has to find its place, and to order what is not in the file yet. */
 const readBytesMin = 524_288;

@@ -1,5 +1,5 @@
-import type { BucketChange } from "./head-layer.js";
-import { bytesFromLatin1 } from "./key-range.js";
+import type { BucketChange } from "../mvcc.js";
+import { bytesFromLatin1 } from "../record/key-range.js";
 
 /** The side tables: small, wholly in memory, by latin1 key. */
 export class Buckets {

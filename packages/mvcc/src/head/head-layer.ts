@@ -1,9 +1,9 @@
 import { assert, ByteSlab, type LeaseId, type Revision, type SpanContext } from "@quorate/common";
-import type { Change, EntryId } from "./mvcc.js";
-import { latin1FromSlice, type TextSpan } from "./key-range.js";
-import type { LongRecord } from "./long-record.js";
-import { encodeDeletion, keyEndOf, keyStartOf, valueBytesOf } from "./record.js";
-import { encodeRun, type RunChange, type RunMemory } from "./run.js";
+import type { BucketChange, Change, EntryId } from "../mvcc.js";
+import { latin1FromSlice, type TextSpan } from "../record/key-range.js";
+import type { LongRecord } from "../record/long-record.js";
+import { encodeDeletion, keyEndOf, keyStartOf, valueBytesOf } from "../record/record.js";
+import { encodeRun, type RunChange, type RunMemory } from "../record/run.js";
 import { KeyOrder, type KeyWalk, type OrderedKey } from "./key-order.js";
 
 /** Finds the record a change replaced. The store itself, as changes see it. */
@@ -127,9 +127,6 @@ export class HeadKey implements OrderedKey {
     this.key = key;
   }
 }
-
-/** One change of a side table. `value` undefined: removed. */
-export type BucketChange = Readonly<{ bucket: string; key: string; value: Uint8Array | undefined }>;
 
 /** A compaction that was applied: to which revision, which one came before, and whether it takes a hash of what it finds. */
 export type CompactionRequest = Readonly<{ to: Revision; previous: Revision | undefined; takesHash: boolean }>;

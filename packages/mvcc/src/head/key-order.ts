@@ -1,4 +1,4 @@
-import { isEmptySpan, type TextSpan } from "./key-range.js";
+import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 
 /** What is ordered: something with a key. */
 export interface OrderedKey {

@@ -1,6 +1,6 @@
-import type { Block } from "./block.js";
+import type { Block } from "../record/block.js";
 import { keyHashOf } from "./key-hash.js";
-import { keyEndOf, keyStartOf } from "./record.js";
+import { keyEndOf, keyStartOf } from "../record/record.js";
 
 /** Where each record of a block begins, and a hash of its key: finds one without the block. Eight bytes a key. */
 export class KeyIndex {

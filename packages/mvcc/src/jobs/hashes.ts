@@ -1,14 +1,14 @@
 import { crc32c } from "@node-rs/crc32";
 import type { Revision } from "@quorate/common";
-import { emptyHash } from "./body/hasher.js";
-import type { HashRequest } from "./body/jobs.js";
-import type { Buckets } from "./buckets.js";
+import { emptyHash } from "../body/hasher.js";
+import type { HashRequest } from "../body/jobs.js";
+import type { Buckets } from "../head/buckets.js";
 import type { Compactions } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
 import { HashTask } from "./hash-task.js";
-import type { HashKvResult } from "./mvcc.js";
+import type { HashKvResult } from "../mvcc.js";
 import type { Pins } from "./pins.js";
-import { checkReadable, type ReadBounds } from "./range.js";
+import { checkReadable, type ReadBounds } from "../read/range.js";
 import type { Scheduler } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 

@@ -1,5 +1,5 @@
 import type { Span } from "@quorate/common";
-import type { BodyJob, BodyResult } from "./body/jobs.js";
+import type { BodyJob, BodyResult } from "../body/jobs.js";
 import type { BackgroundTask } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 

@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/common";
-import { type Consequence, consequences, failureKindOf } from "./body/failures.js";
-import type { Body, BodyJob, BodyResult } from "./body/jobs.js";
-import type { MvccError } from "./mvcc-error.js";
+import { type Consequence, consequences, failureKindOf } from "../body/failures.js";
+import type { Body, BodyJob, BodyResult } from "../body/jobs.js";
+import type { MvccError } from "../mvcc-error.js";
 
 /** Work that goes on in slices beside the flushes: a compaction, a hash, a backup. */
 export interface BackgroundTask {

@@ -1,7 +1,7 @@
-import { Block } from "./block.js";
-import type { BlockCache } from "./block-cache.js";
-import type { BodyJob, BodyResult } from "./body/jobs.js";
-import type { TextSpan } from "./key-range.js";
+import { Block } from "../record/block.js";
+import type { BlockCache } from "../cache/block-cache.js";
+import type { BodyJob, BodyResult } from "../body/jobs.js";
+import type { TextSpan } from "../record/key-range.js";
 import type { BackgroundTask } from "./scheduler.js";
 
 /** Fences gathered in one slice: some ten milliseconds. */

@@ -77,6 +77,7 @@ export const floors = {
     "index.ts",
     "embed",
     "compose.ts",
+    "etcd-peers",
     "proxy",
     "proxy/pages",
     "proxy/calls",

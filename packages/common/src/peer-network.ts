@@ -47,6 +47,8 @@ export type PeerStatus = Readonly<{
   roundTripMs: number | undefined;
   /** Its wall clock minus ours, half a round trip taken into account. */
   clockDifferenceMs: number | undefined;
+  /** During a migration: the release of a peer that ran etcd when it was last reached. */
+  etcdVersion?: string | undefined;
 }>;
 
 /** Decides from the origin of their data which members may exchange messages. */

@@ -1,0 +1,73 @@
+import type { Clock, Logger, MemberId, PeerReceiver, Random, SnapshotSource } from "@quorate/common";
+import type { RaftpbMessage } from "@quorate/proto";
+import type { Config } from "../config/config.js";
+import type { Member } from "../member/member.js";
+
+/** The program that a peer runs. */
+export type PeerKind = "etcd" | "quorate";
+
+/** A request to the peer port, with its whole body, which a GET may have too. */
+export type RouteRequest = Readonly<{
+  method: string;
+  path: string;
+  headers: Headers;
+  body: Uint8Array;
+  /** Aborts when the caller has gone. */
+  signal: AbortSignal;
+}>;
+
+export type Route = (request: RouteRequest) => Promise<Response> | Response;
+
+/** An HTTP request to a peer. It is sent at most once. */
+export type PeerRequest = Readonly<{
+  method: "GET" | "POST";
+  path: string;
+  headers?: Readonly<Record<string, string>>;
+  body?: Uint8Array;
+  timeoutMs: number;
+}>;
+
+export type PeerResponse = Readonly<{ status: number; header(name: string): string | undefined; body: Uint8Array }>;
+
+/**
+ * Puts a question of Quorate's peer protocol to an etcd member.
+ * @param body the question without its first byte.
+ * @returns the answer that a Quorate member would give. A rejection reaches the core as a PeerError.
+ */
+export type QuestionTranslator = (
+  to: MemberId,
+  body: Uint8Array,
+  options: { timeoutMs: number },
+) => Promise<Uint8Array>;
+
+/** Converts snapshots between the two formats. */
+export type SnapshotTranslator = Readonly<{
+  /** Resolves when etcd has stored the snapshot. The caller closes the source. */
+  send(to: MemberId, source: SnapshotSource): Promise<void>;
+  /** `message` is a MsgSnap for this member. etcd gets 204 when this resolves, and 500 when it rejects. */
+  receive(from: MemberId, message: RaftpbMessage, file: AsyncIterable<Uint8Array>): Promise<void>;
+}>;
+
+/** The etcd side of a migrating member, as its routes and translators use it. */
+export interface EtcdPeers {
+  readonly member: Member;
+  readonly config: Config;
+  readonly ports: Readonly<{ clock: Clock; random: Random; logger: Logger }>;
+  /** The core's end of the peer network: it answers questions and takes snapshots in Quorate's formats. */
+  readonly receiver: PeerReceiver;
+  /** Aborts when the migration is finished or the member stops. */
+  readonly signal: AbortSignal;
+  /** What the peer ran when it was last reached; undefined if it has not been reached since the start. */
+  kindOf(member: MemberId): PeerKind | undefined;
+  /** The release of an etcd peer, such as `3.4.23`. */
+  versionOf(member: MemberId): string | undefined;
+  /** Serves a path of the peer port, or all paths below one that ends with a slash. */
+  route(path: string, route: Route): void;
+  /** Resolves with any status. @throws PeerError when there is no response. */
+  call(to: MemberId, request: PeerRequest): Promise<PeerResponse>;
+  /** @param kind a number of `PeerQuestion`. Without a translator, a question to etcd fails at once. */
+  translateQuestion(kind: number, translator: QuestionTranslator): void;
+  translateSnapshots(translator: SnapshotTranslator): void;
+  /** Posts a MsgSnap and a finished bbolt file. @throws unless etcd answers 204. */
+  uploadSnapshot(to: MemberId, message: Partial<RaftpbMessage>, file: AsyncIterable<Uint8Array>): Promise<void>;
+}

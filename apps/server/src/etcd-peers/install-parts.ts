@@ -1,0 +1,9 @@
+import type { EtcdPeers } from "./etcd-peers.js";
+
+/** Each part adds its routes and translators. */
+const parts: readonly ((peers: EtcdPeers) => void)[] = [];
+
+/** Adds what the etcd side does beyond carrying Raft messages. */
+export function installParts(peers: EtcdPeers): void {
+  for (const install of parts) install(peers);
+}

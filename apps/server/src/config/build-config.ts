@@ -26,6 +26,7 @@ export function buildConfig(settings: Settings, log: LogSettings): Config {
     name: settings.name,
     dataDir: settings["data-dir"],
     walDir: settings["wal-dir"] === "" ? undefined : settings["wal-dir"],
+    migrateFromEtcd: settings["migrate-from-etcd"],
     bootstrap: {
       initialCluster: settings["initial-cluster"],
       srv:

@@ -84,6 +84,8 @@ export type Config = Readonly<{
   dataDir: string;
   /** Undefined: beside the database, in the data directory. */
   walDir: string | undefined;
+  /** Allows the member to convert etcd's directory or join etcd's cluster. Whether it is migrating is on disk. */
+  migrateFromEtcd: boolean;
   bootstrap: Readonly<{
     initialCluster: string;
     /** The founders are written down in the domain name system instead. */

@@ -282,6 +282,10 @@ const tuning = {
 
 const special = {
   "force-new-cluster": flag(false, "Force to create a new one-member cluster."),
+  "migrate-from-etcd": flag(
+    false,
+    "Run as a member of an etcd cluster: join it, or convert the data directory of a stopped etcd member in place.",
+  ),
   "unsafe-no-fsync": flag(false, "Disables fsync, unsafe, may cause data loss."),
   "config-file": text(
     "",

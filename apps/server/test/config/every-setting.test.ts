@@ -149,6 +149,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "bootstrap-defrag-threshold-megabytes": "29",
   "move-leader-from-slow-disk": "true",
   "force-new-cluster": "true",
+  "migrate-from-etcd": "true",
   "unsafe-no-fsync": "true",
   "config-file": "f.yml",
   version: "true",

@@ -23,6 +23,8 @@ export type DatadirFault =
   | { code: "datadir/newer"; path: string; version: string }
   /** The log and the database of a member do not fit together. */
   | { code: "datadir/log-mismatch"; path: string; reason: string }
+  /** A log entry has no counterpart in the other log, etcd's or Quorate's. */
+  | { code: "datadir/untranslatable"; reason: string }
   | { code: "datadir/io"; path: string; reason: string };
 
 /** The one error class of this package. `fault.code` tells the cases apart. */

@@ -102,7 +102,8 @@ describe("services", () => {
 
   it("are etcd's, gRPC's health service and our own", () => {
     const known = all((one) => one.services).map(([name]) => name);
-    expect([...services.keys()].sort()).toEqual([...known, "grpc.health.v1.Health", "quoratepb.Insight"].sort());
+    const own = ["grpc.health.v1.Health", "quoratepb.Insight", "quoratepb.Migration"];
+    expect([...services.keys()].sort()).toEqual([...known, ...own].sort());
   });
 
   it("of our own have paths that etcd's cannot have", () => {

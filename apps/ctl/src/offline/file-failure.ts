@@ -29,6 +29,8 @@ function faultText(fault: DatadirFault): string {
       return `${fault.path} is corrupt: ${fault.reason}`;
     case "datadir/in-use":
       return `${fault.path} is in use by ${fault.process > 0 ? `process ${fault.process}` : "another process"}: stop that member first`;
+    case "datadir/untranslatable":
+      return fault.reason;
     case "datadir/busy":
       return `another restore or import is writing to ${fault.path}: wait until it has ended`;
     case "datadir/changed":

@@ -1,5 +1,6 @@
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, MemberId } from "@quorate/common";
+import { type MigrationRecord, readMigration, writeMigration } from "@quorate/datadir";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
@@ -7,6 +8,7 @@ import type { FromCore } from "../core/contract/core-link.js";
 import { pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
 import { AlarmTable } from "../core/state/alarm-table.js";
+import { Compatibility } from "../core/state/compatibility.js";
 import { Membership } from "../core/state/membership.js";
 import { type MemberState, loadLessor } from "../core/state/replicated-state.js";
 import { loadAuth } from "../core/state/stored-auth.js";
@@ -150,6 +152,8 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   auth.restore(loadAuth(mvcc));
   const membership = new Membership(identity.cluster, mvcc, settings.knownMembers);
   membership.expel(recovered.expelled);
+  const record = readMigration(settings.databasePath);
+  const save = (next: MigrationRecord): void => writeMigration(settings.databasePath, next);
   return {
     ...identity,
     mvcc,
@@ -157,6 +161,7 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     auth,
     alarms: new AlarmTable(mvcc),
     membership,
+    compatibility: new Compatibility(membership, mvcc, record && { record, save }),
     headers: new HeaderWriter(identity.cluster, identity.member),
     authSpans: authTracer && new AuthSpans(authTracer),
     leaseSpans,

@@ -23,6 +23,13 @@ export function readFormerRequest(data: Uint8Array): Meaning | undefined {
   return fields && meaningOf(fields);
 }
 
+/** The main parts of a v2 request; undefined for any other entry. */
+export function readV2Request(data: Uint8Array): Readonly<{ method: string; path: string }> | undefined {
+  const fields = requestFields(data) ?? [];
+  const method = textOf(fields, FormerField.method);
+  return /^[A-Z]+$/.test(method) ? { method, path: textOf(fields, FormerField.path) } : undefined;
+}
+
 /** What a v2 request does to the keys. Directories and conditional deletes are left out. */
 export function readV2Write(
   data: Uint8Array,
@@ -70,7 +77,7 @@ function meaningOf(fields: readonly Field[]): Meaning | undefined {
 }
 
 /** The fields of a message, without knowing which one it is. Undefined: it is none. */
-function readFields(data: Uint8Array): Field[] | undefined {
+export function readFields(data: Uint8Array): Field[] | undefined {
   const fields: Field[] = [];
   let at = 0;
   const varint = (): number => {

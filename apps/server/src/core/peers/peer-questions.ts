@@ -12,6 +12,7 @@ export const PeerQuestion = {
   trace: 8,
   condition: 9,
   changes: 10,
+  migration: 11,
 } as const;
 
 type Answerer = (body: Uint8Array, from: MemberId) => Promise<Uint8Array>;

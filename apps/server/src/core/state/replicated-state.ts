@@ -5,6 +5,7 @@ import type { Committed, Mvcc } from "@quorate/mvcc";
 import type { Fault } from "../../public-errors.js";
 import type { HeaderWriter } from "../wire/message-builder.js";
 import type { AlarmTable } from "./alarm-table.js";
+import type { Compatibility } from "./compatibility.js";
 import type { Membership } from "./membership.js";
 import { loadAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
@@ -18,6 +19,7 @@ export type MemberState = Readonly<{
   auth: AuthStore;
   alarms: AlarmTable;
   membership: Membership;
+  compatibility: Compatibility;
   headers: HeaderWriter;
   /** Both are absent without tracing. */
   authSpans?: AuthSpans | undefined;
@@ -79,9 +81,10 @@ export function loadLessor(lessor: Lessor, mvcc: Mvcc): void {
 }
 
 /** A snapshot has replaced the database: everything that is kept in memory of it is read again. */
-export function reloadState({ mvcc, lessor, auth, alarms, membership }: MemberState): void {
+export function reloadState({ mvcc, lessor, auth, alarms, membership, compatibility }: MemberState): void {
   loadLessor(lessor, mvcc);
   auth.restore(loadAuth(mvcc));
   alarms.reload(mvcc);
   membership.reload(mvcc);
+  compatibility.reload(mvcc);
 }

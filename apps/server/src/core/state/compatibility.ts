@@ -1,0 +1,173 @@
+import type { MemberId } from "@quorate/common";
+import { type EtcdDifference, etcdDifference, fixedIn, type MigrationRecord } from "@quorate/datadir";
+import type { Membership, MembershipStore, MembershipWriter } from "./membership.js";
+
+/** No file in etcd's format has this bucket. */
+const bucket = "migration";
+const finishedKey = "finished";
+const oldestMinor = 4;
+
+/** What a peer was last seen to run. */
+export type PeerKind = Readonly<{ kind: "etcd"; version: string } | { kind: "quorate" }>;
+
+/** The record of a member that takes part in a migration, and how to replace it durably. */
+export type StoredMigration = Readonly<{ record: MigrationRecord; save(record: MigrationRecord): void }>;
+
+/**
+ * Decides what this member may propose and optimise while etcd is, or may again become, a member of
+ * its cluster. A member is migrating from the moment it has a migration record until it applies the
+ * entry that finishes the migration. Other members are never restricted.
+ */
+export class Compatibility {
+  readonly #membership: Pick<Membership, "clusterVersion" | "downgrade" | "known">;
+  readonly #save: StoredMigration["save"] | undefined;
+  readonly #peers = new Map<MemberId, PeerKind>();
+  readonly #onFinish: (() => void)[] = [];
+  #record: MigrationRecord | undefined;
+  #isFinished = false;
+
+  constructor(
+    membership: Pick<Membership, "clusterVersion" | "downgrade" | "known">,
+    store: MembershipStore,
+    stored?: StoredMigration,
+  ) {
+    this.#membership = membership;
+    this.#record = stored?.record;
+    this.#save = stored?.save;
+    this.reload(store);
+  }
+
+  get isMigrating(): boolean {
+    return this.#record !== undefined && !this.#isFinished;
+  }
+
+  /** The cluster has finished a migration, perhaps before this member joined it. */
+  get isFinished(): boolean {
+    return this.#isFinished;
+  }
+
+  /** The oldest etcd that must understand the log, 4 for 3.4. Undefined until the log has told. */
+  get etcdMinor(): number | undefined {
+    const { clusterVersion, downgrade } = this.#membership;
+    const minor = Number((downgrade?.target ?? clusterVersion)?.split(".")[1]);
+    return minor >= oldestMinor ? minor : undefined;
+  }
+
+  /** The version to state on the peer port. A higher one would make an etcd leader raise the cluster's. */
+  get claimedVersion(): string | undefined {
+    return this.isMigrating && this.etcdMinor !== undefined ? this.#membership.clusterVersion : undefined;
+  }
+
+  /** etcd applies entries that are called committed before it has stored them. */
+  get mayForetellCommit(): boolean {
+    return !this.isMigrating;
+  }
+
+  /** etcd knows only single revocations, and never clears a checkpoint unless it writes them itself. */
+  get mayBatchLeaseWork(): boolean {
+    return !this.isMigrating;
+  }
+
+  /** An etcd of the original version could not join after a change. */
+  get mayChangeClusterVersion(): boolean {
+    return !this.isMigrating;
+  }
+
+  /** The alarm would halt the etcd members, so a member that differs stops itself instead. */
+  get mayRaiseCorruptAlarm(): boolean {
+    return !this.isMigrating;
+  }
+
+  /** How a member publishes its name and URLs. No form suits all versions, so it may have to wait. */
+  get attributesForm(): "v2" | "v3" | undefined {
+    if (!this.isMigrating) return "v3";
+    if (this.etcdMinor === undefined) return undefined;
+    return this.etcdMinor === oldestMinor ? "v2" : "v3";
+  }
+
+  /** 3.4 ignores a hash in the log, and would let the empty password log in. */
+  get needsPlainPasswords(): boolean {
+    return this.mayMeet(etcdDifference.plainPassword);
+  }
+
+  /** What is subtracted from the index of a login's entry to get the number in its simple token. */
+  get tokenIndexOffset(): 0 | 1 {
+    if (!this.isMigrating || this.etcdMinor === oldestMinor) return 0;
+    return this.behaviourOf(etcdDifference.tokenIndex) === "older" ? 0 : 1;
+  }
+
+  /**
+   * The learner limit by which etcd members judge an entry. It does not depend on `isMigrating`,
+   * because a member that joins later replays the same entries.
+   */
+  etcdLearnersMax(configured: number): number {
+    return (this.etcdMinor ?? oldestMinor) < 6 ? 1 : configured;
+  }
+
+  /** Whether some release of the cluster's version, which may join at any time, has the older behaviour. */
+  mayMeet(difference: EtcdDifference): boolean {
+    return this.isMigrating && fixedIn(difference, `3.${this.etcdMinor ?? oldestMinor}.0`) !== undefined;
+  }
+
+  /** How the etcd members behave, by the releases that they were last seen to run. */
+  behaviourOf(difference: EtcdDifference): "current" | "older" | "mixed" | "unknown" {
+    if (!this.mayMeet(difference)) return "current";
+    const releases = this.etcdReleases;
+    if (releases.length === 0) return "unknown";
+    const older = releases.filter((release) => fixedIn(difference, release) !== undefined).length;
+    if (older === 0) return "current";
+    return older === releases.length ? "older" : "mixed";
+  }
+
+  /** The releases of the etcd members, or of the last ones if none is left. */
+  get etcdReleases(): readonly string[] {
+    return this.#record?.etcdReleases ?? [];
+  }
+
+  peer(member: MemberId): PeerKind | undefined {
+    return this.#peers.get(member);
+  }
+
+  /** Records what a peer runs. */
+  notePeer(member: MemberId, peer: PeerKind): void {
+    this.#peers.set(member, peer);
+    if (!this.isMigrating || peer.kind !== "etcd") return;
+    const peers = this.#membership.known().map(({ id }) => this.#peers.get(id));
+    const seen = peers.flatMap((one) => (one?.kind === "etcd" ? [one.version] : []));
+    const etcdReleases = [...new Set([peer.version, ...seen])].sort();
+    if (etcdReleases.join() !== this.etcdReleases.join()) this.#update({ etcdReleases });
+  }
+
+  /** Runs once, when the migration finishes while this member is running. */
+  onFinish(run: () => void): void {
+    this.#onFinish.push(run);
+  }
+
+  /** Applies the entry that finishes the migration. */
+  finish(writer: MembershipWriter): void {
+    writer.setBucket(bucket, finishedKey, Buffer.from("true"));
+    this.#finished();
+  }
+
+  /** Reads the replicated part again: a snapshot has replaced the store. */
+  reload(store: MembershipStore): void {
+    if (store.bucket(bucket).has(finishedKey)) this.#finished();
+  }
+
+  /** Keeps this member from starting again on its data. */
+  noteStop(stoppedBecause: string): void {
+    this.#update({ stoppedBecause });
+  }
+
+  #finished(): void {
+    this.#isFinished = true;
+    if (this.#record?.isFinished !== true) this.#update({ isFinished: true });
+    for (const run of this.#onFinish.splice(0)) run();
+  }
+
+  #update(change: Partial<MigrationRecord>): void {
+    if (this.#record === undefined) return;
+    this.#record = { ...this.#record, ...change };
+    this.#save?.(this.#record);
+  }
+}

@@ -1,0 +1,49 @@
+import { InternalRaftRequest } from "@quorate/proto";
+import { readFields, readFormerRequest, readV2Request } from "./former-request.js";
+
+const headerField = 100;
+const span = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
+
+/** The requests of an InternalRaftRequest, with the first minor version whose releases all know each. */
+const knownSince = new Map<number, number>([
+  ...[...span(3, 11), 1000, 1011, 1012, ...span(1100, 1107), ...span(1200, 1204)].map((field) => [field, 4] as const),
+  ...[1013, 1300, 1301, 1302].map((field) => [field, 5] as const),
+  [9900, 6],
+]);
+
+/** Paths of the v2 requests that 3.6 still understands. */
+const clusterPath = /^\/0\/(version|members\/[0-9a-f]+\/attributes)$/;
+
+/**
+ * Says why etcd would exit on a normal entry, then and at every later start. Only the outer fields
+ * are examined.
+ * @param minor the etcd version, 4 for 3.4. Absent: only what no version can apply is reported.
+ */
+export function whyFatalToEtcd(data: Uint8Array, minor?: number): string | undefined {
+  if (data.length === 0) return undefined;
+  const fields = readFields(data);
+  if (fields === undefined) return "it is malformed";
+  const messages = fields.filter(({ bytes }) => bytes !== undefined).map(({ field }) => field);
+  if (!messages.includes(headerField)) {
+    const request = readV2Request(data);
+    if (request === undefined) return "it has no header";
+    const isKnown = minor === undefined || minor <= 5 || (minor === 6 && clusterPath.test(request.path));
+    return isKnown ? undefined : `etcd 3.${minor} does not apply this v2 request`;
+  }
+  // etcd ignores unknown fields beside a request that it knows.
+  if (messages.some((field) => (knownSince.get(field) ?? Number.NaN) <= (minor ?? Number.POSITIVE_INFINITY))) {
+    return undefined;
+  }
+  const field = messages.find((one) => one !== headerField) ?? 0;
+  return `etcd${minor === undefined ? "" : ` 3.${minor}`} does not know its request (field ${field})`;
+}
+
+/** Like `whyFatalToEtcd`, and also decodes the request: for a proposal that is not in any log yet. */
+export function whyUnsafeProposal(data: Uint8Array, minor?: number): string | undefined {
+  try {
+    if (readFormerRequest(data) === undefined) InternalRaftRequest.decode(data);
+  } catch (error) {
+    return `its request is malformed: ${(error as Error).message}`;
+  }
+  return whyFatalToEtcd(data, minor);
+}

@@ -1,0 +1,118 @@
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
+import { decodeConfChange, type Entry, encodeConfChange, type MemberChange } from "@quorate/raft";
+import { DatadirError } from "../datadir-error.js";
+import { memberFromEtcdJson, memberFromJson, memberToEtcdJson, memberToJson } from "../member-json.js";
+import { whyFatalToEtcd } from "./fatal-entry.js";
+
+const nothing = new Uint8Array(0);
+
+const changeTypes = {
+  "add-voter": RaftpbConfChangeType.ConfChangeAddNode,
+  remove: RaftpbConfChangeType.ConfChangeRemoveNode,
+  update: RaftpbConfChangeType.ConfChangeUpdateNode,
+  "add-learner": RaftpbConfChangeType.ConfChangeAddLearnerNode,
+} as const satisfies Record<MemberChange["kind"], number>;
+const changeKinds = Object.keys(changeTypes) as MemberChange["kind"][];
+
+/** A member's context is JSON. That of a requested change has this byte and the request id in front. */
+const idMark = 1;
+const stampBytes = 9;
+
+/** Keys of a context besides those of the member. `etcd` is etcd's whole ConfChange, in base64. */
+type ContextKeys = Readonly<{ isPromote?: unknown; learnersMax?: unknown; etcd?: string }>;
+
+/**
+ * An entry of etcd's log as Quorate's log keeps it. Requests are the same bytes, and `entryToEtcd`
+ * restores a configuration change exactly.
+ * @throws DatadirError "datadir/untranslatable".
+ */
+export function entryFromEtcd(entry: RaftpbEntry): Entry {
+  const { Type = RaftpbEntryType.EntryNormal, Data = nothing } = entry;
+  const index = Number(entry.Index ?? 0n) as LogIndex;
+  const term = Number(entry.Term ?? 0n) as Term;
+  if (Type === RaftpbEntryType.EntryNormal) return { index, term, kind: "normal", data: Data };
+  if (Type !== RaftpbEntryType.EntryConfChange) throw untranslatable(index, `its type is ${Type}`);
+  return { index, term, kind: "conf-change", data: translating(index, () => changeFromEtcd(Data)) };
+}
+
+/**
+ * An entry as etcd gets it. This is the last guard before an entry that would end every etcd member.
+ * @throws DatadirError "datadir/untranslatable".
+ */
+export function entryToEtcd({ index, term, kind, data }: Entry): RaftpbEntry {
+  const place = { Index: BigInt(index), Term: BigInt(term) };
+  if (kind !== "normal") {
+    const Data = translating(index, () => changeToEtcd(kind, data));
+    return { ...place, Type: RaftpbEntryType.EntryConfChange, Data };
+  }
+  const reason = whyFatalToEtcd(data);
+  if (reason !== undefined) throw untranslatable(index, reason);
+  return { ...place, Type: RaftpbEntryType.EntryNormal, Data: data.length === 0 ? undefined : data };
+}
+
+function changeFromEtcd(data: Uint8Array): Uint8Array {
+  const { id = 0n, type = 0, nodeId = 0n, context = nothing } = RaftpbConfChange.decode(data);
+  const kind = changeKinds.find((one) => changeTypes[one] === type);
+  if (kind === undefined) throw new Error(`the type of its configuration change is ${type}`);
+  if (nodeId === 0n) throw new Error("its configuration change names no member");
+  const member = nodeId as MemberId;
+  const keys = kind === "remove" ? {} : keysFromEtcd(member, Buffer.from(context).toString());
+  const json = Buffer.from(JSON.stringify({ ...keys, etcd: Buffer.from(data).toString("base64") }));
+  const stamp = Buffer.alloc(stampBytes, idMark);
+  stamp.writeBigUInt64BE(id, 1);
+  const stamped = id === 0n ? json : Buffer.concat([stamp, json]);
+  return encodeConfChange({ version: 1, change: { kind, member }, context: stamped });
+}
+
+function keysFromEtcd(member: MemberId, json: string): object {
+  const { isPromote, learnersMax } = JSON.parse(json) as ContextKeys;
+  // JSON.parse would round the id.
+  const id = /"id"\s*:\s*(\d+)/.exec(json)?.[1];
+  if (id === undefined || BigInt(id) !== member) throw new Error("its context names another member");
+  if (isPromote === true) return { isPromote };
+  const record = memberFromEtcdJson(member, json);
+  const texts = [record.name, ...record.peerURLs, ...record.clientURLs];
+  const isWellFormed = Array.isArray(record.peerURLs) && Array.isArray(record.clientURLs);
+  if (!isWellFormed || texts.some((text) => typeof text !== "string")) throw new Error("its member is malformed");
+  return { ...JSON.parse(memberToJson(record)), ...(typeof learnersMax === "number" ? { learnersMax } : {}) };
+}
+
+function changeToEtcd(kind: Entry["kind"], data: Uint8Array): Uint8Array {
+  const decoded = decodeConfChange(kind, data);
+  if (decoded.version !== 1) throw new Error("it changes several members at once");
+  const { change } = decoded;
+  const context = Buffer.from(decoded.context);
+  const isStamped = context.length >= stampBytes && context[0] === idMark;
+  const json = context.toString("utf8", isStamped ? stampBytes : 0);
+  const keys = JSON.parse(json || "{}") as ContextKeys;
+  if (keys.etcd !== undefined) return Buffer.from(keys.etcd, "base64");
+  return RaftpbConfChange.encode({
+    id: isStamped ? context.readBigUInt64BE(1) : 0n,
+    type: changeTypes[change.kind],
+    nodeId: change.member,
+    context: change.kind === "remove" ? undefined : Buffer.from(contextToEtcd(change, json, keys)),
+  });
+}
+
+function contextToEtcd({ kind, member }: MemberChange, json: string, keys: ContextKeys): string {
+  if (keys.isPromote === true) return `{"id":${member},"peerURLs":null,"isPromote":true}`;
+  const record = { ...memberFromJson(json), id: member, isLearner: kind === "add-learner" };
+  if (record.peerURLs.length === 0) throw new Error("its member has no peer URL");
+  const text = memberToEtcdJson(record);
+  // etcd ignores the limit. Quorate members that get the entry through etcd judge it alike.
+  return typeof keys.learnersMax === "number" ? `${text.slice(0, -1)},"learnersMax":${keys.learnersMax}}` : text;
+}
+
+function translating(index: LogIndex, translate: () => Uint8Array): Uint8Array {
+  try {
+    return translate();
+  } catch (error) {
+    throw untranslatable(index, (error as Error).message, error);
+  }
+}
+
+function untranslatable(index: LogIndex, why: string, cause?: unknown): DatadirError {
+  const reason = `log entry ${index} cannot be exchanged with etcd: ${why}`;
+  return new DatadirError({ code: "datadir/untranslatable", reason }, { cause });
+}

@@ -1,0 +1,51 @@
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { RealDisk } from "@quorate/wal";
+import { DatadirError } from "./datadir-error.js";
+
+/**
+ * Kept by a member that joined an etcd cluster or converted etcd's directory. It is a file beside
+ * the database, so it survives a snapshot that replaces the database and is in none that is sent.
+ */
+export type MigrationRecord = Readonly<{
+  /** The releases that the etcd members were last seen to run, such as `3.4.23`. */
+  etcdReleases: readonly string[];
+  /** The member has applied the entry that finishes the migration. */
+  isFinished?: boolean | undefined;
+  /** Why the member stopped itself. It does not start again on this data. */
+  stoppedBecause?: string | undefined;
+}>;
+
+/** Where the record of a database is. */
+export const migrationPath = (databasePath: string): string => `${databasePath}.migration`;
+
+/**
+ * @returns undefined for a member that never took part in a migration.
+ * @throws DatadirError "datadir/corrupt"; the system's error.
+ */
+export function readMigration(databasePath: string): MigrationRecord | undefined {
+  const path = migrationPath(databasePath);
+  let text: string;
+  try {
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    const { code } = error as { code?: unknown };
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    throw error;
+  }
+  try {
+    const record = JSON.parse(text) as MigrationRecord;
+    return { ...record, etcdReleases: record.etcdReleases.map(String) };
+  } catch (error) {
+    const reason = "it is not the record of a migration from etcd";
+    throw new DatadirError({ code: "datadir/corrupt", path, reason }, { cause: error });
+  }
+}
+
+/** Replaces the record atomically and durably. @throws the system's error. */
+export function writeMigration(databasePath: string, record: MigrationRecord): void {
+  const path = migrationPath(databasePath);
+  writeFileSync(`${path}.tmp`, `${JSON.stringify(record)}\n`, { mode: 0o600, flush: true });
+  renameSync(`${path}.tmp`, path);
+  new RealDisk().syncDirectory(dirname(path));
+}

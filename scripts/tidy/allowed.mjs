@@ -2,6 +2,7 @@
 
 const everyPackage = [
   "common",
+  "backup",
   "bbolt",
   "proto",
   "wal",
@@ -19,6 +20,7 @@ const everyPackage = [
 /** Directory to the packages (without "@quorate/") that it may import. */
 export const edges = {
   "packages/common": [],
+  "packages/backup": ["common"],
   "packages/bbolt": ["common"],
   "packages/proto": [],
   "packages/wal": ["common"],

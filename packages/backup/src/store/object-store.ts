@@ -1,0 +1,24 @@
+export type ObjectInfo = Readonly<{ name: string; bytes: number }>;
+
+/**
+ * Named objects that are written and read whole. A name consists of parts separated by `/`; no part
+ * is empty or begins with a dot.
+ *
+ * Every call may be slow or fail with a `StoreError`, and a failed `put` or `delete` may have taken
+ * effect. An aborted call rejects at once with the reason of its signal.
+ */
+export interface ObjectStore {
+  /**
+   * Creates or replaces an object, atomically and durably. An error of `body` is passed on, and no
+   * object is created. The caller must not change a chunk after handing it over.
+   */
+  put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
+  /** @throws StoreError "store/not-found", when iterated. */
+  get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The objects whose names begin with `prefix`, in any order. */
+  list(prefix: string, signal?: AbortSignal): AsyncIterable<ObjectInfo>;
+  /** Succeeds also if there is no such object. */
+  delete(name: string, signal?: AbortSignal): Promise<void>;
+  /** Closes open connections. */
+  close?(): void;
+}

@@ -1,0 +1,166 @@
+import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
+import type { ObjectInfo, ObjectStore } from "./object-store.js";
+import { describeS3Failure } from "./s3-failure.js";
+import { StoreError } from "./store-error.js";
+import { untilAborted } from "./until-aborted.js";
+
+/** What is absent comes from the SDK's variables and configuration files. */
+export type S3Options = Readonly<{
+  endpoint?: string | undefined;
+  /** Default: the SDK's, or else us-east-1. */
+  region?: string | undefined;
+  /** Puts the bucket into the path, not the host name. Default: true with a custom endpoint. */
+  usesPathStyle?: boolean | undefined;
+  credentials?: Readonly<{ accessKeyId: string; secretAccessKey: string }> | undefined;
+  /** An attempt fails after this long without progress. Default 30 s. */
+  idleTimeoutMs?: number | undefined;
+  /** Objects per listing request. Default 1000. */
+  pageSize?: number | undefined;
+}>;
+
+/** With S3's limit of 10,000 parts, an object can have 78 GiB. */
+const partBytes = 8_388_608;
+const connectTimeoutMs = 5000;
+const abortTimeoutMs = 5000;
+
+type Operation = "write" | "read" | "list" | "delete";
+type Request<T> = (s3: S3, options: { abortSignal?: AbortSignal }) => Promise<T>;
+
+/** Stores objects under a prefix of an S3 bucket. */
+export class S3Store implements ObjectStore {
+  readonly #bucket: string;
+  readonly #prefix: string;
+  readonly #options: S3Options;
+  #client: Promise<S3> | undefined;
+
+  constructor(location: { bucket: string; prefix: string }, options: S3Options) {
+    this.#bucket = location.bucket;
+    this.#prefix = location.prefix;
+    this.#options = options;
+  }
+
+  async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+    const place = this.#place(name);
+    const send = <T>(request: Request<T>): Promise<T> => this.#send("write", name, request, signal);
+    const putWhole = (Body: Uint8Array) => send((s3, options) => s3.putObject({ ...place, Body }, options));
+    if (body instanceof Uint8Array) return void (await putWhole(body));
+    let UploadId: string | undefined;
+    const Parts: CompletedPart[] = [];
+    try {
+      for await (const { bytes: Body, isLast } of partsOf(body)) {
+        if (isLast && UploadId === undefined) return void (await putWhole(Body));
+        UploadId ??= (await send((s3, options) => s3.createMultipartUpload(place, options))).UploadId;
+        const PartNumber = Parts.length + 1;
+        const { ETag } = await send((s3, options) => s3.uploadPart({ ...place, UploadId, PartNumber, Body }, options));
+        Parts.push({ ETag, PartNumber });
+      }
+      const upload = { ...place, UploadId, MultipartUpload: { Parts } };
+      await send((s3, options) => s3.completeMultipartUpload(upload, options));
+    } catch (error) {
+      if (UploadId === undefined) throw error;
+      const abort: Request<unknown> = (s3, options) => s3.abortMultipartUpload({ ...place, UploadId }, options);
+      // If this fails too, the parts stay until a lifecycle rule of the bucket removes them.
+      const aborting = this.#send("write", name, abort, AbortSignal.timeout(abortTimeoutMs)).catch(() => {});
+      await untilAborted(aborting, signal);
+      throw error;
+    }
+  }
+
+  async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
+    try {
+      yield* Body as AsyncIterable<Uint8Array>;
+    } catch (error) {
+      throw this.#failure("read", name, error, signal);
+    }
+  }
+
+  async *list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
+    const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
+    let ContinuationToken: string | undefined;
+    do {
+      const request = { ...query, ContinuationToken };
+      const page = await this.#send("list", prefix, (s3, options) => s3.listObjectsV2(request, options), signal);
+      for (const { Key = "", Size = 0 } of page.Contents ?? []) {
+        // Consoles and some servers represent folders as objects.
+        if (!Key.endsWith("/")) yield { name: Key.slice(this.#prefix.length), bytes: Size };
+      }
+      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+    } while (ContinuationToken !== undefined);
+  }
+
+  async delete(name: string, signal?: AbortSignal): Promise<void> {
+    await this.#send("delete", name, (s3, options) => s3.deleteObject(this.#place(name), options), signal);
+  }
+
+  close(): void {
+    this.#client?.then((s3) => s3.destroy()).catch(() => {}); // the request that loaded it has reported a failure
+    this.#client = undefined;
+  }
+
+  #place(name: string): { Bucket: string; Key: string } {
+    return { Bucket: this.#bucket, Key: this.#prefix + name };
+  }
+
+  async #send<T>(operation: Operation, name: string, request: Request<T>, signal?: AbortSignal): Promise<T> {
+    signal?.throwIfAborted();
+    this.#client ??= connect(this.#options);
+    const s3 = await this.#client;
+    try {
+      return await untilAborted(request(s3, signal === undefined ? {} : { abortSignal: signal }), signal);
+    } catch (error) {
+      throw this.#failure(operation, name, error, signal);
+    }
+  }
+
+  #failure(operation: Operation, name: string, error: unknown, signal: AbortSignal | undefined): unknown {
+    if (signal?.aborted === true) return signal.reason;
+    if (operation === "read" && (error as Error).name === "NoSuchKey") {
+      return new StoreError({ code: "store/not-found", name });
+    }
+    const url = `s3://${this.#bucket}/${this.#prefix}${name}`;
+    return new StoreError({ code: "store/failed", operation, name: url, reason: describeS3Failure(error) });
+  }
+}
+
+async function connect(options: S3Options): Promise<S3> {
+  const { S3 } = await import("@aws-sdk/client-s3");
+  const { endpoint, credentials, idleTimeoutMs = 30_000 } = options;
+  const isCustom = Boolean(endpoint ?? (process.env.AWS_ENDPOINT_URL_S3 || process.env.AWS_ENDPOINT_URL));
+  const quiet = (): void => {};
+  const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
+  const configured = (): Promise<string> => new S3({ logger }).config.region();
+  return new S3({
+    ...(endpoint === undefined ? {} : { endpoint }),
+    ...(credentials === undefined ? {} : { credentials: { ...credentials } }),
+    region:
+      options.region ??
+      (process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || (await configured().catch(() => "us-east-1"))),
+    followRegionRedirects: true,
+    forcePathStyle: options.usesPathStyle ?? isCustom,
+    // Many other servers reject the SDK's newer checksums. Requests are signed with a SHA-256 of their body.
+    requestChecksumCalculation: "WHEN_REQUIRED",
+    responseChecksumValidation: "WHEN_REQUIRED",
+    requestHandler: { connectionTimeout: connectTimeoutMs, socketTimeout: idleTimeoutMs },
+    logger,
+  });
+}
+
+/** Cuts a stream into parts. They share one buffer: a part is valid until the next is requested. */
+async function* partsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ bytes: Uint8Array; isLast: boolean }> {
+  const part = Buffer.allocUnsafe(partBytes);
+  let filled = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; ) {
+      if (filled === partBytes) {
+        yield { bytes: part, isLast: false };
+        filled = 0;
+      }
+      const piece = chunk.subarray(at, at + partBytes - filled);
+      part.set(piece, filled);
+      filled += piece.length;
+      at += piece.length;
+    }
+  }
+  yield { bytes: part.subarray(0, filled), isLast: true };
+}

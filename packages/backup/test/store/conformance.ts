@@ -1,0 +1,96 @@
+import { createHash, randomBytes } from "node:crypto";
+import { expect, it } from "vitest";
+import type { ObjectStore } from "../../src/index.js";
+
+const text = (value: string): Uint8Array => Buffer.from(value);
+const digest = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
+
+export async function read(store: ObjectStore, name: string): Promise<Buffer> {
+  const chunks = [];
+  for await (const chunk of store.get(name)) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+export async function names(store: ObjectStore, prefix = ""): Promise<string[]> {
+  const found = [];
+  for await (const { name, bytes } of store.list(prefix)) found.push(`${name}:${bytes}`);
+  return found.sort();
+}
+
+export async function* pieces(bytes: Uint8Array, atEnd?: () => unknown): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += 1_000_003) yield bytes.subarray(at, at + 1_000_003);
+  await atEnd?.();
+}
+
+/** The behaviour of every `ObjectStore`. @param open returns an empty store. */
+export function objectStoreConformance(open: () => ObjectStore): void {
+  it("lists nothing at first", async () => {
+    expect(await names(open())).toEqual([]);
+  });
+
+  it("returns what was stored last", async () => {
+    const store = open();
+    await store.put("a/b/c", text("first"));
+    await store.put("a/b/c", text("second"));
+    expect(String(await read(store, "a/b/c"))).toBe("second");
+  });
+
+  for (const bytes of [0, 1, 8 << 20, (16 << 20) + 1]) {
+    it(`stores a stream of ${bytes} bytes`, async () => {
+      const [store, body] = [open(), randomBytes(bytes)];
+      await store.put("stream", pieces(body));
+      expect(digest(await read(store, "stream"))).toBe(digest(body));
+      expect(await names(store)).toEqual([`stream:${bytes}`]);
+    });
+  }
+
+  it("names a missing object", async () => {
+    await expect(read(open(), "a/b")).rejects.toMatchObject({ fault: { code: "store/not-found", name: "a/b" } });
+  });
+
+  it("lists by prefix, across pages", async () => {
+    const store = open();
+    const all = ["a/1", "a/2", "a/sub/3", "ab/4", "b/5", "b/6", "top"];
+    for (const name of all) await store.put(name, text("xy"));
+    const sized = (list: string[]): string[] => list.map((name) => `${name}:2`);
+    expect(await names(store)).toEqual(sized(all));
+    expect(await names(store, "a/")).toEqual(sized(all.slice(0, 3)));
+    expect(await names(store, "a")).toEqual(sized(all.slice(0, 4)));
+    expect(await names(store, "a/s")).toEqual(sized(["a/sub/3"]));
+    expect(await names(store, "c/")).toEqual([]);
+  });
+
+  it("deletes an object, also twice", async () => {
+    const store = open();
+    await store.put("a/1", text("x"));
+    await store.put("a/2", text("x"));
+    await store.delete("a/1");
+    await store.delete("a/1");
+    expect(await names(store)).toEqual(["a/2:1"]);
+  });
+
+  it("keeps the old object during an upload and after its stream fails", async () => {
+    const store = open();
+    await store.put("object", text("old"));
+    const failing = pieces(Buffer.alloc(9 << 20), async () => {
+      expect(await names(store)).toEqual(["object:3"]);
+      throw new Error("the source failed");
+    });
+    await expect(store.put("object", failing)).rejects.toThrow("the source failed");
+    expect(String(await read(store, "object"))).toBe("old");
+  });
+
+  it("stores nothing of an aborted upload", async () => {
+    const [store, abort] = [open(), new AbortController()];
+    const body = pieces(Buffer.alloc(9 << 20), () => abort.abort(new Error("stopped")));
+    await expect(store.put("object", body, abort.signal)).rejects.toThrow("stopped");
+    expect(await names(store)).toEqual([]);
+  });
+
+  it("keeps one whole object of concurrent writers", async () => {
+    const store = open();
+    const bodies = [1, 2, 3].map((fill) => Buffer.alloc(2 << 20, fill));
+    await Promise.all(bodies.map((body) => store.put("object", pieces(body))));
+    expect(bodies.map(digest)).toContain(digest(await read(store, "object")));
+  });
+}

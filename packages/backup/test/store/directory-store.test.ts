@@ -1,0 +1,72 @@
+import { execFileSync } from "node:child_process";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type ObjectStore, openObjectStore } from "../../src/index.js";
+import { names, objectStoreConformance } from "./conformance.js";
+
+function open(): { store: ObjectStore; root: string } {
+  const parent = mkdtempSync(join(tmpdir(), "quorate-store-"));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  const root = join(parent, "an archive");
+  return { store: openObjectStore(pathToFileURL(root).href), root };
+}
+
+describe("DirectoryStore", () => {
+  objectStoreConformance(() => open().store);
+
+  it("creates nothing when it reads, and files for the owner only when it writes", async () => {
+    const { store, root } = open();
+    await names(store);
+    expect(existsSync(root)).toBe(false);
+    await store.put("a/b", Buffer.from("x"));
+    expect(["", "a", "a/b"].map((name) => statSync(join(root, name)).mode & 0o777)).toEqual([0o700, 0o700, 0o600]);
+  });
+
+  it("removes abandoned temporary files, but not those in use", async () => {
+    const { store, root } = open();
+    mkdirSync(root);
+    for (const name of [".upload-old", ".upload-new"]) writeFileSync(join(root, name), "x");
+    utimesSync(join(root, ".upload-old"), 1, 1);
+    await store.put("a", Buffer.from("x"));
+    expect(readdirSync(root).sort()).toEqual([".upload-new", "a"]);
+  });
+
+  it("names the path and the cause of a failure", async () => {
+    const { store, root } = open();
+    writeFileSync(root, "");
+    await expect(store.put("a/b", Buffer.from("x"))).rejects.toThrow(
+      `cannot write ${root}/a/b: ENOTDIR: not a directory`,
+    );
+  });
+
+  it("can be aborted in calls that hang, and leaves the thread pool usable", async () => {
+    const { store, root } = open();
+    mkdirSync(root);
+    // Opening a pipe blocks until it has a writer, as a call into a stalled file system does.
+    execFileSync("mkfifo", [join(root, "pipe")]);
+    const abort = new AbortController();
+    const reads = Array.from({ length: 8 }, () => store.get("pipe", abort.signal)[Symbol.asyncIterator]().next());
+    expect((await stat(root)).isDirectory()).toBe(true);
+    abort.abort(new Error("stopped"));
+    expect((await Promise.allSettled(reads)).map(({ status }) => status)).toEqual(Array(8).fill("rejected"));
+    const writer = openSync(join(root, "pipe"), constants.O_RDWR);
+    await names(store);
+    closeSync(writer);
+  });
+});

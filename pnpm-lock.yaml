@@ -218,6 +218,10 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/bbolt:
     dependencies:

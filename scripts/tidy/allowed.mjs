@@ -43,6 +43,7 @@ export const edges = {
  * exists for tests. A ring of packages is reported all the same, so it cannot use what it is used by.
  */
 export const testEdges = {
+  "packages/backup": ["testkit"],
   "packages/bbolt": ["testkit"],
   "packages/datadir": ["testkit"],
   "packages/wal": ["testkit"],

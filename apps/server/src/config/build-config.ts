@@ -3,6 +3,7 @@ import type { MaintenanceOptions } from "../core/contract/core-options.js";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir";
 import { join } from "node:path";
 import { type OwnCertificate, ownCertificateFiles } from "../listen/certificates/self-signed.js";
+import { backupSettings } from "./backup-settings.js";
 import type { Config, ListenerPlan, PeerTlsSettings, RegistrySettings, TlsSettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
@@ -79,6 +80,7 @@ export function buildConfig(settings: Settings, log: LogSettings): Config {
       downgradeCheckMs: settings["downgrade-check-time"],
       leavesSlowDisk: settings["move-leader-from-slow-disk"],
     },
+    backup: backupSettings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,
     shown: startFields(settings),

@@ -10,6 +10,7 @@ import type { MemberUrl } from "@quorate/datadir";
 import type { OwnCertificate } from "../listen/certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
+import type { BackupSettings } from "./backup-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
 import type { TokenPlan } from "./token-plan.js";
@@ -154,6 +155,7 @@ export type Config = Readonly<{
   }>;
   tracing: TracingOptions | undefined;
   maintenance: MaintenanceOptions;
+  backup: BackupSettings | undefined;
   /** Compare the data with that of the other members before clients are served. */
   checksDataAtStart: boolean;
   gates: readonly GateState[];

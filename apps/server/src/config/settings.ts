@@ -280,6 +280,25 @@ const tuning = {
   ),
 };
 
+const backup = {
+  "backup-url": text(
+    "",
+    "Back up continuously to s3://bucket/prefix or file:///path. Give all members the same target.",
+  ),
+  "backup-max-lag": duration(5 * second, "Time within which an acknowledged write reaches a healthy backup target."),
+  "backup-base-interval": duration(360 * minute, "Time between base snapshots while the data changes."),
+  "backup-retention-age": duration(72 * 60 * minute, "How far back the archive can be restored (0 is unlimited)."),
+  "backup-retention-count": integer(0, "uint", "Maximum number of base snapshots to retain (0 is unlimited)."),
+  "backup-key-file": text("", "Path to a file with a 256-bit key that encrypts the archive."),
+  "backup-s3-endpoint": text("", "URL of an S3-compatible server. Default: AWS_ENDPOINT_URL, or else AWS."),
+  "backup-s3-region": text("", "Region of the bucket. Default: AWS_REGION, the AWS profile, or else us-east-1."),
+  "backup-s3-addressing": choice(
+    "auto",
+    ["auto", "path", "virtual"],
+    "Where S3 requests name the bucket: path, virtual (in the host name), or auto (path with a custom endpoint).",
+  ),
+};
+
 const special = {
   "force-new-cluster": flag(false, "Force to create a new one-member cluster."),
   "migrate-from-etcd": flag(
@@ -296,10 +315,10 @@ const special = {
 };
 
 /** All settings by the name of their flag, in the groups in which the help shows them. */
-export const settingGroups = { member, clustering, security, monitoring, tuning, special };
+export const settingGroups = { member, clustering, security, monitoring, tuning, backup, special };
 
 /** Every setting by the name of its flag. */
-export const settings = { ...member, ...clustering, ...security, ...monitoring, ...tuning, ...special };
+export const settings = { ...member, ...clustering, ...security, ...monitoring, ...tuning, ...backup, ...special };
 
 export type SettingName = keyof typeof settings;
 type ValueOf<One> = One extends Setting<infer Value> ? Value : never;

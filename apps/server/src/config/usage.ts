@@ -34,6 +34,7 @@ const titles: Readonly<Record<keyof typeof settingGroups, string>> = {
   security: "Security",
   monitoring: "Logging, tracing, profiling and monitoring",
   tuning: "Behaviour",
+  backup: "Continuous backup",
   special: "Unsafe and special",
 };
 

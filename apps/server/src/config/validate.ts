@@ -1,5 +1,6 @@
 import { formatGoDuration } from "@quorate/common";
 import { isBindable, joinUrls, type MemberUrl } from "@quorate/datadir";
+import { findBackupProblem } from "./backup-settings.js";
 import { gateStates } from "./feature-gates.js";
 import type { LogLine } from "./log-line.js";
 import { type SettingName, settingNames, type Settings } from "./settings.js";
@@ -154,6 +155,7 @@ const rules: readonly Rule[] = [
     const count = settings["front-threads"];
     return count > frontThreadsMax ? `--front-threads is ${count}, and at most ${frontThreadsMax}` : undefined;
   },
+  findBackupProblem,
 ];
 
 function emptyHost(urls: readonly MemberUrl[]): string | undefined {

@@ -148,6 +148,15 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "downgrade-check-time": "28s",
   "bootstrap-defrag-threshold-megabytes": "29",
   "move-leader-from-slow-disk": "true",
+  "backup-url": "s3://b/p",
+  "backup-max-lag": ["7s", "--backup-url=s3://b/p"],
+  "backup-base-interval": ["7m", "--backup-url=s3://b/p"],
+  "backup-retention-age": ["7h", "--backup-url=s3://b/p"],
+  "backup-retention-count": ["7", "--backup-url=s3://b/p"],
+  "backup-key-file": ["k", "--backup-url=s3://b/p"],
+  "backup-s3-endpoint": ["http://127.0.0.1:1", "--backup-url=s3://b/p"],
+  "backup-s3-region": ["r", "--backup-url=s3://b/p"],
+  "backup-s3-addressing": ["path", "--backup-url=s3://b/p"],
   "force-new-cluster": "true",
   "migrate-from-etcd": "true",
   "unsafe-no-fsync": "true",
@@ -160,7 +169,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
  * cluster, and when it stops. Of the two modes of auto compaction, one start reads one.
  */
 const readByProcess =
-  /^(?:log|tracing|metrics|dataDir|walDir|bootstrap|raft\.electionMs|maintenance\.autoCompaction\.retention$)\b/;
+  /^(?:backup|log|tracing|metrics|dataDir|walDir|bootstrap|raft\.electionMs|maintenance\.autoCompaction\.retention$)\b/;
 /** Read only when tokens are of this kind; `open-tokens.test.ts` has them. */
 const readForJwt = /^auth\.tokens\.(?:keyFiles|method)\b/;
 /** They count for nothing in etcd either, and it says so itself. */

@@ -218,6 +218,9 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
     devDependencies:
       '@quorate/testkit':
         specifier: workspace:*

@@ -20,7 +20,7 @@ const everyPackage = [
 /** Directory to the packages (without "@quorate/") that it may import. */
 export const edges = {
   "packages/common": [],
-  "packages/backup": ["common"],
+  "packages/backup": ["common", "raft"],
   "packages/bbolt": ["common"],
   "packages/proto": [],
   "packages/wal": ["common"],

@@ -1,3 +1,23 @@
+export { type RestoreRange, readCatalog, type Timeline } from "./archive/catalog.js";
+export { type Archive, readHead } from "./archive/objects.js";
+export type { Retention } from "./archive/retention.js";
+export {
+  ArchiveWriter,
+  type BaseCopy,
+  type Batch,
+  restoredFromKey,
+  type WriterOptions,
+  type Written,
+} from "./archive/writer.js";
+export { ArchiveError, type ArchiveFault } from "./archive-error.js";
+export type { RecordedHash } from "./format/content.js";
+export { type ArchiveKey, parseKey } from "./format/key.js";
+export type { Mark } from "./format/names.js";
+export { describeMark, type Plan, selectTimelines, type Target } from "./restore/choose-point.js";
+export type { ReplayPorts, ReplayProgress } from "./restore/replay.js";
+export type { OpenReplica, Replica } from "./restore/replica.js";
+export { describeProblem, type Problem, planRestore, restorePoint } from "./restore/restore-point.js";
+export { type Verified, verifyTimeline } from "./restore/verify.js";
 export type { ObjectInfo, ObjectStore } from "./store/object-store.js";
 export { openObjectStore } from "./store/open-object-store.js";
 export type { S3Options } from "./store/s3-store.js";

@@ -1,0 +1,104 @@
+// What bases and segments hold inside their envelope: metadata as JSON, then a database or entries.
+import { createHash } from "node:crypto";
+import { decodeEntry, type Entry, encodeEntryHead } from "@quorate/raft";
+import { corrupt } from "../archive-error.js";
+import type { ChunkReader } from "./envelope.js";
+import type { Mark } from "./names.js";
+
+/** A result of HashKV on the member that uploaded. */
+export type RecordedHash = Readonly<{ revision: number; compactRevision: number | undefined; hash: number }>;
+
+/**
+ * Identifies a history by its latest request. Request IDs are unique, whereas empty entries and
+ * initial members are the same in every cluster that has the same settings.
+ */
+export type Link = Readonly<{ index: number; digest: string }>;
+
+export type Metadata = Readonly<{
+  /** The one setting on which applying an entry depends. */
+  minLeaseTtlSeconds: number;
+  /** The uploader's latest segment and base, so that a reader can name them when they are missing. */
+  previous?: string | undefined;
+  base?: string | undefined;
+  hashes: readonly RecordedHash[];
+}>;
+
+export type SegmentMetadata = Metadata &
+  Readonly<{
+    /** The link before the first entry. Absent at the start of a timeline and after a gap. */
+    link?: Link | undefined;
+    marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
+  }>;
+
+export type Segment = Readonly<{
+  name: string;
+  metadata: SegmentMetadata;
+  marks: readonly Mark[];
+  entries: readonly Entry[];
+}>;
+
+/** A reader holds one whole segment in memory. */
+export const segmentBytesMax = 256 << 20;
+
+export function linkOf(entry: Entry): Link {
+  const digest = createHash("sha256").update(encodeEntryHead(entry)).update(entry.data).digest("hex").slice(0, 32);
+  return { index: entry.index, digest };
+}
+
+/** The link after the entries up to index `upTo`. */
+export function linkAfter(
+  before: Link | undefined,
+  entries: readonly Entry[],
+  upTo = Number.POSITIVE_INFINITY,
+): Link | undefined {
+  const request = entries.findLast(({ index, kind, data }) => index <= upTo && kind === "normal" && data.length > 0);
+  return request === undefined ? before : linkOf(request);
+}
+
+export function encodeMetadata(metadata: Metadata | SegmentMetadata): Buffer {
+  const json = Buffer.from(JSON.stringify(metadata));
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(json.length);
+  return Buffer.concat([length, json]);
+}
+
+export async function readMetadata<T extends Metadata>(name: string, content: ChunkReader): Promise<T> {
+  const word = await content.read(4);
+  const length = word.length === 4 ? word.readUInt32BE() : 0;
+  const json = await content.read(Math.min(length, segmentBytesMax));
+  try {
+    return JSON.parse(json.toString()) as T;
+  } catch (error) {
+    throw corrupt(name, "its metadata cannot be read", error);
+  }
+}
+
+export function encodeEntries(entries: readonly Entry[]): Buffer {
+  const heads = entries.map(encodeEntryHead);
+  const bytes = Buffer.allocUnsafe(
+    entries.reduce((sum, { data }, at) => sum + 4 + (heads[at]?.length ?? 0) + data.length, 0),
+  );
+  let offset = 0;
+  entries.forEach(({ data }, at) => {
+    const head = heads[at] as Uint8Array;
+    offset = bytes.writeUInt32BE(head.length + data.length, offset);
+    bytes.set(head, offset);
+    bytes.set(data, offset + head.length);
+    offset += head.length + data.length;
+  });
+  return bytes;
+}
+
+export function decodeEntries(name: string, bytes: Buffer): Entry[] {
+  const entries: Entry[] = [];
+  try {
+    for (let offset = 0; offset < bytes.length; ) {
+      const length = bytes.readUInt32BE(offset);
+      entries.push(decodeEntry(new Uint8Array(bytes.buffer, bytes.byteOffset + offset + 4, length)));
+      offset += 4 + length;
+    }
+  } catch (error) {
+    throw corrupt(name, "an entry cannot be read", error);
+  }
+  return entries;
+}

@@ -1,0 +1,183 @@
+// The container of every object: a header, then frames that are compressed and sealed one by one.
+// docs/backup-format.md has the layout.
+import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
+import { promisify } from "node:util";
+import { constants, zstdCompress, zstdDecompress } from "node:zlib";
+import { ArchiveError, corrupt } from "../archive-error.js";
+import { type ArchiveKey, keyIdBytes } from "./key.js";
+import { formatVersion } from "./names.js";
+
+const magic = Buffer.from("QRBK");
+const keyIdAt = magic.length + 2;
+const saltAt = keyIdAt + keyIdBytes;
+const headerBytes = saltAt + 32;
+const tagBytes = 16;
+const lastFlag = 0x8000_0000;
+export const frameBytes = 1 << 20;
+/** Compression adds a little to data that it cannot shrink. */
+const storedFrameBytesMax = frameBytes + (frameBytes >> 4);
+
+type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** Turns content into the bytes of the object `name`, in bounded memory. */
+export async function* seal(name: string, content: Chunks, key: ArchiveKey | undefined): AsyncGenerator<Uint8Array> {
+  const header = Buffer.concat([
+    magic,
+    Uint8Array.of(formatVersion, key === undefined ? 0 : 1),
+    key?.id ?? new Uint8Array(keyIdBytes),
+    randomBytes(headerBytes - saltAt),
+  ]);
+  yield header;
+  const sealer = new FrameSealer(name, header, key);
+  const reader = new ChunkReader(content);
+  const options = { chunkSize: 1 << 18, params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+  try {
+    for (let isLast = false; !isLast; ) {
+      const plain = await reader.read(frameBytes);
+      isLast = plain.length < frameBytes;
+      const compressed = await promisify(zstdCompress)(plain, options);
+      const word = Buffer.alloc(4);
+      word.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
+      yield Buffer.concat([word, ...sealer.seal(word, compressed)]);
+    }
+  } finally {
+    await reader.close();
+  }
+}
+
+/**
+ * The content of an object. Each piece is authenticated before it is yielded, but only the end of
+ * the iteration shows that the object is complete.
+ * @throws ArchiveError.
+ */
+export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | undefined): AsyncGenerator<Uint8Array> {
+  const reader = new ChunkReader(stored);
+  const take = async (bytes: number): Promise<Buffer> => {
+    const read = await reader.read(bytes);
+    if (read.length < bytes) throw corrupt(name, "it is truncated");
+    return read;
+  };
+  try {
+    const header = await take(headerBytes);
+    checkHeader(name, header, key);
+    const sealer = new FrameSealer(name, header, key);
+    for (let isLast = false; !isLast; ) {
+      const word = await take(4);
+      isLast = word.readUInt32BE() >= lastFlag;
+      const length = word.readUInt32BE() % lastFlag;
+      if (length > storedFrameBytesMax) throw corrupt(name, "a frame has an impossible length");
+      const frame = await take(length + tagBytes);
+      const compressed = sealer.open(word, frame.subarray(0, length), frame.subarray(length));
+      if (compressed === undefined) throw corrupt(name, "its checksum does not match its content and name");
+      yield await promisify(zstdDecompress)(compressed, { chunkSize: 1 << 18, maxOutputLength: frameBytes }).catch(
+        (error) => {
+          throw corrupt(name, "a frame cannot be decompressed", error);
+        },
+      );
+    }
+    if ((await reader.read(1)).length > 0) throw corrupt(name, "it has data after its end");
+  } finally {
+    await reader.close();
+  }
+}
+
+function checkHeader(object: string, header: Buffer, key: ArchiveKey | undefined): void {
+  const version = header.readUInt8(magic.length);
+  const cipher = header.readUInt8(magic.length + 1);
+  const hasMagic = header.subarray(0, magic.length).equals(magic);
+  if (hasMagic && version > formatVersion) throw new ArchiveError({ code: "archive/newer-format", object, version });
+  if (!hasMagic || version !== formatVersion || cipher > 1) throw corrupt(object, "its header is invalid");
+  if (key === undefined) {
+    if (cipher === 1) throw new ArchiveError({ code: "archive/key-needed", object });
+    return;
+  }
+  // Accepting plain objects would let anyone who can write to the target bypass authentication.
+  if (cipher === 0) throw new ArchiveError({ code: "archive/not-encrypted", object });
+  if (!header.subarray(keyIdAt, saltAt).equals(key.id)) throw new ArchiveError({ code: "archive/wrong-key", object });
+}
+
+/** Binds each frame to the object's name and header, to its position, and to whether it is the last. */
+class FrameSealer {
+  readonly #context: Buffer;
+  readonly #key: Buffer | undefined;
+  #count = 0;
+
+  constructor(name: string, header: Buffer, key: ArchiveKey | undefined) {
+    this.#context = createHash("sha256").update(header).update(name).digest();
+    // The header's random salt gives each object its own key, so a counter is a safe nonce.
+    this.#key = key && Buffer.from(hkdfSync("sha256", key.secret, this.#context, "quorate backup object", 32));
+  }
+
+  seal(word: Buffer, data: Buffer): [body: Buffer, tag: Buffer] {
+    const nonce = this.#nextNonce();
+    if (this.#key === undefined) return [data, this.#checksum(nonce, word, data)];
+    const cipher = createCipheriv("aes-256-gcm", this.#key, nonce).setAAD(word);
+    const body = cipher.update(data);
+    cipher.final();
+    return [body, cipher.getAuthTag()];
+  }
+
+  /** @returns undefined when the tag does not match. */
+  open(word: Buffer, body: Buffer, tag: Buffer): Buffer | undefined {
+    const nonce = this.#nextNonce();
+    if (this.#key === undefined) return this.#checksum(nonce, word, body).equals(tag) ? body : undefined;
+    const decipher = createDecipheriv("aes-256-gcm", this.#key, nonce).setAAD(word).setAuthTag(tag);
+    const data = decipher.update(body);
+    try {
+      decipher.final();
+    } catch {
+      return undefined; // GCM reports a wrong tag only by throwing
+    }
+    return data;
+  }
+
+  #nextNonce(): Buffer {
+    const nonce = Buffer.alloc(12);
+    nonce.writeUInt32BE(this.#count++, 8);
+    return nonce;
+  }
+
+  #checksum(nonce: Buffer, word: Buffer, body: Buffer): Buffer {
+    return createHash("sha256")
+      .update(this.#context)
+      .update(nonce)
+      .update(word)
+      .update(body)
+      .digest()
+      .subarray(0, tagBytes);
+  }
+}
+
+/** Reads a stream of chunks in pieces of a chosen size. */
+export class ChunkReader {
+  readonly #chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
+  #rest: Uint8Array = new Uint8Array(0);
+
+  constructor(chunks: Chunks) {
+    this.#chunks = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]();
+  }
+
+  /** Returns fewer bytes only at the end of the stream. */
+  async read(bytes: number): Promise<Buffer> {
+    const parts: Uint8Array[] = [];
+    for (let missing = bytes; missing > 0; ) {
+      if (this.#rest.length === 0) {
+        const next = await this.#chunks.next();
+        if (next.done === true) break;
+        this.#rest = next.value;
+      }
+      const part = this.#rest.subarray(0, missing);
+      this.#rest = this.#rest.subarray(part.length);
+      parts.push(part);
+      missing -= part.length;
+    }
+    const [only] = parts;
+    return only !== undefined && parts.length === 1
+      ? Buffer.from(only.buffer, only.byteOffset, only.length)
+      : Buffer.concat(parts);
+  }
+
+  async close(): Promise<void> {
+    await this.#chunks.return?.();
+  }
+}

@@ -1,0 +1,36 @@
+import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
+import { ArchiveError } from "../archive-error.js";
+
+/** An encryption key. Printing or serializing it does not reveal the secret. */
+export type ArchiveKey = Readonly<{ secret: KeyObject; id: Uint8Array }>;
+
+export const keyIdBytes = 8;
+const keyBytesMin = 32;
+const keyFileBytesMax = 4096;
+
+/**
+ * Reads a key file: at least 32 bytes, raw or in hex or base64. The same bytes are the same key in
+ * each form, with or without a final line break.
+ * @throws ArchiveError "archive/bad-key-file".
+ */
+export function parseKey(file: Uint8Array): ArchiveKey {
+  const refuse = (reason: string) => new ArchiveError({ code: "archive/bad-key-file", reason });
+  if (file.length > keyFileBytesMax) throw refuse(`has ${file.length} bytes, more than ${keyFileBytesMax}`);
+  const bytes = keyBytesOf(Buffer.from(file));
+  if (bytes.length < keyBytesMin) throw refuse(`holds ${bytes.length} bytes, and a key needs at least ${keyBytesMin}`);
+  const secret = createSecretKey(bytes);
+  return { secret, id: new Uint8Array(hkdfSync("sha256", secret, "", "quorate backup key id", keyIdBytes)) };
+}
+
+function keyBytesOf(file: Buffer): Buffer {
+  const whole = file.toString("latin1");
+  const text = whole.replace(/^\xef\xbb\xbf/, "");
+  if (!/^[\t\n\r -~]*$/.test(text)) {
+    // A raw key may itself end in these bytes, so only what follows its first 32 is a line break.
+    return Buffer.from(whole.slice(0, keyBytesMin) + whole.slice(keyBytesMin).replace(/[\r\n]+$/, ""), "latin1");
+  }
+  const joined = text.replaceAll(/\s/g, "");
+  const encoding = /^([0-9a-f]{2})+$/i.test(joined) ? "hex" : /^[\w+/-]+={0,2}$/.test(joined) ? "base64" : undefined;
+  const decoded = encoding === undefined ? undefined : Buffer.from(joined, encoding);
+  return decoded !== undefined && decoded.length >= keyBytesMin ? decoded : Buffer.from(text.trim(), "latin1");
+}

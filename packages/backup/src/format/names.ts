@@ -1,0 +1,62 @@
+import { ArchiveError } from "../archive-error.js";
+
+export const formatVersion = 1;
+
+/** A place in a history: after log entry `index` the store had `revision`, at or before `timeMs`. */
+export type Mark = Readonly<{ index: number; revision: number; timeMs: number }>;
+
+/** A copy of the database. */
+export type BaseName = Readonly<{ kind: "base"; name: string; timeline: string; cluster: string; at: Mark }>;
+/** The log entries from `firstIndex` to `at.index`. */
+export type SegmentName = Readonly<{
+  kind: "log";
+  name: string;
+  timeline: string;
+  cluster: string;
+  at: Mark;
+  firstIndex: number;
+}>;
+/** Retention has given up the history before `index`, whether or not its objects are deleted yet. */
+export type FloorName = Readonly<{ kind: "floor"; name: string; timeline: string; cluster: string; index: number }>;
+export type ObjectName = BaseName | SegmentName | FloorName;
+
+export type TimelineName = Readonly<{ cluster: string; timeline: string }>;
+
+/** The floor of a timeline that is given up as a whole. */
+export const wholeTimeline = Number.MAX_SAFE_INTEGER;
+
+const padded = (index: number): string => String(index).padStart(16, "0");
+const markText = ({ index, revision, timeMs }: Mark): string => `${padded(index)}-r${revision}-t${timeMs}`;
+
+export const folderOf = ({ cluster, timeline }: TimelineName, kind: ObjectName["kind"]): string =>
+  `v${formatVersion}/${kind}/${cluster}-${timeline}/`;
+
+/** `unique` is random, so that no uploader replaces the object of another. */
+export const baseName = (timeline: TimelineName, at: Mark, unique: string): string =>
+  `${folderOf(timeline, "base")}${markText(at)}-${unique}.qb`;
+
+export const segmentName = (timeline: TimelineName, at: Mark, firstIndex: number, unique: string): string =>
+  `${folderOf(timeline, "log")}${markText(at)}-f${firstIndex}-${unique}.qb`;
+
+export const floorName = (timeline: TimelineName, index: number): string =>
+  `${folderOf(timeline, "floor")}${padded(index)}.qb`;
+
+const folderPattern = /^v1\/(base|log|floor)\/([0-9a-f]{1,16})-([0-9a-f]{12})\/([^/]+)\.qb$/;
+const markPattern = /^(\d{16})-r(\d{1,16})-t(\d{1,15})(?:-f(\d{1,16}))?-[0-9a-f]{8}$/;
+
+/**
+ * @returns undefined for a name that is no part of an archive.
+ * @throws ArchiveError "archive/newer-format".
+ */
+export function parseName(name: string): ObjectName | undefined {
+  const version = Number(/^v(\d+)\/.*\.qb$/.exec(name)?.[1]);
+  if (version > formatVersion) throw new ArchiveError({ code: "archive/newer-format", object: name, version });
+  const [, kind, cluster = "", timeline = "", file = ""] = folderPattern.exec(name) ?? [];
+  const common = { name, cluster, timeline };
+  if (kind === "floor") return /^\d{16}$/.test(file) ? { kind, ...common, index: Number(file) } : undefined;
+  const [, index, revision, timeMs, first] = markPattern.exec(file) ?? [];
+  if (index === undefined) return undefined;
+  const at = { index: Number(index), revision: Number(revision), timeMs: Number(timeMs) };
+  if (kind === "base") return first === undefined ? { kind, ...common, at } : undefined;
+  return Number(first) <= at.index ? { kind: "log", ...common, at, firstIndex: Number(first) } : undefined;
+}

@@ -1,0 +1,77 @@
+import type { RestoreRange, Timeline } from "../archive/catalog.js";
+import { ArchiveError } from "../archive-error.js";
+import type { BaseName, Mark } from "../format/names.js";
+
+/** The point to restore. A revision means the moment at which it was written. */
+export type Target = Readonly<{ kind: "latest" } | { kind: keyof Mark; value: number }>;
+
+export type Plan = Readonly<{
+  timeline: Timeline;
+  range: RestoreRange;
+  /** The bases from which the target can be reached, the closest first. */
+  bases: readonly BaseName[];
+  target: Readonly<{ kind: keyof Mark; value: number }>;
+}>;
+
+export const describeMark = ({ revision, timeMs }: Mark): string =>
+  `revision ${revision} (${new Date(timeMs).toISOString()})`;
+
+const refuse = (reason: string) => new ArchiveError({ code: "archive/no-such-point", reason });
+
+/**
+ * Finds the timeline and the bases for a target. The latest point is that of the most recently
+ * written timeline. Any other must be in exactly one timeline, unless `timelineId` names one.
+ * @throws ArchiveError "archive/no-such-point", which names the nearest points.
+ */
+export function choosePoint(catalog: readonly Timeline[], target: Target, timelineId?: string): Plan {
+  const timelines = selectTimelines(catalog, timelineId).filter(({ ranges }) => ranges.length > 0);
+  const newest = timelines.at(-1);
+  if (newest === undefined) throw refuse("there is no restore point: no base has been uploaded completely");
+  if (target.kind === "latest") {
+    const range = newest.ranges.at(-1) as RestoreRange;
+    return planOf(newest, range, { kind: "index", value: range.to.index });
+  }
+  const { kind, value } = target;
+  const plans = timelines.flatMap((timeline) => {
+    const range = timeline.ranges.find(({ from, to }) => from[kind] <= value && value <= to[kind]);
+    return range === undefined ? [] : [planOf(timeline, range, target)];
+  });
+  const wanted = kind === "timeMs" ? `time ${new Date(value).toISOString()}` : `${kind} ${value}`;
+  if (plans.length > 1) {
+    const choices = plans.map(
+      ({ timeline, range }) => `--timeline=${timeline.id} has ${describeMark(range.from)} to ${describeMark(range.to)}`,
+    );
+    throw refuse(
+      `${wanted} is in ${plans.length} timelines, which are different histories; choose one: ${choices.join("; ")}`,
+    );
+  }
+  if (plans[0] !== undefined) return plans[0];
+  const edges = timelines
+    .flatMap(({ id, ranges }) => ranges.flatMap(({ from, to }) => [from, to].map((mark) => ({ id, mark }))))
+    .sort((a, b) => a.mark[kind] - b.mark[kind]);
+  const nearest = [edges.findLast(({ mark }) => mark[kind] < value), edges.find(({ mark }) => mark[kind] > value)]
+    .filter((edge) => edge !== undefined)
+    .map(({ id, mark }) => describeMark(mark) + (catalog.length > 1 ? ` of timeline ${id}` : ""));
+  throw refuse(
+    nearest.length === 2
+      ? `${wanted} is inside a gap of the archive; the nearest points are ${nearest.join(" and ")}`
+      : `${wanted} is outside the retained range; the nearest point is ${nearest[0]}`,
+  );
+}
+
+/** @throws ArchiveError "archive/no-such-point" for an empty archive or an unknown ID. */
+export function selectTimelines(catalog: readonly Timeline[], timelineId: string | undefined): readonly Timeline[] {
+  if (catalog.length === 0) throw refuse("there is no backup at this URL");
+  const selected = catalog.filter(({ id }) => timelineId === undefined || id === timelineId);
+  if (selected.length > 0) return selected;
+  throw refuse(`the archive has no timeline ${timelineId}; it has ${catalog.map(({ id }) => id).join(", ")}`);
+}
+
+function planOf(timeline: Timeline, range: RestoreRange, target: Plan["target"]): Plan {
+  const { kind, value } = target;
+  // A base that has the revision already may also have later changes of users, leases or compaction.
+  const usable = range.bases.filter(
+    ({ at }, n) => n === 0 || (kind === "revision" ? at.revision < value : at[kind] <= value),
+  );
+  return { timeline, range, bases: usable.toReversed(), target };
+}

@@ -1,0 +1,153 @@
+import { mkdir, open, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { RestoreRange } from "../archive/catalog.js";
+import { type Archive, readBase, readSegment } from "../archive/objects.js";
+import { ArchiveError, corrupt } from "../archive-error.js";
+import { type Link, linkAfter, type Metadata, type Segment } from "../format/content.js";
+import type { BaseName, Mark, SegmentName } from "../format/names.js";
+import type { Plan } from "./choose-point.js";
+import type { OpenReplica, Replica } from "./replica.js";
+
+export type ReplayProgress = Readonly<
+  { kind: "base"; name: string; bytes: number } | { kind: "log"; revision: number }
+>;
+
+export type ReplayPorts = Readonly<{
+  openReplica: OpenReplica;
+  onProgress?: ((progress: ReplayProgress) => void) | undefined;
+}>;
+
+/** Is told of each object once it has been applied. */
+export type Inspect = (replica: Replica, name: string, metadata: Metadata) => Promise<void>;
+
+/** A base in a directory of its own, moved forward through the segments of its range. */
+export class Replay {
+  readonly replica: Replica;
+  readonly path: string;
+  /** The last point that was reached without an error. */
+  reached: Mark;
+  readonly #directory: string;
+  readonly #archive: Archive;
+  readonly #ports: ReplayPorts;
+  readonly #segments: readonly SegmentName[];
+  /** Segments before this position have been considered; those in `#started` may still have entries. */
+  #next = 0;
+  #started: SegmentName[] = [];
+  #link: Link | undefined;
+
+  private constructor(archive: Archive, start: Start, replica: Replica, ports: ReplayPorts) {
+    this.#archive = archive;
+    this.#directory = start.directory;
+    this.#segments = start.range.segments;
+    this.#ports = ports;
+    this.replica = replica;
+    this.path = join(start.directory, "db");
+    this.reached = start.base.at;
+  }
+
+  /** Downloads a base. @throws ArchiveError; nothing is left in the directory then. */
+  static async open(
+    archive: Archive,
+    start: Start,
+    ports: ReplayPorts,
+  ): Promise<{ replay: Replay; metadata: Metadata }> {
+    const { directory, base } = start;
+    const path = join(directory, "db");
+    await mkdir(directory, { mode: 0o700 });
+    try {
+      const file = await open(path, "wx", 0o600);
+      let bytes = 0;
+      const metadata = await readBase(archive, base.name, async (piece) => {
+        archive.signal?.throwIfAborted();
+        await file.writeFile(piece);
+        bytes += piece.length;
+        ports.onProgress?.({ kind: "base", name: base.name, bytes });
+      }).finally(() => file.close());
+      const replica = ports.openReplica(path, metadata);
+      if (replica.index !== base.at.index || replica.revision !== base.at.revision) {
+        await replica.close();
+        throw corrupt(base.name, "it does not hold the state that its name states");
+      }
+      return { replay: new Replay(archive, start, replica, ports), metadata };
+    } catch (error) {
+      await rm(directory, { recursive: true, force: true });
+      throw error;
+    }
+  }
+
+  /** Applies entries up to a target in the range. @throws ArchiveError. */
+  async advance({ kind, value }: Plan["target"], inspect?: Inspect): Promise<void> {
+    const { replica } = this;
+    const isThere = (): boolean => kind !== "timeMs" && replica[kind] >= value;
+    while (!isThere()) {
+      const segment = await this.#readNext();
+      if (segment === undefined) return;
+      const marks = segment.marks.filter(
+        ({ index, timeMs }) => index > replica.index && (kind !== "timeMs" || timeMs <= value),
+      );
+      const firstIndex = segment.entries[0]?.index ?? 0;
+      for (const mark of marks) {
+        while (replica.index < mark.index && !isThere()) {
+          replica.apply(
+            segment.entries[replica.index + 1 - firstIndex] as Segment["entries"][number],
+            kind === "revision" ? value : undefined,
+          );
+          if (replica.isFull) await replica.settle();
+        }
+        const isCutShort = replica.index < mark.index || (kind === "revision" && isThere());
+        if (!isCutShort && replica.revision !== mark.revision) {
+          throw corrupt(
+            segment.name,
+            `entry ${mark.index} gives revision ${replica.revision}, but gave ${mark.revision} in the cluster`,
+          );
+        }
+        this.reached = {
+          index: replica.index,
+          revision: replica.revision,
+          timeMs: Math.max(mark.timeMs, this.reached.timeMs),
+        };
+        if (isThere()) break;
+      }
+      this.#link = linkAfter(this.#link ?? segment.metadata.link, segment.entries, replica.index);
+      this.#ports.onProgress?.({ kind: "log", revision: replica.revision });
+      await inspect?.(replica, segment.name, segment.metadata);
+      if (replica.index < firstIndex + segment.entries.length - 1) return;
+    }
+  }
+
+  /** Closes the database and deletes it. */
+  async discard(): Promise<void> {
+    await this.replica.close().catch(() => {}); // the file is not needed any more
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  /** The segment with the next entry. Where uploaders overlapped, one may stand in for another that is damaged. */
+  async #readNext(): Promise<Segment | undefined> {
+    this.#archive.signal?.throwIfAborted();
+    const { index } = this.replica;
+    for (
+      let one = this.#segments[this.#next];
+      one !== undefined && one.firstIndex <= index + 1;
+      one = this.#segments[++this.#next]
+    ) {
+      this.#started.push(one);
+    }
+    this.#started = this.#started.filter(({ at }) => at.index > index).sort((a, b) => b.at.index - a.at.index);
+    let failure: ArchiveError | undefined;
+    for (const candidate of this.#started) {
+      try {
+        const segment = await readSegment(this.#archive, candidate);
+        const link = linkAfter(segment.metadata.link, segment.entries, index);
+        if (link === undefined || this.#link === undefined || link.digest === this.#link.digest) return segment;
+        throw corrupt(segment.name, `it continues another history than the one up to entry ${index}`);
+      } catch (error) {
+        if (!(error instanceof ArchiveError)) throw error;
+        failure ??= error;
+      }
+    }
+    if (failure !== undefined) throw failure;
+    return undefined;
+  }
+}
+
+type Start = Readonly<{ base: BaseName; range: RestoreRange; directory: string }>;

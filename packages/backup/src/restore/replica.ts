@@ -1,0 +1,24 @@
+import type { Entry } from "@quorate/raft";
+import type { RecordedHash } from "../format/content.js";
+
+/** The state machine that a restore runs on a copy of a base. */
+export interface Replica {
+  readonly revision: number;
+  /** The index of the last entry applied. */
+  readonly index: number;
+  /** True when `settle` must be awaited before more entries are applied. */
+  readonly isFull: boolean;
+  /** An entry that makes several revisions stops at `revisionMax`. */
+  apply(entry: Entry, revisionMax: number | undefined): void;
+  /** Writes out what is buffered, and completes compactions. */
+  settle(): Promise<void>;
+  /** HashKV; undefined when the revision is compacted. */
+  hashKv(revision: number): Promise<RecordedHash | undefined>;
+  /** A digest of users, roles, leases and alarms. */
+  tablesDigest(): string;
+  /** The file is a complete database afterwards. */
+  close(): Promise<void>;
+}
+
+/** Opens the database file of a base. */
+export type OpenReplica = (path: string, settings: Readonly<{ minLeaseTtlSeconds: number }>) => Replica;

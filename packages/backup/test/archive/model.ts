@@ -1,0 +1,137 @@
+// An archive in memory, and a state machine whose state is the list of its requests.
+import { createHash } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { LogIndex, Term } from "@quorate/common";
+import type { Entry } from "@quorate/raft";
+import {
+  ArchiveWriter,
+  type Mark,
+  type ObjectStore,
+  type OpenReplica,
+  planRestore,
+  readCatalog,
+  restorePoint,
+  StoreError,
+  type Target,
+  verifyTimeline,
+  type WriterOptions,
+} from "../../src/index.js";
+
+export class MemoryStore implements ObjectStore {
+  readonly objects = new Map<string, Buffer>();
+  /** Changes beyond this many fail. */
+  changesLeft = Number.POSITIVE_INFINITY;
+
+  async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>): Promise<void> {
+    const parts = [];
+    for await (const part of body instanceof Uint8Array ? [body] : body) parts.push(part);
+    if (this.changesLeft-- <= 0) throw new Error("interrupted");
+    this.objects.set(name, Buffer.concat(parts));
+  }
+
+  async *get(name: string) {
+    const bytes = this.objects.get(name);
+    if (bytes === undefined) throw new StoreError({ code: "store/not-found", name });
+    yield bytes;
+  }
+
+  async *list(prefix: string) {
+    for (const [name, { length }] of [...this.objects].reverse())
+      if (name.startsWith(prefix)) yield { name, bytes: length };
+  }
+
+  async delete(name: string): Promise<void> {
+    if (this.changesLeft-- <= 0) throw new Error("interrupted");
+    this.objects.delete(name);
+  }
+}
+
+const hashOf = (requests: readonly string[]): number =>
+  createHash("sha256").update(requests.join()).digest().readUInt32BE();
+
+/** Entry N is the request `${label}N`, makes revision N, and is applied at second `startSeconds` + N. */
+export class History {
+  nowMs = 0;
+  readonly store: MemoryStore;
+  readonly #label: string;
+  readonly #startSeconds: number;
+
+  constructor(store: MemoryStore, label = "a", startSeconds = 0) {
+    this.store = store;
+    this.#label = label;
+    this.#startSeconds = startSeconds;
+  }
+
+  stateAt = (index: number): string[] => Array.from({ length: index }, (_, n) => `${this.#label}${n + 1}`);
+  entry = (index: number): Entry => ({
+    index: index as LogIndex,
+    term: 2 as Term,
+    kind: "normal",
+    data: Buffer.from(`${this.#label}${index}`),
+  });
+  mark = (index: number): Mark => ({ index, revision: index, timeMs: (this.#startSeconds + index) * 1000 });
+
+  open(options: Partial<WriterOptions> = {}): Promise<ArchiveWriter> {
+    const defaults = { store: this.store, key: undefined, cluster: 0xc1n, minLeaseTtlSeconds: 2, entryAt: this.entry };
+    return ArchiveWriter.open({ ...defaults, ...options }, { clock: { wallMs: () => this.nowMs } });
+  }
+
+  async append(writer: ArchiveWriter, first: number, last: number): Promise<string> {
+    const indexes = Array.from({ length: last - first + 1 }, (_, n) => first + n);
+    return (await writer.append({ entries: indexes.map(this.entry), marks: indexes.map(this.mark) })).name;
+  }
+
+  async base(writer: ArchiveWriter, index: number, state = this.stateAt(index)): Promise<string> {
+    const hash = { revision: index, compactRevision: undefined, hash: hashOf(this.stateAt(index)) };
+    return (await writer.writeBase({ ...this.mark(index), chunks: [Buffer.from(JSON.stringify(state))], hash })).name;
+  }
+}
+
+const openReplica: OpenReplica = (path) => {
+  const requests = JSON.parse(readFileSync(path, "utf8")) as string[];
+  return {
+    get revision() {
+      return requests.length;
+    },
+    get index() {
+      return requests.length;
+    },
+    isFull: false,
+    apply: ({ data }) => void requests.push(Buffer.from(data).toString()),
+    settle: async () => {},
+    hashKv: async (revision) => ({ revision, compactRevision: undefined, hash: hashOf(requests.slice(0, revision)) }),
+    tablesDigest: () => "",
+    close: async () => writeFileSync(path, JSON.stringify(requests)),
+  };
+};
+
+async function inDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-archive-"));
+  return work(directory).finally(() => rmSync(directory, { recursive: true }));
+}
+
+export async function restore(
+  store: ObjectStore,
+  target: Target = { kind: "latest" },
+  timeline?: string,
+): Promise<string[]> {
+  const archive = { store, key: undefined };
+  const plan = await planRestore(archive, await readCatalog(archive), target, timeline);
+  return inDirectory(async (directory) =>
+    JSON.parse(readFileSync((await restorePoint(archive, { plan, directory }, { openReplica })).path, "utf8")),
+  );
+}
+
+/** @returns each problem with the revision of its last good point. */
+export async function verify(store: ObjectStore): Promise<[string, number | undefined][]> {
+  const archive = { store, key: undefined };
+  const problems = [];
+  for (const timeline of await readCatalog(archive)) {
+    problems.push(
+      ...(await inDirectory((directory) => verifyTimeline(archive, { timeline, directory }, { openReplica }))).problems,
+    );
+  }
+  return problems.map(({ error, lastGood }) => [error.message, lastGood?.revision]);
+}

@@ -1,0 +1,81 @@
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { readCatalog } from "../../src/index.js";
+import { History, MemoryStore, restore, verify } from "./model.js";
+
+const step = fc.record({
+  kind: fc.constantFrom("append", "append", "overlap", "base", "base", "gap", "prune", "prune"),
+  size: fc.integer({ min: 1, max: 5 }),
+  changes: fc.option(fc.nat(4), { nil: Number.POSITIVE_INFINITY, freq: 2 }),
+});
+
+async function pointsOf(store: MemoryStore): Promise<number[]> {
+  const ranges = (await readCatalog({ store })).flatMap((timeline) => timeline.ranges);
+  return ranges.flatMap(({ from, to }) => Array.from({ length: to.index - from.index + 1 }, (_, n) => from.index + n));
+}
+
+describe("retention", () => {
+  it("keeps every point within its limits restorable, also when it is interrupted", async () => {
+    const property = fc.asyncProperty(
+      fc.array(step, { minLength: 8, maxLength: 25 }),
+      fc.nat(20),
+      fc.nat(3),
+      async (steps, ageSeconds, count) => {
+        const store = new MemoryStore();
+        const history = new History(store);
+        const writer = await history.open();
+        const retention = { ageMs: ageSeconds * 1000, count };
+        let last = 2;
+        const bases = [last];
+        await history.append(writer, 1, last);
+        await history.base(writer, last);
+        for (const { kind, size, changes } of steps) {
+          if (kind === "overlap") await history.append(await history.open(), last + 1, last + size + 1);
+          if (kind === "gap") last += 8;
+          if (kind === "base") bases.push(Math.max(bases.at(-1) ?? 0, last - size + 1));
+          if (kind === "base") await history.base(writer, bases.at(-1) as number);
+          else if (kind !== "prune") await history.append(writer, last + 1, last + size);
+          last = writer.last?.index ?? 0;
+          if (kind !== "prune") continue;
+          const before = await pointsOf(store);
+          history.nowMs = last * 1000;
+          store.changesLeft = changes;
+          await writer.prune(retention).catch((error) => expect(error.message).toBe("interrupted"));
+          store.changesLeft = Number.POSITIVE_INFINITY;
+          const oldest = Math.max(ageSeconds > 0 ? last - ageSeconds : 0, (count > 0 && bases.at(-count)) || 0);
+          const promised = before.filter((index) => index >= Math.min(oldest, bases.at(-1) as number));
+          expect(await pointsOf(store)).toEqual(expect.arrayContaining(promised));
+        }
+        expect(await verify(store)).toEqual([]);
+        const points = await pointsOf(store);
+        for (const value of [points[0], points.at(-1)] as number[]) {
+          expect(await restore(store, { kind: "revision", value })).toEqual(history.stateAt(value));
+        }
+        await writer.prune(retention);
+        const kept = new Set([...store.objects.keys()].flatMap((name) => /^v1\/base\/.*\/(\d+)/.exec(name)?.[1] ?? []));
+        if (count > 0) expect(kept.size).toBeLessThanOrEqual(count);
+        expect((await history.open()).timeline).toBe(writer.timeline);
+      },
+    );
+    await fc.assert(property, { numRuns: 40 });
+  });
+
+  it("removes an earlier timeline only when it is too old and a later one has a base", async () => {
+    const store = new MemoryStore();
+    const [earlier, later] = [new History(store), new History(store, "b", 100)];
+    const first = await earlier.open();
+    await earlier.append(first, 1, 3);
+    await earlier.base(first, 3);
+    const second = await later.open();
+    await later.append(second, 1, 2);
+    later.nowMs = 200_000;
+    expect(await second.prune({ ageMs: 1000 })).toEqual({ removed: 0 });
+    await later.base(second, 2);
+    expect(await second.prune({ ageMs: 500_000, count: 1 })).toEqual({ removed: 0 });
+    expect(await second.prune({ ageMs: 1000 })).toEqual({ removed: 2 });
+    expect([...store.objects.keys()].every((name) => name.includes(second.timeline))).toBe(true);
+    expect(await restore(store)).toEqual(later.stateAt(2));
+    await first.prune({});
+    expect(first.needsBase).toBe(true);
+  });
+});

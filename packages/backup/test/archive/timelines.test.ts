@@ -1,0 +1,151 @@
+import { describe, expect, it } from "vitest";
+import { parseKey, readCatalog } from "../../src/index.js";
+import { History, MemoryStore, restore, verify } from "./model.js";
+
+const revision = (value: number) => ({ kind: "revision", value }) as const;
+
+/** Entries 1 to 12 with a base at 2. */
+async function started() {
+  const store = new MemoryStore();
+  const history = new History(store);
+  const writer = await history.open();
+  await history.append(writer, 1, 2);
+  const base = await history.base(writer, 2);
+  const segments = [
+    await history.append(writer, 3, 5),
+    await history.append(writer, 6, 9),
+    await history.append(writer, 10, 12),
+  ] as const;
+  return { store, history, writer, base, segments };
+}
+
+describe("an archive", () => {
+  it("restores every revision and time of its range, and names the nearest point otherwise", async () => {
+    const { store, history, writer } = await started();
+    await history.base(writer, 7);
+    for (const name of ["README", "v1/log/.DS_Store", `${[...store.objects.keys()][0]}.bak`, "v2/notes.txt"])
+      store.objects.set(name, Buffer.from("?"));
+    for (let n = 2; n <= 12; n++) {
+      expect(await restore(store, revision(n))).toEqual(history.stateAt(n));
+      expect(await restore(store, { kind: "timeMs", value: Math.min(n * 1000 + 999, 12_000) })).toEqual(
+        history.stateAt(n),
+      );
+    }
+    await expect(restore(store, revision(1))).rejects.toThrow(
+      "the nearest point is revision 2 (1970-01-01T00:00:02.000Z)",
+    );
+    await expect(restore(store, { kind: "timeMs", value: 12_001 })).rejects.toThrow("the nearest point is revision 12");
+    expect(await verify(store)).toEqual([]);
+  });
+
+  it("stays one history when uploaders overlap and uploads fail", async () => {
+    const { store, history, writer } = await started();
+    const second = await history.open();
+    expect([second.timeline, second.last?.index, second.needsBase]).toEqual([writer.timeline, 12, false]);
+    await history.append(writer, 13, 16);
+    store.changesLeft = 0;
+    await expect(history.append(second, 13, 14)).rejects.toThrow("interrupted");
+    await expect(history.base(second, 14)).rejects.toThrow("interrupted");
+    store.changesLeft = 9;
+    await history.append(second, 13, 15);
+    await history.append(second, 16, 20);
+    expect(await restore(store)).toEqual(history.stateAt(20));
+    expect(await verify(store)).toEqual([]);
+  });
+
+  it("gives a restored cluster with the same ID and indexes its own timeline", async () => {
+    const { store, history, writer } = await started();
+    const restored = new History(store, "b", 100);
+    const next = await restored.open({ knownTimeline: writer.timeline });
+    await restored.append(next, 1, 4);
+    await restored.base(next, 4);
+    await restored.append(next, 5, 8);
+    expect(await restore(store)).toEqual(restored.stateAt(8));
+    expect(await restore(store, revision(11))).toEqual(history.stateAt(11));
+    await expect(restore(store, revision(6))).rejects.toThrow(
+      `choose one: --timeline=${writer.timeline} has revision 2`,
+    );
+    expect(await restore(store, revision(6), writer.timeline)).toEqual(history.stateAt(6));
+    expect([(await history.open()).timeline, (await restored.open()).timeline]).toEqual([
+      writer.timeline,
+      next.timeline,
+    ]);
+    expect((await history.open({ startsTimeline: true })).isNew).toBe(true);
+  });
+
+  it("does not mix two histories that have both continued one timeline", async () => {
+    const { store, history, writer } = await started();
+    const clone = await history.open();
+    const forked = new History(store, "b");
+    await history.append(writer, 13, 15);
+    await history.append(writer, 16, 18);
+    await forked.append(clone, 13, 14);
+    const foreign = await forked.append(clone, 15, 20);
+    await expect(restore(store)).rejects.toThrow(`${foreign} is corrupt: it continues another history`);
+    expect(await restore(store, revision(18))).toEqual(history.stateAt(18));
+  });
+
+  it("refuses another cluster, key or format, but not a cluster that was restored from it", async () => {
+    const { store, history } = await started();
+    await expect(history.open({ cluster: 0xc2n })).rejects.toThrow("belongs to another cluster (c1; this is c2)");
+    expect((await history.open({ cluster: 0xc2n, restoredFrom: Buffer.from("c1") })).isNew).toBe(true);
+    await expect(history.open({ key: parseKey(Buffer.alloc(32)) })).rejects.toThrow("is not encrypted");
+    store.objects.set("v2/log/next.qb", Buffer.alloc(0));
+    await expect(history.open()).rejects.toThrow("needs a newer release");
+    await expect(readCatalog({ store })).rejects.toThrow("needs a newer release");
+  });
+
+  it("records a gap, which a base closes", async () => {
+    const { store, history, writer } = await started();
+    const next = await history.open({ entryAt: () => undefined, knownTimeline: writer.timeline });
+    await history.append(next, 20, 22);
+    expect([next.needsBase, (await history.open()).needsBase]).toEqual([true, true]);
+    expect(await restore(store)).toEqual(history.stateAt(12));
+    await history.base(next, 21);
+    expect(next.needsBase).toBe(false);
+    expect(await restore(store)).toEqual(history.stateAt(22));
+    await expect(restore(store, revision(15))).rejects.toThrow(/inside a gap.* revision 12 .* and revision 21 /);
+    expect(await verify(store)).toEqual([]);
+  });
+});
+
+describe("a damaged archive", () => {
+  it.each(["missing", "truncated", "swapped"])("names a %s segment and the last good point", async (damage) => {
+    const { store, segments } = await started();
+    const [other, name] = segments;
+    if (damage === "missing") store.objects.delete(name);
+    else
+      store.objects.set(
+        name,
+        (damage === "swapped" ? store.objects.get(other) : store.objects.get(name)?.subarray(0, -1)) as Buffer,
+      );
+    expect(await verify(store)).toEqual([[expect.stringContaining(name), 5]]);
+    await expect(restore(store)).rejects.toThrow(new RegExp(`${name} is .*last good point before it is revision 5 `));
+    expect(await restore(store, revision(5))).toHaveLength(5);
+  });
+
+  it("names a missing base", async () => {
+    const { store, base } = await started();
+    store.objects.delete(base);
+    expect(await verify(store)).toEqual([[`object ${base} is missing`, undefined]]);
+    await expect(restore(store)).rejects.toThrow(`${base} is missing`);
+  });
+
+  it("restores from an older base when the newest is corrupt", async () => {
+    const { store, history, writer } = await started();
+    const name = await history.base(writer, 10);
+    store.objects.set(name, Buffer.alloc(0));
+    expect(await restore(store)).toEqual(history.stateAt(12));
+    expect(await verify(store)).toEqual([[expect.stringContaining(name), 10]]);
+  });
+
+  it("finds a base whose content differs from the log and from the recorded hash", async () => {
+    const { store, history, writer } = await started();
+    await history.base(writer, 10, history.stateAt(10).with(3, "lost"));
+    const messages = (await verify(store)).map(([message]) => message);
+    expect(messages).toEqual([
+      expect.stringContaining("its hash differs"),
+      expect.stringContaining("HashKV at revision 10"),
+    ]);
+  });
+});

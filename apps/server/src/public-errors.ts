@@ -120,6 +120,10 @@ export const publicErrors = {
     status: Code.FailedPrecondition,
     message: "etcdserver: too many learner members in cluster",
   },
+  "server/promote-at-leader": {
+    status: Code.FailedPrecondition,
+    message: "etcdserver: the etcd leader refused the forwarded promotion; send the request to the leader",
+  },
   "server/learner-not-ready": {
     status: Code.FailedPrecondition,
     message: "etcdserver: can only promote a learner member which is in sync with leader",

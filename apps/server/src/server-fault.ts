@@ -45,6 +45,7 @@ export type ServerFault =
   | { code: "server/bad-member-urls" }
   | { code: "server/too-many-learners" }
   | { code: "server/learner-not-ready" }
+  | { code: "server/promote-at-leader" }
   | { code: "server/not-enough-started" }
   /** Who waited for a lock has lost its lease, and its place. */
   | { code: "server/session-expired" }

@@ -31,9 +31,14 @@ export interface PeerNetwork {
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void;
   /**
    * A question with one answer (renew a lease at the leader, promote a learner). It may have been answered although this fails.
+   * `token` is that of the client behind the question, for etcd members, which check it again.
    * @throws PeerError (a rejected promise) when there is no such peer, the link fails, the other side fails, or after `timeoutMs`.
    */
-  ask(to: MemberId, question: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array>;
+  ask(
+    to: MemberId,
+    question: Uint8Array,
+    options: { timeoutMs: number; token?: string | undefined },
+  ): Promise<Uint8Array>;
   /** Says who gets what arrives. The last caller counts. */
   receive(receiver: PeerReceiver): void;
   /** What is known of a member; undefined when it is not among the peers. */

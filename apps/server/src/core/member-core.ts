@@ -496,7 +496,7 @@ export class MemberCore implements CoreLink {
         return this.#downgrade.request(message);
       case "member-change":
         if (message.request.kind === "promote") {
-          return this.#promoteLearner.request(message.serial, message.request.id);
+          return this.#promoteLearner.request(message.serial, message.request.id, message.caller.token);
         }
         return this.#changeMembers.request(message.serial, message.request);
       case "move-leader":

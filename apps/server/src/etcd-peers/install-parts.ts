@@ -1,7 +1,8 @@
 import type { EtcdPeers } from "./etcd-peers.js";
+import { serveQuestions } from "./serve-questions.js";
 
 /** Each part adds its routes and translators. */
-const parts: readonly ((peers: EtcdPeers) => void)[] = [];
+const parts: readonly ((peers: EtcdPeers) => void)[] = [serveQuestions];
 
 /** Adds what the etcd side does beyond carrying Raft messages. */
 export function installParts(peers: EtcdPeers): void {

@@ -10,6 +10,13 @@ import type { Leadership } from "../lead/leadership.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { LeaseExpiry } from "./lease-expiry.js";
+import {
+  decodeLeaseQuestion,
+  encodeLeaseQuestion,
+  leaseQuestionBytes,
+  readSeconds,
+  secondsToBytes,
+} from "./lease-question.js";
 import type { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /** Delay before a question is asked again, in milliseconds. */
@@ -18,9 +25,6 @@ const retryMs = 50;
  * How long a question waits for entries that may grant or revoke a lease, in milliseconds.
  */
 export const applyWaitMs = 1000;
-const leaseBytes = 8;
-/** The lease and whether its keys are wanted. The trace context of a sampled request follows. */
-const bodyBytes = leaseBytes + 1;
 
 /** What a question about a lease gave, or why it could not be answered. */
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
@@ -78,10 +82,12 @@ export class LeaseForwarding {
     this.#onRenewed = () => ports.observe.leaseRenewed();
     this.#timeoutMs = options.requestTimeoutMs;
     parts.questions.register(PeerQuestion.leaseRenew, (body) =>
-      this.#answer("renew", body, (tell) => this.#renewHere(leaseOf(body), tell)),
+      this.#answer("renew", body, (tell) => this.#renewHere(decodeLeaseQuestion(body).lease, tell)),
     );
     parts.questions.register(PeerQuestion.leaseTimeToLive, (body) =>
-      this.#answer("time-to-live", body, (tell) => this.#timeToLiveHere(leaseOf(body), body[leaseBytes] === 1, tell)),
+      this.#answer("time-to-live", body, (tell) =>
+        this.#timeToLiveHere(decodeLeaseQuestion(body).lease, decodeLeaseQuestion(body).wantsKeys, tell),
+      ),
     );
   }
 
@@ -105,11 +111,11 @@ export class LeaseForwarding {
       return tell({ result: granted });
     }
     this.#send({
-      question: encodeQuestion(PeerQuestion.leaseRenew, bodyOf(lease)),
+      question: encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(lease)),
       span,
       here: (answer) => this.#renewHere(lease, answer),
       tell: (answer) => {
-        const outcome = "fault" in answer ? answer : readSeconds(answer.result);
+        const outcome = "fault" in answer ? answer : secondsOf(answer.result);
         span?.end("fault" in outcome ? { fault: outcome.fault.code } : { ttlSeconds: outcome.result });
         tell(outcome);
       },
@@ -128,7 +134,7 @@ export class LeaseForwarding {
   ): void {
     const span = trace && this.#parts.spans?.request("time-to-live", trace, lease);
     this.#send({
-      question: encodeQuestion(PeerQuestion.leaseTimeToLive, bodyOf(lease, wantsKeys)),
+      question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
       here: (answer) => this.#timeToLiveHere(lease, wantsKeys, answer),
       span,
       tell: (answer) => {
@@ -246,8 +252,8 @@ export class LeaseForwarding {
     here: (tell: (answer: LeaderAnswer) => void) => void,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const trace = body.length > bodyBytes ? decodeTrace(body.subarray(bodyBytes)) : undefined;
-      const span = trace && this.#parts.spans?.request(operation, trace, leaseOf(body));
+      const trace = body.length > leaseQuestionBytes ? decodeTrace(body.subarray(leaseQuestionBytes)) : undefined;
+      const span = trace && this.#parts.spans?.request(operation, trace, decodeLeaseQuestion(body).lease);
       here((answer) => {
         span?.end(answer === undefined ? { fault: "server/not-leader" } : {});
         if (answer !== undefined) resolve(answer.result);
@@ -257,25 +263,7 @@ export class LeaseForwarding {
   }
 }
 
-function bodyOf(lease: LeaseId, wantsKeys = false): Uint8Array {
-  const body = new Uint8Array(bodyBytes);
-  new DataView(body.buffer).setBigInt64(0, lease);
-  body[leaseBytes] = wantsKeys ? 1 : 0;
-  return body;
-}
-
-/** @throws RangeError when the question was cut off, which refuses it. */
-function leaseOf(body: Uint8Array): LeaseId {
-  return new DataView(body.buffer, body.byteOffset, body.length).getBigInt64(0) as LeaseId;
-}
-
-function secondsToBytes(seconds: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setFloat64(0, seconds);
-  return bytes;
-}
-
-function readSeconds(bytes: Uint8Array): LeaseAnswer<number> {
-  if (bytes.length !== 8) return { fault: { code: "server/timed-out" } };
-  return { result: new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getFloat64(0) };
+function secondsOf(bytes: Uint8Array): LeaseAnswer<number> {
+  const result = readSeconds(bytes);
+  return result === undefined ? { fault: { code: "server/timed-out" } } : { result };
 }

@@ -64,10 +64,10 @@ export class PromoteLearner implements RequestOwner {
     parts.questions.register(PeerQuestion.memberPromote, (body) => this.#answerPeer(decodeId(body)));
   }
 
-  /** A client asks. */
-  request(serial: number, learner: MemberId): void {
+  /** A client asks. An etcd leader checks its token again. */
+  request(serial: number, learner: MemberId, token?: string): void {
     this.#parts.requests.enter(serial, this);
-    this.#try(serial, learner, this.#ports.clock.monotonicMs() + this.#options.limits.requestTimeoutMs);
+    this.#try(serial, learner, this.#ports.clock.monotonicMs() + this.#options.limits.requestTimeoutMs, token);
   }
 
   cancel(serial: number): void {
@@ -85,7 +85,7 @@ export class PromoteLearner implements RequestOwner {
    * Promotes here if this member leads. Otherwise asks the leader, and waits for one while there is
    * none.
    */
-  #try(serial: number, learner: MemberId, deadlineMs: number): void {
+  #try(serial: number, learner: MemberId, deadlineMs: number, token: string | undefined): void {
     if (this.#isStopped) return;
     const { requests, leadership, changeMembers, state, raft } = this.#parts;
     const { clock, network } = this.#ports;
@@ -101,13 +101,13 @@ export class PromoteLearner implements RequestOwner {
       const waitMs = Math.min(electionTimeoutMs(this.#options.raft), leftMs);
       const timer = clock.after(waitMs, () => {
         this.#retries.delete(serial);
-        this.#try(serial, learner, deadlineMs);
+        this.#try(serial, learner, deadlineMs, token);
       });
       this.#retries.set(serial, timer);
     };
     if (leader === undefined || network === undefined) return retry();
     const question = encodeQuestion(PeerQuestion.memberPromote, encodeId(learner));
-    network.ask(leader, question, { timeoutMs: leftMs }).then(
+    network.ask(leader, question, { timeoutMs: leftMs, token }).then(
       (members) => {
         const header = state.headers.field(0, raft.term);
         requests.reply(serial, [new MessageBuilder().raw(header).raw(members).take()]);
@@ -161,7 +161,7 @@ export class PromoteLearner implements RequestOwner {
   #answerPeer(learner: MemberId): Promise<Uint8Array> {
     const { leadership, ids, changeMembers } = this.#parts;
     return new Promise((resolve, reject) => {
-      const refuse = (fault: Fault): void => reject(new Error(`${refusal}${fault.code}`));
+      const refuse = (fault: Fault): void => reject(new Error(`${promotionRefused}${fault.code}`));
       if (!leadership.isLeader) return refuse({ code: "server/not-leader" });
       const serial = ids.next();
       // The other member has given up by then. Leadership may have been lost, and the change with
@@ -181,7 +181,7 @@ export class PromoteLearner implements RequestOwner {
 }
 
 /** Stands before the code of a fault in the text that travels back to the member that asked. */
-const refusal = "refused: ";
+export const promotionRefused = "refused: ";
 
 /**
  * The faults of a promotion that are final. None of them has more than its code, so the code is all
@@ -194,12 +194,13 @@ const finalFaults = [
   "server/learner-not-ready",
   "server/not-enough-started",
   "server/timed-out-apply",
+  "server/promote-at-leader",
 ] as const;
 
 /** The leader's refusal, or undefined when the request may succeed another time. */
 function refusalOf(error: unknown): Fault | undefined {
   if (!(error instanceof PeerError) || error.fault.code !== "peer/refused") return undefined;
-  const told = error.fault.reason.split(refusal)[1];
+  const told = error.fault.reason.split(promotionRefused)[1];
   const code = finalFaults.find((known) => known === told);
   return code === undefined ? undefined : { code };
 }

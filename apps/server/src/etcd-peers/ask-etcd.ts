@@ -1,0 +1,145 @@
+import { type MemberId, PeerError } from "@quorate/common";
+import {
+  HashKVRequest,
+  HashKVResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeasepbLeaseInternalRequest,
+  LeasepbLeaseInternalResponse,
+  LeaseTimeToLiveResponse,
+  Member,
+  MemberListResponse,
+  ResponseHeader,
+} from "@quorate/proto";
+import { decodeLeaseQuestion, secondsToBytes } from "../core/lease/lease-question.js";
+import { promotionRefused } from "../core/members/promote-learner.js";
+import { PeerQuestion } from "../core/peers/peer-questions.js";
+import { hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
+
+/** One HTTP request to an etcd member's peer port. A GET can have a body. */
+export type EtcdCall = (
+  request: Readonly<{
+    method: "GET" | "POST";
+    path: string;
+    headers: Readonly<Record<string, string>>;
+    body: Uint8Array;
+    timeoutMs: number;
+  }>,
+) => Promise<Readonly<{ status: number; body: Uint8Array }>>;
+
+type Answer = Readonly<{ status: number; body: Uint8Array; text: string }>;
+type Send = (
+  method: "GET" | "POST",
+  path: string,
+  body: Uint8Array,
+  headers?: Record<string, string>,
+) => Promise<Answer>;
+
+const protobuf = { "content-type": "application/protobuf" };
+
+/**
+ * `PeerNetwork.ask` towards an etcd member: translates a question to etcd's route, and the response
+ * to what a Quorate member would answer.
+ * @throws PeerError "peer/refused" for etcd's refusals, malformed responses and questions without a route.
+ */
+export async function askEtcd(
+  member: MemberId,
+  question: Uint8Array,
+  options: Readonly<{ timeoutMs: number; token?: string | undefined }>,
+  call: EtcdCall,
+): Promise<Uint8Array> {
+  const send: Send = async (method, path, body, headers = protobuf) => {
+    const answer = await call({ method, path, headers, body, timeoutMs: options.timeoutMs });
+    return { ...answer, text: Buffer.from(answer.body).toString().trim() };
+  };
+  const body = question.subarray(1);
+  try {
+    switch (question[0]) {
+      case PeerQuestion.leaseRenew:
+        return await renew(body, send);
+      case PeerQuestion.leaseTimeToLive:
+        return await timeToLive(body, send);
+      case PeerQuestion.memberPromote:
+        return await promote(body, options.token, send);
+      case PeerQuestion.hashKv:
+        return await hashKv(body, send);
+      default:
+        throw new Error("etcd does not answer this question");
+    }
+  } catch (error) {
+    if (error instanceof PeerError) throw error;
+    throw new PeerError({ code: "peer/refused", member, reason: error instanceof Error ? error.message : "" });
+  }
+}
+
+async function renew(body: Uint8Array, send: Send): Promise<Uint8Array> {
+  const { lease: ID } = decodeLeaseQuestion(body);
+  const answer = await send("POST", questionPaths.renew, LeaseKeepAliveRequest.encode({ ID }));
+  if (isLeaseUnknown(answer)) return secondsToBytes(0);
+  const renewed = LeaseKeepAliveResponse.decode(successful(answer).body);
+  if (renewed.ID !== ID) throw new Error("the response is about another lease");
+  return secondsToBytes(Number(renewed.TTL));
+}
+
+async function timeToLive(body: Uint8Array, send: Send): Promise<Uint8Array> {
+  const { lease: ID, wantsKeys: keys } = decodeLeaseQuestion(body);
+  const request = LeasepbLeaseInternalRequest.encode({ LeaseTimeToLiveRequest: { ID, keys } });
+  const answer = await send("POST", questionPaths.timeToLive, request);
+  if (isLeaseUnknown(answer)) return LeaseTimeToLiveResponse.encode({ ID, TTL: -1n });
+  const found = LeasepbLeaseInternalResponse.decode(successful(answer).body).LeaseTimeToLiveResponse;
+  if (found?.ID !== ID) throw new Error("the response is about another lease");
+  // etcd 3.4 answers so when it does not lead. A new leader extends leases, but never by years.
+  if (found.TTL - found.grantedTTL > 100_000_000n) throw new Error("not a primary lessor");
+  return LeaseTimeToLiveResponse.encode({ ...found, header: undefined });
+}
+
+async function promote(body: Uint8Array, token: string | undefined, send: Send): Promise<Uint8Array> {
+  const path = questionPaths.promote + Buffer.from(body).readBigUInt64BE();
+  const answer = await send("POST", path, new Uint8Array(0), token === undefined ? {} : { authorization: token });
+  if (answer.status !== 200) {
+    const known = promoteRefusals.find(({ text }) => answer.text.includes(text));
+    if (known !== undefined) throw new Error(promotionRefused + known.code);
+    // With authentication, releases before 3.5.28 and 3.6.6 promote only for their own clients.
+    if (answer.text.includes("user name is empty") || answer.text.includes("Internal Server Error")) {
+      throw new Error(`${promotionRefused}server/promote-at-leader`);
+    }
+  }
+  const quoted = successful(answer).text.replace(/([{,]"id":)(\d+)/g, '$1"$2"');
+  const listed: readonly (Partial<Member> & { id: string })[] = JSON.parse(quoted);
+  const members = listed.map(({ id, name, peerURLs, clientURLs, isLearner }) =>
+    Member.create({
+      ID: BigInt(id),
+      name: name ?? "",
+      peerURLs: peerURLs ?? [],
+      clientURLs: clientURLs ?? [],
+      isLearner: isLearner === true,
+    }),
+  );
+  return MemberListResponse.encode({ members });
+}
+
+async function hashKv(body: Uint8Array, send: Send): Promise<Uint8Array> {
+  const { revision } = HashKVRequest.decode(body);
+  const request = Buffer.from(`{"revision":${revision}}`);
+  const answer = await send("GET", questionPaths.hashKv, request, { "content-type": "application/json" });
+  const known = answer.status === 200 ? undefined : hashRefusals.find(({ text }) => answer.text.includes(text));
+  if (known !== undefined) throw new Error(known.code);
+  const found = JSON.parse(successful(answer).text);
+  const current = BigInt(found.header.revision ?? 0);
+  return HashKVResponse.encode({
+    header: ResponseHeader.create({ revision: current }),
+    hash: Number(BigInt(found.hash ?? 0)),
+    compactRevision: BigInt(found.compact_revision ?? 0),
+    hashRevision: BigInt(found.hash_revision ?? (revision === 0n ? current : revision)),
+  });
+}
+
+/** A 404 with another text comes from something that does not serve the route, and must not end a lease. */
+function isLeaseUnknown({ status, text }: Answer): boolean {
+  return status === 404 && text === leaseNotFound;
+}
+
+function successful(answer: Answer): Answer {
+  if (answer.status !== 200) throw new Error(`status ${answer.status}: ${answer.text.slice(0, 200)}`);
+  return answer;
+}

@@ -1,0 +1,132 @@
+import {
+  HashKVRequest,
+  HashKVResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeasepbLeaseInternalRequest,
+  LeasepbLeaseInternalResponse,
+  LeaseTimeToLiveResponse,
+  MemberListResponse,
+  ResponseHeader,
+} from "@quorate/proto";
+import { encodeLeaseQuestion, readSeconds } from "../core/lease/lease-question.js";
+import { encodeQuestion, PeerQuestion } from "../core/peers/peer-questions.js";
+import { errorText, notFound } from "../http/answers.js";
+import { type EtcdRefusal, hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
+
+/** An HTTP request of an etcd member. `clusterId` is its `X-Etcd-Cluster-ID`, which older releases omit. */
+export type EtcdQuestion = Readonly<{ method: string; path: string; body: Uint8Array; clusterId?: string | undefined }>;
+
+/** This member. `answer` takes the questions that Quorate members ask each other. */
+export type QuestionAnswerer = Readonly<{
+  cluster: bigint;
+  answer(question: Uint8Array): Promise<Uint8Array>;
+  revision(): number;
+  /** False unless this member is known to agree with the etcd members, which raise CORRUPT for a different hash. */
+  vouchesFor(revision: number): Promise<boolean>;
+}>;
+
+/** Answers an etcd member's lease renewal, TTL, promotion or HashKV request. Never rejects. */
+export async function answerEtcdQuestion(request: EtcdQuestion, local: QuestionAnswerer): Promise<Response> {
+  const { method, path, body, clusterId = "" } = request;
+  const cluster = local.cluster.toString(16);
+  const allow = path === questionPaths.hashKv ? "GET" : "POST";
+  if (method !== allow) return errorText(405, "Method Not Allowed\n", { allow });
+  if (clusterId !== "" && clusterId !== cluster) return errorText(412, "cluster ID mismatch\n");
+  const response = await route(path, body, local);
+  response.headers.set("x-etcd-cluster-id", cluster);
+  return response;
+}
+
+function route(path: string, body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
+  if (path === questionPaths.renew) return renew(body, local);
+  if (path === questionPaths.timeToLive) return timeToLive(body, local);
+  if (path === questionPaths.hashKv) return hashKv(body, local);
+  return promote(path.slice(questionPaths.promote.length), local);
+}
+
+async function renew(body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
+  const ID = parsed(() => LeaseKeepAliveRequest.decode(body).ID);
+  if (ID === undefined) return malformed();
+  const question = encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(ID));
+  const seconds = await local.answer(question).then(readSeconds, () => undefined);
+  if (seconds === undefined) return errorText(400, "not a primary lessor\n");
+  if (seconds <= 0) return errorText(404, `${leaseNotFound}\n`);
+  return protobuf(LeaseKeepAliveResponse.encode({ ID, TTL: BigInt(seconds) }));
+}
+
+async function timeToLive(body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
+  const request = parsed(() => LeasepbLeaseInternalRequest.decode(body).LeaseTimeToLiveRequest);
+  if (request === undefined) return malformed();
+  const question = encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(request.ID, request.keys));
+  const found = await local.answer(question).then(LeaseTimeToLiveResponse.decode, () => undefined);
+  if (found === undefined) return errorText(500, "not a primary lessor\n");
+  if (found.grantedTTL === 0n) return errorText(404, `${leaseNotFound}\n`);
+  // etcd fills in the header without checking that there is one.
+  const answer = { ...found, header: ResponseHeader.create({}) };
+  return protobuf(LeasepbLeaseInternalResponse.encode({ LeaseTimeToLiveResponse: answer }));
+}
+
+async function hashKv(body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
+  const revision: unknown = parsed(() => JSON.parse(Buffer.from(body).toString()).revision ?? 0);
+  if (typeof revision !== "number" || !Number.isSafeInteger(revision) || revision < 0) return malformed();
+  // Read first: an etcd leader raises CORRUPT for a revision above its own.
+  const header = { revision: local.revision() };
+  try {
+    // etcd skips a member that answers 404.
+    if (!(await local.vouchesFor(revision))) return notFound();
+    const question = encodeQuestion(PeerQuestion.hashKv, HashKVRequest.encode({ revision: BigInt(revision) }));
+    const { hash, compactRevision, hashRevision } = HashKVResponse.decode(await local.answer(question));
+    return json(
+      JSON.stringify({ header, hash, compact_revision: Number(compactRevision), hash_revision: Number(hashRevision) }),
+    );
+  } catch (error) {
+    return refusal(error, hashRefusals);
+  }
+}
+
+/** The member that forwards a promotion has checked the client's permission. */
+async function promote(idText: string, local: QuestionAnswerer): Promise<Response> {
+  if (!/^\d{1,20}$/.test(idText) || BigInt(idText) >= 2n ** 64n) {
+    return errorText(404, `member ${idText} not found in cluster\n`);
+  }
+  const learner = Buffer.alloc(8);
+  learner.writeBigUInt64BE(BigInt(idText));
+  try {
+    const answer = await local.answer(encodeQuestion(PeerQuestion.memberPromote, learner));
+    // Ids have 64 bits, which JSON.stringify cannot write as numbers.
+    const members = MemberListResponse.decode(answer).members.map(({ ID, peerURLs, isLearner, name, clientURLs }) => {
+      const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });
+      return `{"id":${ID},${rest.slice(1)}`;
+    });
+    return json(`[${members.join(",")}]\n`);
+  } catch (error) {
+    return refusal(error, promoteRefusals);
+  }
+}
+
+function refusal(error: unknown, known: readonly EtcdRefusal[]): Response {
+  const message = error instanceof Error ? error.message : String(error);
+  const { status = 500, text = message } = known.find(({ code }) => message.endsWith(code)) ?? {};
+  return errorText(status, `${text}\n`);
+}
+
+function parsed<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined;
+  }
+}
+
+function malformed(): Response {
+  return errorText(400, "error unmarshalling request\n");
+}
+
+function protobuf(bytes: Uint8Array): Response {
+  return new Response(Buffer.from(bytes), { headers: { "content-type": "application/protobuf" } });
+}
+
+function json(text: string): Response {
+  return new Response(text, { headers: { "content-type": "application/json" } });
+}

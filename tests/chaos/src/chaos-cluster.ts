@@ -17,6 +17,10 @@ export type ClusterOptions = {
   readonly size: number;
   readonly binary?: string | undefined;
   readonly flags?: readonly string[];
+  /** Read at each start of a member. */
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Default "http". The certificates come through `flags`. */
+  readonly peerScheme?: "http" | "https";
   /** Flags that only the member of this name has. */
   readonly flagsOf?: (name: string) => readonly string[];
   /** Keeps each member's whole log, at level info, and the cause of each exit in `NAME.log` there. */
@@ -39,7 +43,7 @@ export class ChaosCluster implements AsyncDisposable {
   static async start(options: ClusterOptions): Promise<ChaosCluster> {
     const cluster = new ChaosCluster(options);
     const ports = await Promise.all(Array.from({ length: options.size }, () => findFreePort()));
-    const initial = ports.map((port, index) => `m${index + 1}=http://127.0.0.1:${port}`).join(",");
+    const initial = ports.map((port, index) => `m${index + 1}=${cluster.#peerUrl(port)}`).join(",");
     for (const port of ports)
       await cluster.#prepare(port, ["--initial-cluster-state=new", `--initial-cluster=${initial}`]);
     for (const member of cluster.#members) member.process.start();
@@ -150,7 +154,7 @@ export class ChaosCluster implements AsyncDisposable {
     const port = await findFreePort();
     const initial = [
       ...this.#members.map(({ name, peerUrl }) => `${name}=${peerUrl}`),
-      `m${this.#made + 1}=http://127.0.0.1:${port}`,
+      `m${this.#made + 1}=${this.#peerUrl(port)}`,
     ];
     const flags = ["--initial-cluster-state=existing", `--initial-cluster=${initial.join(",")}`];
     const member = await this.#prepare(port, flags);
@@ -192,13 +196,17 @@ export class ChaosCluster implements AsyncDisposable {
   async #prepare(proxyPort: number, flags: readonly string[]): Promise<ChaosMember> {
     this.#made += 1;
     const name = `m${this.#made}`;
-    const peerUrl = `http://127.0.0.1:${proxyPort}`;
-    const { binary, flags: common = [], flagsOf, logDirectory } = this.#options;
+    const peerUrl = this.#peerUrl(proxyPort);
+    const peerPort = await findFreePort();
+    const { binary, flags: common = [], flagsOf, logDirectory, environment } = this.#options;
     const process = await MemberProcess.prepare({
       name,
       binary,
+      environment,
+      peerPort,
       logFile: logDirectory === undefined ? undefined : join(logDirectory, `${name}.log`),
       flags: [
+        `--listen-peer-urls=${this.#peerUrl(peerPort)}`,
         `--initial-advertise-peer-urls=${peerUrl}`,
         `--log-level=${logDirectory === undefined ? "warn" : "info"}`,
         ...flags,
@@ -211,6 +219,10 @@ export class ChaosCluster implements AsyncDisposable {
     const member = { name, process, proxy, peerUrl, isPaused: false };
     this.#members.push(member);
     return member;
+  }
+
+  #peerUrl(port: number): string {
+    return `${this.#options.peerScheme ?? "http"}://127.0.0.1:${port}`;
   }
 
   #pids(): ReadonlyMap<string, number> {

@@ -25,13 +25,14 @@ export async function replaceMember(cluster: ChaosCluster, victim: ChaosMember):
 }
 
 /** Asks again while the cluster says that it is not the time. */
-async function patiently(ask: () => Promise<unknown>): Promise<void> {
+export async function patiently<T>(ask: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
-      await ask();
-      return;
+      return await ask();
     } catch (error) {
-      const isUnhealthy = error instanceof Error && /unhealthy cluster|not enough started members/.test(error.message);
+      const isUnhealthy =
+        error instanceof Error &&
+        /unhealthy cluster|not enough started members|in sync with leader/.test(error.message);
       if (!isUnhealthy || attempt === attempts) throw error;
       await new Promise((resolve) => setTimeout(resolve, attemptEveryMs));
     }

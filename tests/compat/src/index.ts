@@ -3,7 +3,7 @@ export { decodeMessage, encodeMessage } from "./api/message-json.js";
 export { productSchema } from "./api/product-schema.js";
 export { replayApiCase } from "./api/replay.js";
 export type { FieldShape, MessageShape, Schema } from "./api/schema.js";
-export type { Certificates } from "./clients/cluster/certificates.js";
+export { type Certificates, makeCertificates } from "./clients/cluster/certificates.js";
 export { SecureCluster } from "./clients/cluster/secure-cluster.js";
 export { isInstalled } from "./clients/drivers.js";
 export { type CtlCase, type CtlStep, parseCtlCase } from "./ctl/ctl-case.js";

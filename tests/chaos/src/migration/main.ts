@@ -1,0 +1,73 @@
+// Usage: main.js [--peer PATH] [--jobs N] [SCENARIO...]
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { inspect, parseArgs } from "node:util";
+import { makeCertificates } from "@quorate/tests-compat";
+import { features } from "./features.js";
+import { MixedCluster } from "./mixed-cluster.js";
+import { finishing, goBack, learner, single, swap } from "./procedures.js";
+
+type Scenario = Readonly<{ run(cluster: MixedCluster, seed: number): Promise<void>; size?: number; hasTls?: true }>;
+
+const scenarios: Readonly<Record<string, Scenario>> = {
+  swap: { run: swap },
+  "go-back": { run: goBack },
+  features: { run: features },
+  "features-tls": { run: features, hasTls: true },
+  learner: { run: learner },
+  finish: { run: finishing },
+  single: { run: single, size: 1 },
+};
+
+const { values, positionals } = parseArgs({
+  args: process.argv.slice(2).filter((word) => word !== "--"),
+  options: { peer: { type: "string" }, jobs: { type: "string", default: "2" } },
+  allowPositionals: true,
+});
+const given = values.peer ?? "etcd";
+const peer = given.includes("/") ? resolve(process.env.INIT_CWD ?? "", given) : given;
+const seed = Number(process.env.SEED ?? 1);
+const waiting = positionals.length > 0 ? positionals : Object.keys(scenarios);
+const counts = { passed: 0, failed: 0, skipped: 0 };
+
+async function run(name: string): Promise<void> {
+  const began = performance.now();
+  const directory = mkdtempSync(join(tmpdir(), `quorate-migration-${name}-`));
+  try {
+    const scenario = scenarios[name];
+    if (scenario === undefined) throw new Error(`the scenarios are ${Object.keys(scenarios).join(", ")}`);
+    const logDirectory = join(directory, "logs");
+    mkdirSync(logDirectory);
+    const peerTls = scenario.hasTls && makeCertificates(directory);
+    {
+      await using cluster = await MixedCluster.start({ peer, size: scenario.size ?? 3, peerTls, logDirectory });
+      await scenario.run(cluster, seed);
+    }
+    rmSync(directory, { recursive: true });
+    counts.passed++;
+    console.log(`ok ${name} (${Math.round((performance.now() - began) / 1000)} s)`);
+  } catch (error) {
+    counts.failed++;
+    console.log(`FAILED ${name}, SEED=${seed}, logs in ${directory}: ${inspect(error)}`);
+  }
+}
+
+const version = /^etcd Version: (\S+)/.exec(spawnSync(peer, ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
+if (version !== undefined) {
+  console.log(`migration: etcd ${version}, SEED=${seed}`);
+  const work = async (): Promise<void> => {
+    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) await run(name);
+  };
+  await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs) || 1) }, work));
+} else if (values.peer === undefined) {
+  console.log("SKIPPED: etcd is not installed");
+  counts.skipped = waiting.length;
+} else {
+  console.log(`FAILED: ${peer} is not an etcd program`);
+  counts.failed = 1;
+}
+console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+// A failed scenario can leave clients that still retry.
+process.exit(counts.failed === 0 ? 0 : 1);

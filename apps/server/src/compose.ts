@@ -17,6 +17,8 @@ import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
 import { differentDataAdvice } from "./core/maintain/origin-check.js";
+import type { MemberState } from "./core/state/replicated-state.js";
+import type { loadMixedNetwork, MixedNetwork } from "./etcd-peers/mixed-network.js";
 import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
 import {
   bootstrapFailed,
@@ -30,6 +32,7 @@ import { codeOf, reasonOf } from "./failure/system-error.js";
 import type { Readiness } from "./front/health-service.js";
 import { strayCallPage } from "./gateway/gateway.js";
 import type { ProcessView } from "./http/debug-pages.js";
+import { etcdRefusalLog } from "./http/etcd-refusal.js";
 import type { HealthPorts } from "./http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "./http/http-handler.js";
 import { LateView } from "./http/late-view.js";
@@ -116,6 +119,8 @@ class ServingMember implements RunningMember {
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
   #network: GrpcPeerNetwork | undefined;
+  #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
+  #mixed: MixedNetwork | undefined;
   #quorumTimer: Timer | undefined;
   #isReady = false;
   #isEnding = false;
@@ -150,6 +155,7 @@ class ServingMember implements RunningMember {
     if (prepared.kind === "failure") return prepared;
     this.#prepared = prepared;
     life.starting(prepared.directories, prepared.isInitialised);
+    if (config.migrateFromEtcd) this.#mix = await (await import("./etcd-peers/mixed-network.js")).loadMixedNetwork();
     const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
     const flush = (): void => {
       this.#network?.flush();
@@ -167,7 +173,7 @@ class ServingMember implements RunningMember {
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       confirmForce: prepared.confirmForce,
-      connect: (self) => this.#connect(self),
+      connect: (self, state) => this.#connect(self, state),
       hasRoom: () => prepared.room.hasRoom(),
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
       flush,
@@ -179,6 +185,7 @@ class ServingMember implements RunningMember {
         }, after),
     });
     this.#member = member;
+    this.#mixed?.open(member);
     if (config.store.staysInMemory) {
       const failure = await this.#keepInMemory(prepared.directories.database);
       if (failure !== undefined) return failure;
@@ -277,23 +284,24 @@ class ServingMember implements RunningMember {
     return withAdvice(failure, `${compare}. If they agree, ${replaceMember(this.#context.config)}.`);
   }
 
-  #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>): GrpcPeerNetwork {
+  #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState): GrpcPeerNetwork {
     const { config, logger, metrics } = this.#context;
-    const network = (this.#ports.createNetwork ?? createPeerNetwork)(
-      {
-        self: self.member,
-        cluster: self.cluster,
-        version: { server: serverVersion, minCluster: minClusterVersion },
-        tls: { ...peerTlsOf(config, { logger }), serverName: this.#prepared?.peerServerName },
-        limits: {
-          ...peerLimitsFor(config.limits.requestBytesMax).network,
-          keepAliveTimeoutMs: config.raft.writeTimeoutMs,
-        },
-        isRemoved: (member) => this.#member?.state.membership.isGone(member) === true,
-        onRemoved: () => this.#member?.core.cluster.wasRemoved(),
+    const options = {
+      self: self.member,
+      cluster: self.cluster,
+      version: { server: serverVersion, minCluster: minClusterVersion },
+      tls: { ...peerTlsOf(config, { logger }), serverName: this.#prepared?.peerServerName },
+      limits: {
+        ...peerLimitsFor(config.limits.requestBytesMax).network,
+        keepAliveTimeoutMs: config.raft.writeTimeoutMs,
       },
-      { ...this.#ports, logger, meter: createMeter(metrics) },
-    );
+      isRemoved: (member: MemberId) => this.#member?.state.membership.isGone(member) === true,
+      onRemoved: () => this.#member?.core.cluster.wasRemoved(),
+    };
+    const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
+    const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
+    if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
+    const network = this.#mixed ?? own;
     network.register(this.#peerServices);
     this.#network = network;
     return network;
@@ -356,7 +364,10 @@ class ServingMember implements RunningMember {
     const { config, life } = this.#context;
     const ports = this.#listenerPorts();
     const health = this.#healthPorts();
-    const peerHandler = createPeerHandler(health, () => this.#member);
+    const peerHandler = createPeerHandler(health, () => this.#member, {
+      pages: () => (config.migrateFromEtcd && this.#member === undefined ? "starting" : this.#mixed),
+      refused: etcdRefusalLog(ports),
+    });
     const metricsHandler = createMetricsHandler(health);
     const failure =
       (await openListeners(

@@ -52,3 +52,6 @@ export {
   type PeerNetworkPorts,
   type PeerNetworkStats,
 } from "./peers/peer-network.js";
+export type { MessageWay, RafthttpOwner } from "./rafthttp/link-host.js";
+export { loadRafthttp } from "./rafthttp/load-rafthttp.js";
+export type { Rafthttp } from "./rafthttp/rafthttp.js";

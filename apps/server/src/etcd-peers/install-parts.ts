@@ -1,8 +1,9 @@
 import type { EtcdPeers } from "./etcd-peers.js";
+import { serveMemberFacts } from "./member-facts.js";
 import { serveQuestions } from "./serve-questions.js";
 
 /** Each part adds its routes and translators. */
-const parts: readonly ((peers: EtcdPeers) => void)[] = [serveQuestions];
+const parts: readonly ((peers: EtcdPeers) => void)[] = [serveMemberFacts, serveQuestions];
 
 /** Adds what the etcd side does beyond carrying Raft messages. */
 export function installParts(peers: EtcdPeers): void {

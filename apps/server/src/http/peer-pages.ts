@@ -1,24 +1,49 @@
 import type { HttpHandler } from "@quorate/transport";
 import { errorText, methodNotAllowed, notFound } from "./answers.js";
+import { etcdRefusal } from "./etcd-refusal.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../member/member.js";
 
 const paths: readonly string[] = ["/version", "/members", "/health"];
 
+/** The routes of etcd's peer protocol, which a migrating member serves. */
+export interface EtcdPages {
+  /** False once the migration is finished. */
+  readonly isOpen: boolean;
+  claimedVersion(): string;
+  /** @returns undefined for other paths. */
+  serve(request: Request, body: ReadableStream<Uint8Array> | undefined): Promise<Response> | undefined;
+}
+
+/** How the peer port treats etcd. */
+export type EtcdSide = Readonly<{
+  /** "starting" while it is not known yet whether the member migrates. */
+  pages(): EtcdPages | "starting" | undefined;
+  /** An etcd member with that ID was turned away. */
+  refused(peer: string): void;
+}>;
+
 /**
  * What the peer port answers over HTTP: which version this is, who the members are, and how this
- * one is. etcd's own protocol between members is not spoken.
+ * one is. etcd's own protocol between members is spoken only during a migration.
  */
-export function createPeerHandler(ports: HealthPorts, member: () => Member | undefined): HttpHandler {
-  return (request, info) => {
+export function createPeerHandler(ports: HealthPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
+  return (request, info, body) => {
     const { pathname: path, searchParams } = new URL(request.url);
-    if (!paths.includes(path)) return notFound();
+    const pages = etcd?.pages();
+    const migration = pages !== "starting" && pages?.isOpen === true ? pages : undefined;
+    if (!paths.includes(path)) {
+      const served = migration?.serve(request, body);
+      if (served !== undefined) return served;
+      const caller = request.headers.get("x-server-from");
+      if (caller === null || !path.startsWith("/raft")) return notFound();
+      if (pages === "starting") return errorText(503, "not started\n");
+      etcd?.refused(caller);
+      return errorText(404, `${etcdRefusal}\n`);
+    }
     if (info.method !== "GET") return methodNotAllowed();
     if (path === "/health") return healthPage(searchParams, request.signal, ports);
-    if (path === "/version") {
-      const { server, cluster, storage } = ports.member.versions();
-      return json({ etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" });
-    }
+    if (path === "/version") return versionPage(ports, migration);
     const running = member();
     if (running === undefined) return errorText(503, "not started\n");
     // Ids are numbers of 64 bits here, which JSON.stringify cannot write.
@@ -31,6 +56,11 @@ export function createPeerHandler(ports: HealthPorts, member: () => Member | und
   };
 }
 
-function json(value: unknown): Response {
-  return new Response(JSON.stringify(value), { headers: { "content-type": "application/json" } });
+function versionPage(ports: HealthPorts, migration: EtcdPages | undefined): Response {
+  const { server, cluster, storage } = ports.member.versions();
+  const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
+  const claim = migration && { etcdserver: migration.claimedVersion(), quorate: server, migrating: true };
+  // The header tells a migrating member which protocol to speak with this one.
+  const headers = { "content-type": "application/json", "x-quorate-server": server };
+  return new Response(JSON.stringify({ ...versions, ...claim }), { headers });
 }

@@ -3,6 +3,7 @@ import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Rand
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { CallerOptions, CoreObserver, CoreOptions, PasswordWork } from "../core/contract/core-options.js";
+import type { MemberState } from "../core/state/replicated-state.js";
 import type { Turn } from "../ports/turn.js";
 import type { NoteFile } from "../ports/note-file.js";
 
@@ -57,7 +58,7 @@ export type MemberPorts = Readonly<{
   /** The way to the other members. Absent: a member that is alone for ever. */
   network?: PeerNetwork | undefined;
   /** Makes that way when it is known who this member is. */
-  connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>) => PeerNetwork) | undefined;
+  connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState) => PeerNetwork) | undefined;
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
   /** Needed when the log has no thread of its own. */

@@ -81,7 +81,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
   const hub = new WatchHub<Watch>(recovered.mvcc, { bytesMax: historyBytesMax });
   const router = new FrontRouter(ids);
-  const network = ports.network ?? ports.connect?.({ member, cluster });
+  const network = ports.network ?? ports.connect?.({ member, cluster }, state);
   // A write that has failed for lack of space counts, whatever the file system reports.
   const hasRoom = (): boolean =>
     (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();

@@ -18,7 +18,12 @@ export interface HttpInfo extends PeerInfo {
  * Answers requests that are not gRPC. `request.signal` aborts when the client is gone. A body is read from the client only as far as the
  * handler reads it (and only then is a client that said `Expect: 100-continue` told to send it).
  */
-export type HttpHandler = (request: Request, info: HttpInfo) => Promise<Response> | Response;
+export type HttpHandler = (
+  request: Request,
+  info: HttpInfo,
+  /** The stream behind `request.body`, also for a GET, where Fetch hides it. */
+  body?: ReadableStream<Uint8Array>,
+) => Promise<Response> | Response;
 
 /** What a `Request` is made of. */
 export interface RequestParts {
@@ -68,7 +73,7 @@ function urlOf(info: HttpInfo): string {
 /** Runs a handler. What it throws becomes a 500; a broken invariant is thrown on and ends the process. */
 export async function runHandler(handler: HttpHandler, parts: RequestParts, logger: Logger): Promise<Response> {
   try {
-    return await handler(toRequest(parts), parts.info);
+    return await handler(toRequest(parts), parts.info, parts.body);
   } catch (error) {
     if (error instanceof AssertionError) throw error;
     if (!parts.signal.aborted) {

@@ -9,7 +9,7 @@ export type ProbeResult = Readonly<{ roundTripMs: number; clockDifferenceMs: num
 const tripper = { "round-tripper-name": "ROUND_TRIPPER_RAFT_MESSAGE" };
 
 /** Answer to a probe: the wall clock, in milliseconds since the Unix epoch. */
-export function probeAnswer(clock: Clock): Buffer {
+export function probeAnswer(clock: Pick<Clock, "wallMs">): Buffer {
   const answer = Buffer.alloc(8);
   answer.writeDoubleBE(clock.wallMs());
   return answer;

@@ -120,7 +120,8 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   }
   const newest = Math.max(...members.map(({ committedIndex }) => Number(committedIndex)));
   const behind = newest - Number(member.appliedIndex);
-  if (behind >= behindMax) {
+  // An etcd member reports no position.
+  if (behind >= behindMax && member.committedIndex > 0n) {
     const sentence = `Member ${name} is ${behind} entries behind.`;
     const advice = "If the replication lag does not shrink, check the member's disk and network latency.";
     tell(Severity.WARNING, "member-behind", [sentence, advice], { behind });

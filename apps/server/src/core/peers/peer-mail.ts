@@ -5,7 +5,6 @@ import {
   type MemberId,
   type MessageUrgency,
   type OriginJudge,
-  type PeerNetwork,
   type PeerReceiver,
   type Random,
   type SnapshotSink,
@@ -17,6 +16,7 @@ import type { Inbox } from "../contract/inbox.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
+import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { FrameWindow } from "./frame-window.js";
 import {
   decodeFrameBody,
@@ -40,7 +40,7 @@ const complainEveryMs = 10_000;
 /** What a mailbox needs of the rest of a core. */
 export type MailParts = Readonly<{
   member: MemberId;
-  network: PeerNetwork;
+  network: RoutedNetwork;
   raft: Pick<RaftNode, "confState">;
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
@@ -102,6 +102,7 @@ export class PeerMail implements PeerReceiver {
   readonly #logger: Logger;
   readonly #turn: Turn;
   readonly #life: number;
+  readonly #direct: DirectRoute | undefined;
   readonly #encoder = new MessageEncoder();
   /** Its chunks are small, because an entry keeps the frames around it in memory. */
   readonly #slab = new ByteSlab(4096);
@@ -123,6 +124,7 @@ export class PeerMail implements PeerReceiver {
     // From 1 on, since 0 stands for a life that is not known.
     this.#life = 1 + ports.random.integer(0, 2 ** 47);
     parts.network.receive(this);
+    this.#direct = parts.network.direct;
   }
 
   get origins(): OriginJudge | undefined {
@@ -189,6 +191,12 @@ export class PeerMail implements PeerReceiver {
     this.#parts.inbox.pushAll(inputs, "read");
   }
 
+  /** Takes a message that has come by the direct route. */
+  deliver(from: MemberId, message: RaftMessage): void {
+    if (this.#isStopped || !this.#parts.appendLimit.admits(message)) return;
+    this.#parts.inbox.pushAll([{ kind: "message", from, message }], "read");
+  }
+
   linkLost(member: MemberId): void {
     if (!this.#isStopped) this.#parts.inbox.pushAll([{ kind: "unreachable", peer: member }]);
   }
@@ -232,11 +240,19 @@ export class PeerMail implements PeerReceiver {
   #put(envelope: Envelope): void {
     const { from, to, message } = envelope;
     if (message.kind === "snapshot") return this.#parts.snapshotSender.send(envelope);
+    if (this.#direct?.carries(to) === true) return this.#sendDirect(this.#direct, envelope);
     const box = this.#box(to);
     if (from !== this.#parts.member) return this.#write(box, message, from);
     const nowMs = this.#clock.monotonicMs();
     if (box.postponed.takes(message, nowMs)) this.#releaseAfter(box.postponed.remainingMs(nowMs));
     else this.#write(box, message);
+  }
+
+  #sendDirect(route: DirectRoute, envelope: Envelope): void {
+    if (route.send(envelope)) return;
+    const { from, to, message } = envelope;
+    this.linkLost(to);
+    if (message.kind === "propose") this.#parts.proposals.hold([{ kind: "message", from, message }]);
   }
 
   /** Sees to it that what waits for company leaves without, in the end. */

@@ -4,13 +4,14 @@ import type { CorePorts } from "../contract/core-options.js";
 import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { AppendLimit } from "./append-limit.js";
+import type { DirectReceiver, RoutedNetwork } from "./direct-route.js";
 import { type MailParts, PeerMail } from "./peer-mail.js";
 
 /** How long a removed member stays connected, in milliseconds. */
 const partingMs = 500;
 
 type PeersParts = Omit<MailParts, "member" | "network" | "appendLimit"> &
-  Readonly<{ state: MemberState; heartbeats: HeartbeatWatch }>;
+  Readonly<{ raft: DirectReceiver["raft"]; state: MemberState; heartbeats: HeartbeatWatch }>;
 
 /**
  * The other members: who they are, and what this one sends them. A member without a network has
@@ -19,7 +20,7 @@ type PeersParts = Omit<MailParts, "member" | "network" | "appendLimit"> &
 export class Peers {
   readonly #state: MemberState;
   readonly #heartbeats: HeartbeatWatch;
-  readonly #network: PeerNetwork | undefined;
+  readonly #network: RoutedNetwork | undefined;
   readonly #clock: Clock;
   readonly #mail: PeerMail | undefined;
   #peers: readonly PeerAddress[] = [];
@@ -34,6 +35,7 @@ export class Peers {
     const { member } = parts.state;
     const appendLimit = new AppendLimit(parts.state.mvcc);
     this.#mail = network && new PeerMail({ ...parts, member, network, appendLimit }, ports);
+    this.#network?.direct?.attach({ raft: parts.raft, deliver: (from, message) => this.#mail?.deliver(from, message) });
   }
 
   /** Puts messages into the frames that `flush` sends. */

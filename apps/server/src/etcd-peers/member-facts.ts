@@ -1,0 +1,37 @@
+import type { MemberId } from "@quorate/common";
+import { MemberCondition } from "@quorate/proto";
+import { PeerQuestion } from "../core/peers/peer-questions.js";
+import { methodNotAllowed, text } from "../http/answers.js";
+import type { EtcdPeers } from "./etcd-peers.js";
+
+/** Translates the questions about a member's version and condition, and tells a joining etcd about downgrades. */
+export function serveMemberFacts(peers: EtcdPeers): void {
+  const { state, core } = peers.member;
+  const askVersion = async (to: MemberId, timeoutMs: number): Promise<string> => {
+    const { body } = await peers.call(to, { method: "GET", path: "/version", timeoutMs });
+    return String((JSON.parse(Buffer.from(body).toString()) as { etcdserver?: unknown }).etcdserver);
+  };
+
+  peers.translateQuestion(PeerQuestion.serverVersion, async (to, _, { timeoutMs }) =>
+    Buffer.from(await askVersion(to, timeoutMs)),
+  );
+
+  // etcd's peer port shows only that it is running. Its term stays 0, which marks the figures as unknown.
+  peers.translateQuestion(PeerQuestion.condition, async (to, _, { timeoutMs }) => {
+    await askVersion(to, timeoutMs);
+    const record = state.membership.get(to);
+    return MemberCondition.encode({
+      memberId: to,
+      memberName: record?.name || to.toString(16),
+      leader: core.facts().leader === to,
+      learner: record?.isLearner === true,
+    });
+  });
+
+  peers.route("/downgrade/enabled", ({ method }) => {
+    if (method !== "GET") return methodNotAllowed();
+    const response = text(String(state.membership.downgrade !== undefined));
+    response.headers.set("x-etcd-cluster-id", state.cluster.toString(16));
+    return response;
+  });
+}

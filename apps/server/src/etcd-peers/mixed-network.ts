@@ -1,0 +1,248 @@
+import {
+  AssertionError,
+  type MemberId,
+  type MessageUrgency,
+  type PeerAddress,
+  PeerError,
+  type PeerReceiver,
+  type PeerStatus,
+  type SnapshotSource,
+} from "@quorate/common";
+import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
+import {
+  type GrpcPeerNetwork,
+  type GrpcServices,
+  loadRafthttp,
+  type PeerNetworkOptions,
+  type PeerNetworkPorts,
+  type PeerNetworkStats,
+  type Rafthttp,
+  type RafthttpOwner,
+} from "@quorate/transport";
+import type { Config } from "../config/config.js";
+import type { MemberState } from "../core/state/replicated-state.js";
+import type { EtcdPages } from "../http/peer-pages.js";
+import type { Member } from "../member/member.js";
+import type { QuestionTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
+import { installParts } from "./install-parts.js";
+import { RaftExchange } from "./raft-exchange.js";
+
+/** Requests about leases, promotions and hashes have a few bytes. */
+const routeBodyBytesMax = 65_536;
+
+/** A migrating member with its own peer network, and the options that this was made with. */
+export type MixedParts = Readonly<{
+  own: GrpcPeerNetwork;
+  options: PeerNetworkOptions;
+  state: MemberState;
+  config: Config;
+}>;
+
+/** Loads the transport's part of etcd's protocol. @returns what makes the network of a migrating member. */
+export async function loadMixedNetwork(): Promise<(parts: MixedParts, ports: PeerNetworkPorts) => MixedNetwork> {
+  const Wire = await loadRafthttp();
+  return (parts, ports) => new MixedNetwork(parts, Wire, ports);
+}
+
+/**
+ * The peer network of a migrating member. It speaks etcd's protocol with each peer that runs etcd
+ * and Quorate's with the others. When the migration is finished, only Quorate's is left.
+ */
+export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
+  readonly direct: RaftExchange;
+  readonly #parts: MixedParts;
+  readonly #ports: PeerNetworkPorts;
+  readonly #own: GrpcPeerNetwork;
+  readonly #wire: Rafthttp;
+  readonly #ending = new AbortController();
+  readonly #routes = new Map<string, Route>();
+  readonly #questions = new Map<number, QuestionTranslator>();
+  #snapshots: SnapshotTranslator | undefined;
+  #receiver: PeerReceiver | undefined;
+  #peers: readonly PeerAddress[] = [];
+  #isReady = false;
+
+  constructor(parts: MixedParts, Wire: typeof Rafthttp, ports: PeerNetworkPorts) {
+    const { own, options, state, config } = parts;
+    this.#parts = parts;
+    this.#ports = ports;
+    this.#own = own;
+    const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+    this.#wire = new Wire({ ...options, peerUrls }, this.#owner(), ports);
+    this.direct = new RaftExchange({ state, wire: this.#wire }, ports);
+    // Later, because the entry that finishes the migration is still being applied.
+    state.compatibility.onFinish(() => ports.clock.after(0, () => this.#finish()));
+  }
+
+  /** The member has started: adds the routes and translators that need it. */
+  open(member: Member): void {
+    const wire = this.#wire;
+    member.ready.then(
+      () => {
+        this.#isReady = true;
+      },
+      () => {}, // the start fails, and says why
+    );
+    installParts({
+      member,
+      config: this.#parts.config,
+      ports: this.#ports,
+      receiver: this.#receiver as PeerReceiver,
+      signal: this.#ending.signal,
+      kindOf: (id) => wire.programOf(id)?.kind,
+      versionOf: (id) => wire.status(id)?.etcdVersion,
+      route: (path, route) => void this.#routes.set(path, route),
+      call: (to, request) => wire.request(to, request),
+      translateQuestion: (kind, translator) => void this.#questions.set(kind, translator),
+      translateSnapshots: (translator) => {
+        this.#snapshots = translator;
+      },
+      uploadSnapshot: (to, message, file) => wire.upload(to, RaftpbMessage.encode(message), file),
+    });
+  }
+
+  get isOpen(): boolean {
+    return !this.#ending.signal.aborted;
+  }
+
+  /**
+   * A higher claim than the cluster's version would let that rise, and a lower one makes etcd 3.5
+   * lower it. A member that replays the log passes through former versions, so it goes by its peers.
+   */
+  claimedVersion(): string {
+    const { state, options } = this.#parts;
+    const own = state.compatibility.claimedVersion;
+    const told = this.#peers.map(({ member }) => this.#wire.programOf(member)?.clusterVersion ?? "");
+    const minors = told.map(minorOf).filter((minor) => minor >= 4);
+    if (own !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(own));
+    return minors.length === 0 ? options.version.server : `3.${Math.max(...minors)}.0`;
+  }
+
+  serve(request: Request, body: ReadableStream<Uint8Array> | undefined): Promise<Response> | undefined {
+    const { method, headers, signal } = request;
+    const path = new URL(request.url).pathname;
+    const call = { method, path, headers, body };
+    if (path === "/raft" || path.startsWith("/raft/")) return this.#wire.routes.serve(call);
+    const route = this.#routes.get(path) ?? this.#routes.get(path.slice(0, path.lastIndexOf("/") + 1));
+    if (route === undefined) return undefined;
+    return this.#wire.routes.withBody(call, routeBodyBytesMax, (whole) => route({ ...call, body: whole, signal }));
+  }
+
+  setPeers(peers: readonly PeerAddress[]): void {
+    this.#peers = peers;
+    this.#wire.setPeers(peers);
+    this.#connectOwn();
+  }
+
+  send(to: MemberId, parts: readonly Uint8Array[], urgency?: MessageUrgency): boolean {
+    return this.#own.send(to, parts, urgency);
+  }
+
+  sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
+    if (!this.direct.carries(to)) return this.#own.sendSnapshot(to, snapshot, done);
+    const send = async (): Promise<boolean> => {
+      try {
+        await this.#snapshotTranslator().send(to, snapshot);
+        return true;
+      } catch (error) {
+        if (error instanceof AssertionError) throw error;
+        const fields = { "remote-peer-id": to.toString(16), error: (error as Error).message };
+        if (this.isOpen) this.#ports.logger.warn("failed to send a snapshot to etcd", fields);
+        return false;
+      } finally {
+        snapshot.close();
+      }
+    };
+    void send().then(done);
+  }
+
+  async ask(to: MemberId, question: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array> {
+    if (this.#own.status(to) !== undefined || this.#wire.status(to) === undefined) {
+      return this.#own.ask(to, question, options);
+    }
+    if (!this.direct.carries(to))
+      throw new PeerError({ code: "peer/unreachable", member: to, reason: "not connected yet" });
+    try {
+      const translate = this.#questions.get(question[0] ?? 0);
+      if (translate === undefined) throw new Error("etcd has no such request");
+      return await translate(to, question.subarray(1), options);
+    } catch (error) {
+      if (error instanceof PeerError || error instanceof AssertionError) throw error;
+      throw new PeerError({ code: "peer/refused", member: to, reason: (error as Error).message });
+    }
+  }
+
+  receive(receiver: PeerReceiver): void {
+    this.#receiver = receiver;
+    this.#own.receive(receiver);
+  }
+
+  status(member: MemberId): PeerStatus | undefined {
+    return this.#own.status(member) ?? this.#wire.status(member);
+  }
+
+  register(services: GrpcServices): void {
+    this.#own.register(services);
+  }
+
+  flush(): void {
+    this.#own.flush();
+  }
+
+  stats(): PeerNetworkStats {
+    const up = this.#peers.filter(({ member }) => this.status(member)?.isConnected === true);
+    return { ...this.#own.stats(), links: this.#peers.length, linksUp: up.length };
+  }
+
+  stop(): Promise<void> {
+    this.#ending.abort();
+    this.#wire.stop();
+    return this.#own.stop();
+  }
+
+  #finish(): void {
+    if (!this.isOpen) return;
+    this.#ending.abort();
+    this.#wire.stop();
+    this.#connectOwn();
+  }
+
+  #connectOwn(): void {
+    const isOwn = ({ member }: PeerAddress): boolean => this.#wire.programOf(member)?.kind === "quorate";
+    this.#own.setPeers(this.isOpen ? this.#peers.filter(isOwn) : this.#peers);
+  }
+
+  #snapshotTranslator(): SnapshotTranslator {
+    if (this.#snapshots === undefined) throw new Error("the member is starting");
+    return this.#snapshots;
+  }
+
+  #owner(): RafthttpOwner {
+    const { options, state } = this.#parts;
+    return {
+      version: () => this.claimedVersion(),
+      isRemoved: (member) => options.isRemoved?.(member) === true,
+      wasRemoved: (by) => options.onRemoved?.(by),
+      hasOwnLink: (member) => this.#own.status(member)?.isConnected === true,
+      programFound: (member, program) => {
+        state.compatibility.notePeer(
+          member,
+          program.kind === "etcd" ? { ...program, kind: "etcd" } : { kind: "quorate" },
+        );
+        this.#connectOwn();
+      },
+      message: (from, message, way) => this.direct.receive(from, message, way),
+      snapshot: (from, bytes) => {
+        const message = RaftpbMessage.decode(bytes);
+        if (message.type !== RaftpbMessageType.MsgSnap) throw new Error("wrong raft message type");
+        if (message.from !== from || message.to !== state.member) throw new Error("wrong sender or receiver");
+        return (file) => this.#snapshotTranslator().receive(from, message, file);
+      },
+      linkLost: (member) => this.#receiver?.linkLost(member),
+    };
+  }
+}
+
+function minorOf(version: string): number {
+  return Number(/^3\.(\d{1,2})\.\d/.exec(version)?.[1]);
+}

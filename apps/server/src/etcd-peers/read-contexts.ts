@@ -1,0 +1,49 @@
+import type { Random } from "@quorate/common";
+import type { Contexts } from "./translate-message.js";
+
+/** Raft answers a heartbeat in the turn in which it arrives. A forgotten context is sent again by the leader. */
+const rememberedMax = 4096;
+const heartbeatContextBytesMax = 256;
+/** etcd's own read contexts are request IDs. Quorate's never have this length. */
+const etcdContextBytes = 8;
+const lifeBytes = 8;
+const suffixBytes = lifeBytes + 8;
+
+/**
+ * Bridges two differences in how reads are confirmed. etcd's heartbeats carry opaque bytes where
+ * Quorate's carry a number. And etcd up to 3.6 needs each question to have a new context, even on a
+ * retry: a late acknowledgement of a reused one confirms later reads, which may then be stale.
+ */
+export class ReadContexts implements Contexts {
+  readonly #life: Uint8Array;
+  readonly #remembered = new Map<number, Uint8Array>();
+  #heartbeats = 0;
+  #questions = 0n;
+
+  constructor(random: Pick<Random, "bytes">) {
+    this.#life = random.bytes(lifeBytes);
+  }
+
+  remember(context: Uint8Array): number {
+    if (context.length > heartbeatContextBytesMax) throw new Error("the context of a heartbeat is too long");
+    this.#remembered.set(++this.#heartbeats, context.slice());
+    this.#remembered.delete(this.#heartbeats - rememberedMax);
+    return this.#heartbeats;
+  }
+
+  echo(read: number): Uint8Array | undefined {
+    return this.#remembered.get(read);
+  }
+
+  /** A question of an etcd member is only forwarded, and its answer goes to that member directly. */
+  unique(context: Uint8Array): Uint8Array {
+    if (context.length === etcdContextBytes) return context;
+    const unique = Buffer.concat([context, this.#life], context.length + suffixBytes);
+    unique.writeBigUInt64BE(++this.#questions, context.length + lifeBytes);
+    return unique;
+  }
+
+  original(context: Uint8Array): Uint8Array {
+    return context.length > suffixBytes ? context.subarray(0, -suffixBytes) : context;
+  }
+}

@@ -1,0 +1,180 @@
+import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { entryFromEtcd, entryToEtcd } from "@quorate/datadir";
+import { RaftpbEntry, type RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
+import type { Entry, EntryId, Envelope, ProposedEntry, RaftMessage } from "@quorate/raft";
+
+/** No cluster counts this far. The gap to 2^53 keeps the arithmetic on terms and indexes exact. */
+const counterMax = 2n ** 52n;
+const transferContext = "CampaignTransfer";
+const unplaced = { index: 0 as LogIndex, term: 0 as Term };
+
+/** Maps what Quorate's Raft puts into contexts to what travels, and back. */
+export interface Contexts {
+  /** A number for the context of a leader's heartbeat, which `echo` turns back. */
+  remember(context: Uint8Array): number;
+  echo(read: number): Uint8Array | undefined;
+  /** The context under which etcd is asked for a read index, which `original` turns back. */
+  unique(context: Uint8Array): Uint8Array;
+  original(context: Uint8Array): Uint8Array;
+}
+
+/**
+ * A Raft message as etcd reads it. Proposals, reads and transfers carry no term: an etcd follower
+ * panics when it has to forward one that does.
+ * @throws DatadirError for an entry that would be fatal to etcd.
+ */
+export function messageToEtcd({ from, to, message }: Envelope, contexts: Contexts): Partial<RaftpbMessage> {
+  if (message.kind === "propose") {
+    return { from, to, type: Type.MsgProp, entries: message.entries.map(proposedToEtcd) };
+  }
+  if (message.kind === "read-index") {
+    return { from, to, type: Type.MsgReadIndex, entries: [carrying(contexts.unique(message.context))] };
+  }
+  if (message.kind === "transfer") return { from: message.transferee, to, type: Type.MsgTransferLeader };
+  const head = { from, to, term: BigInt(message.term) };
+  switch (message.kind) {
+    case "append": {
+      const entries = message.entries.map(entryToEtcd);
+      return { ...head, type: Type.MsgApp, ...placeToEtcd(message.previous), entries, commit: BigInt(message.commit) };
+    }
+    case "append-response": {
+      const response = { ...head, type: Type.MsgAppResp, index: BigInt(message.index) };
+      if (message.rejection === undefined) return response;
+      const { hint, hintTerm = 0 } = message.rejection;
+      return { ...response, reject: true, rejectHint: BigInt(hint), logTerm: BigInt(hintTerm) };
+    }
+    case "vote": {
+      const context = message.isTransfer ? Buffer.from(transferContext) : undefined;
+      return { ...head, type: Type.MsgVote, ...placeToEtcd(message.last), context };
+    }
+    case "pre-vote":
+      return { ...head, type: Type.MsgPreVote, ...placeToEtcd(message.last) };
+    case "vote-response":
+      return { ...head, type: Type.MsgVoteResp, reject: !message.isGranted };
+    case "pre-vote-response":
+      return { ...head, type: Type.MsgPreVoteResp, reject: !message.isGranted };
+    case "heartbeat": {
+      const context = message.read === undefined ? undefined : readToEtcd(message.read);
+      return { ...head, type: Type.MsgHeartbeat, commit: BigInt(message.commit), context };
+    }
+    case "heartbeat-response": {
+      const context = message.read === undefined ? undefined : contexts.echo(message.read);
+      return { ...head, type: Type.MsgHeartbeatResp, context };
+    }
+    case "timeout-now":
+      return { ...head, type: Type.MsgTimeoutNow };
+    case "read-index-response":
+      return {
+        ...head,
+        type: Type.MsgReadIndexResp,
+        index: BigInt(message.index),
+        entries: [carrying(message.context)],
+      };
+    case "snapshot":
+      throw new Error("a snapshot travels with its file");
+    default:
+      return assertNever(message, "message");
+  }
+}
+
+/**
+ * A message of etcd as Quorate's Raft takes it.
+ * @param currentTerm stands in for the term of a transfer request that has none.
+ * @throws an Error that says what is wrong with it.
+ */
+export function messageFromEtcd(given: RaftpbMessage, contexts: Contexts, currentTerm: Term): RaftMessage {
+  const { type, entries, context, reject = false } = given;
+  const term = counter<Term>(given.term);
+  const index = counter<LogIndex>(given.index);
+  const commit = counter<LogIndex>(given.commit);
+  const place = { index, term: counter<Term>(given.logTerm) };
+  switch (type) {
+    case Type.MsgProp:
+      if (entries.length === 0) throw new Error("a proposal has no entries");
+      return { kind: "propose", entries: entries.map(proposedFromEtcd) };
+    case Type.MsgReadIndex:
+      return { kind: "read-index", context: carried(entries) };
+    case Type.MsgTransferLeader:
+      return { kind: "transfer", term: term === 0 ? currentTerm : term, transferee: (given.from ?? 0n) as MemberId };
+  }
+  if (term === 0) throw new Error(`a message of type ${type ?? 0} has no term`);
+  switch (type) {
+    case Type.MsgApp:
+      return { kind: "append", term, previous: place, entries: appended(entries, place, term), commit };
+    case Type.MsgAppResp: {
+      const rejection = { hint: counter<LogIndex>(given.rejectHint), hintTerm: place.term || undefined };
+      return { kind: "append-response", term, index, rejection: reject ? rejection : undefined };
+    }
+    case Type.MsgVote:
+      return { kind: "vote", term, last: place, isTransfer: Buffer.from(context ?? []).toString() === transferContext };
+    case Type.MsgPreVote:
+      return { kind: "pre-vote", term, last: place };
+    case Type.MsgVoteResp:
+      return { kind: "vote-response", term, isGranted: !reject };
+    case Type.MsgPreVoteResp:
+      return { kind: "pre-vote-response", term, isGranted: !reject };
+    case Type.MsgHeartbeat:
+      return { kind: "heartbeat", term, commit, read: context?.length ? contexts.remember(context) : undefined };
+    case Type.MsgHeartbeatResp:
+      return { kind: "heartbeat-response", term, read: readFromEtcd(context) };
+    case Type.MsgTimeoutNow:
+      return { kind: "timeout-now", term };
+    case Type.MsgReadIndexResp:
+      return { kind: "read-index-response", term, index, context: contexts.original(carried(entries)) };
+    default:
+      throw new Error(`a message of type ${type ?? 0} is not expected here`);
+  }
+}
+
+function counter<T extends number>(value: bigint = 0n): T {
+  if (value < 0n || value > counterMax) throw new Error(`the term or index ${value} is out of range`);
+  return Number(value) as T;
+}
+
+function placeToEtcd({ index, term }: EntryId): Partial<RaftpbMessage> {
+  return { index: BigInt(index), logTerm: BigInt(term) };
+}
+
+/** Raft relies on indexes without gaps, and on terms that never fall and never pass the leader's. */
+function appended(entries: readonly RaftpbEntry[], previous: EntryId, leaderTerm: Term): Entry[] {
+  let before = previous;
+  return entries.map((given) => {
+    const entry = entryFromEtcd(given);
+    const isInOrder = entry.index === before.index + 1 && entry.term >= Math.max(before.term, 1);
+    if (!isInOrder || entry.term > leaderTerm) throw new Error(`entry ${entry.index} is out of order`);
+    before = entry;
+    return entry;
+  });
+}
+
+function proposedToEtcd({ kind, data }: ProposedEntry): RaftpbEntry {
+  return entryToEtcd({ ...unplaced, kind, data });
+}
+
+function proposedFromEtcd(entry: RaftpbEntry): ProposedEntry {
+  const { kind, data } = entryFromEtcd(entry);
+  return { kind, data };
+}
+
+function carrying(context: Uint8Array): RaftpbEntry {
+  return RaftpbEntry.create({ Data: context });
+}
+
+/** Read contexts wait in queues that count only their number. */
+const contextBytesMax = 256;
+
+function carried(entries: readonly RaftpbEntry[]): Uint8Array {
+  const context = entries.length === 1 ? entries[0]?.Data : undefined;
+  if (!context?.length || context.length > contextBytesMax) throw new Error("a read has no valid context");
+  return context.slice();
+}
+
+function readToEtcd(read: number): Uint8Array {
+  const context = Buffer.alloc(8);
+  context.writeBigUInt64BE(BigInt(read));
+  return context;
+}
+
+function readFromEtcd(context: Uint8Array | undefined): number | undefined {
+  return context?.length === 8 ? counter(Buffer.from(context).readBigUInt64BE()) || undefined : undefined;
+}

@@ -1,0 +1,53 @@
+import type { Clock } from "@quorate/common";
+
+/** The chunks of a body. @throws when the sender lets the reader wait for `stallMs`. */
+export async function* withoutStalls(
+  body: AsyncIterable<Uint8Array> | undefined,
+  stallMs: number,
+  clock: Clock,
+): AsyncGenerator<Uint8Array, void> {
+  const chunks = body?.[Symbol.asyncIterator]();
+  if (chunks === undefined) return;
+  for (;;) {
+    const { promise, resolve, reject } = deferred<IteratorResult<Uint8Array>>();
+    const timer = clock.after(stallMs, () => reject(new Error(`no data within ${stallMs} ms`)));
+    chunks.next().then(resolve, reject);
+    const next = await promise.finally(() => timer.cancel());
+    if (next.done === true) return;
+    yield next.value;
+  }
+}
+
+/** @param admit is told each chunk's size. @throws RangeError beyond `bytesMax`, and what `admit` throws. */
+export async function readWhole(
+  body: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  admit?: (bytes: number) => void,
+): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of body) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new RangeError(`the body exceeds the limit of ${bytesMax} bytes`);
+    admit?.(chunk.length);
+    chunks.push(chunk);
+  }
+  // Not from Buffer's pool: log entries stay views of it.
+  const whole = new Uint8Array(bytes);
+  let at = 0;
+  for (const chunk of chunks) {
+    whole.set(chunk, at);
+    at += chunk.length;
+  }
+  return whole;
+}
+
+function deferred<T>(): { promise: Promise<T>; resolve: (value: T) => void; reject: (error: unknown) => void } {
+  let resolve: (value: T) => void = () => {};
+  let reject: (error: unknown) => void = () => {};
+  const promise = new Promise<T>((onValue, onError) => {
+    resolve = onValue;
+    reject = onError;
+  });
+  return { promise, resolve, reject };
+}

@@ -1,0 +1,259 @@
+import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
+import { hex } from "../peers/handshake.js";
+import { Prober, probeAnswer } from "../peers/prober.js";
+import { withoutStalls } from "./bodies.js";
+import { appendStreamHeartbeat, FrameCutter, messageStreamHeartbeat } from "./frames.js";
+import { HttpClient, type RafthttpRequest, type RafthttpResponse, RequestTimeout } from "./http-client.js";
+import { type LinkHost, type PeerProgram, quorateHeader } from "./link-host.js";
+import { OutboundStream } from "./outbound-stream.js";
+import { Pipeline } from "./pipeline.js";
+
+/** etcd's two streams. Its compact format for appends is optional, so `msgapp` carries only heartbeats here. */
+export type StreamKind = "message" | "msgapp";
+
+/** etcd sends a heartbeat every 5/3 s, so a shorter timeout would cut healthy streams. */
+const silenceMsMin = 5000;
+
+/**
+ * The way to one peer in etcd's protocol. Members are swapped in place, so whenever there is no
+ * connection it asks the peer again which program it runs; it stays idle while that is Quorate.
+ */
+export class EtcdLink {
+  readonly member: MemberId;
+  /** What the peer ran when it was last reached. */
+  program: PeerProgram | undefined;
+  private readonly host: LinkHost;
+  private readonly pipeline: Pipeline;
+  private readonly streams = new Map<StreamKind, OutboundStream>();
+  private readonly toLabel: Readonly<{ To: string }>;
+  private urls: readonly string[] = [];
+  private clients: readonly HttpClient[] = [];
+  private urlPlace = 0;
+  /** What the owner was told last. */
+  private reported: PeerProgram | undefined;
+  private prober: Prober | undefined;
+  private timer: Timer | undefined;
+  private activeSinceMs: number | undefined;
+  private requests = 0;
+  private isClosed = false;
+
+  /** @param urls none for a peer that is not listed: it is answered only on the stream that it opens. */
+  constructor(member: MemberId, urls: readonly string[], host: LinkHost) {
+    this.member = member;
+    this.host = host;
+    this.toLabel = { To: hex(member) };
+    this.pipeline = new Pipeline((message) => this.post(message), host.limits.queueBytesMax);
+    this.setUrls(urls);
+    this.dialAfter(0);
+  }
+
+  setUrls(urls: readonly string[]): void {
+    if (urls.join() === this.urls.join()) return;
+    for (const client of this.clients) client.close();
+    this.urls = urls;
+    this.clients = urls.map((url) => new HttpClient(url, this.host, this.host.clock));
+  }
+
+  /** The peer has made a request that only etcd makes. That counts until its `/version` is known. */
+  heardFromEtcd(version: string): void {
+    this.program ??= { kind: "etcd", version, clusterVersion: "" };
+  }
+
+  /** Answers the peer's request for a stream, which replaces the former one of its kind. */
+  attach(kind: StreamKind): ReadableStream<Uint8Array> {
+    this.streams.get(kind)?.close();
+    const ended = (): void => {
+      this.streams.delete(kind);
+      if (kind === "message" && !this.isClosed) this.host.owner.linkLost(this.member);
+    };
+    const heartbeat = kind === "message" ? messageStreamHeartbeat : appendStreamHeartbeat;
+    const stream = new OutboundStream({ heartbeat, limits: this.host.limits, ended }, this.host.clock);
+    this.streams.set(kind, stream);
+    return stream.body;
+  }
+
+  /**
+   * @param needsLink refuses the message unless the peer is known to be there, so that the caller
+   *   can keep it for later instead of losing it.
+   * @returns false when the message has certainly not been sent.
+   */
+  send(message: Uint8Array, { needsLink }: { needsLink: boolean }): boolean {
+    const stream = this.streams.get("message");
+    const mayPost = this.clients.length > 0 && (this.activeSinceMs !== undefined || !needsLink);
+    const isQueued = stream === undefined ? mayPost && this.pipeline.send(message) : stream.send(message);
+    if (isQueued) this.host.metrics.sent.add(message.length, this.toLabel);
+    else this.host.metrics.sendFailures.add(1, this.toLabel);
+    return isQueued;
+  }
+
+  /** @throws PeerError when there is no response. */
+  async request(request: RafthttpRequest): Promise<RafthttpResponse> {
+    const { member } = this;
+    try {
+      if (++this.requests > this.host.limits.questionsMax) throw new Error("too many requests");
+      return await this.client.request({ ...request, headers: { ...this.host.headers(), ...request.headers } });
+    } catch (error) {
+      if (error instanceof RequestTimeout) throw new PeerError({ code: "peer/timeout", member });
+      throw new PeerError({ code: "peer/unreachable", member, reason: (error as Error).message });
+    } finally {
+      this.requests--;
+    }
+  }
+
+  status(): PeerStatus {
+    return {
+      isConnected: this.activeSinceMs !== undefined,
+      activeSinceMs: this.activeSinceMs,
+      roundTripMs: this.prober?.last?.roundTripMs,
+      clockDifferenceMs: this.prober?.last?.clockDifferenceMs,
+      etcdVersion: this.program?.kind === "etcd" ? this.program.version : undefined,
+    };
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.timer?.cancel();
+    this.down("closed");
+    this.dropOutbound();
+    for (const client of this.clients) client.close();
+  }
+
+  private get client(): HttpClient {
+    const client = this.clients[this.urlPlace % this.clients.length];
+    if (client === undefined) throw new Error("the peer has no URL");
+    return client;
+  }
+
+  private dialAfter(delayMs: number): void {
+    if (this.isClosed) return;
+    this.timer = this.host.clock.after(delayMs, async () => {
+      try {
+        if (this.clients.length > 0 && !this.host.owner.hasOwnLink(this.member)) await this.dial();
+      } catch (error) {
+        if (error instanceof AssertionError) throw error;
+        this.urlPlace++;
+        this.failed((error as Error).message);
+      }
+      this.dialAfter(this.host.limits.reconnectMinMs);
+    });
+  }
+
+  private failed(reason: string): void {
+    if (this.activeSinceMs !== undefined) return this.down(reason);
+    // Quorate's own protocol reports on its peers.
+    if (this.isClosed || this.program?.kind === "quorate") return;
+    this.host.warn("failed to dial remote peer", { "remote-peer-id": hex(this.member), error: reason });
+  }
+
+  /** Ends only with an error, unless the peer runs Quorate. */
+  private async dial(): Promise<void> {
+    const { limits, self, owner, clock } = this.host;
+    const program = programOf(
+      await this.client.request({ method: "GET", path: "/version", timeoutMs: limits.connectMs }),
+    );
+    if (this.isClosed) return;
+    this.found(program);
+    if (program.kind === "quorate") return;
+    const response = await this.client.open({
+      method: "GET",
+      path: `/raft/stream/message/${hex(self)}`,
+      headers: { ...this.host.headers(), "x-raft-to": hex(this.member) },
+      timeoutMs: limits.connectMs,
+    });
+    try {
+      if (this.isClosed) return;
+      const cluster = response.headers["x-etcd-cluster-id"];
+      if (cluster !== undefined && cluster !== hex(this.host.cluster)) throw new Error("cluster ID mismatch");
+      if (response.statusCode === 410 && cluster !== undefined) owner.wasRemoved(this.member);
+      if (response.statusCode !== 200 || cluster === undefined) {
+        throw new Error(`the stream was refused with status ${response.statusCode}`);
+      }
+      this.up();
+      const frames = new FrameCutter(limits.messageBytesMax);
+      for await (const chunk of withoutStalls(response, Math.max(limits.keepAliveTimeoutMs, silenceMsMin), clock)) {
+        frames.push(chunk);
+        for (let message = frames.next(); message !== undefined && !this.isClosed; message = frames.next()) {
+          this.host.deliver(this.member, message, "stream");
+        }
+      }
+      throw new Error("the stream has ended");
+    } finally {
+      response.destroy();
+    }
+  }
+
+  private found(program: PeerProgram): void {
+    const isNews = program.kind !== this.reported?.kind || program.version !== this.reported.version;
+    this.program = program;
+    if (!isNews) return;
+    this.reported = program;
+    if (program.kind === "quorate") this.dropOutbound();
+    this.host.logger.info("detected the program of a remote peer", {
+      "remote-peer-id": hex(this.member),
+      program: program.kind,
+      version: program.version,
+    });
+    this.host.owner.programFound(this.member, program);
+  }
+
+  private up(): void {
+    const { clock, self, metrics, logger, limits } = this.host;
+    this.activeSinceMs = clock.monotonicMs();
+    metrics.linked(self, this.member, true);
+    logger.info("peer became active", { "peer-id": hex(this.member) });
+    this.prober = new Prober({ member: this.member, limits, ask: (timeoutMs) => this.probe(timeoutMs) }, this.host);
+    void this.prober.probe();
+  }
+
+  private down(reason: string): void {
+    if (this.activeSinceMs === undefined) return;
+    const { self, metrics, logger, owner } = this.host;
+    this.activeSinceMs = undefined;
+    this.prober?.stop();
+    this.prober = undefined;
+    metrics.linked(self, this.member, false);
+    if (this.isClosed) return;
+    // After a partition the other direction is dead too, and TCP would take minutes to notice.
+    this.dropOutbound();
+    metrics.sendFailures.add(1, this.toLabel);
+    logger.warn("peer became inactive (message send to peer failed)", { "peer-id": hex(this.member), error: reason });
+    owner.linkLost(this.member);
+  }
+
+  private dropOutbound(): void {
+    this.pipeline.clear();
+    for (const stream of [...this.streams.values()]) stream.close();
+  }
+
+  private async probe(timeoutMs: number): Promise<Uint8Array> {
+    const { body } = await this.request({ method: "GET", path: "/raft/probing", timeoutMs });
+    const wallMs = Date.parse((JSON.parse(Buffer.from(body).toString()) as { Now: string }).Now);
+    if (Number.isNaN(wallMs)) throw new Error("malformed response to a probe");
+    return probeAnswer({ wallMs: () => wallMs });
+  }
+
+  /** A 403 is not taken for this member's removal: it is about the message's origin, which may be another member. */
+  private async post(body: Uint8Array): Promise<void> {
+    const headers = { "content-type": "application/protobuf" };
+    const timeoutMs = this.host.limits.keepAliveTimeoutMs;
+    const status = await this.request({ method: "POST", path: "/raft", headers, body, timeoutMs }).then(
+      (response) => response.status,
+      () => undefined,
+    );
+    if (status === 204 || this.isClosed) return;
+    this.host.metrics.sendFailures.add(1, this.toLabel);
+    this.host.owner.linkLost(this.member);
+  }
+}
+
+function programOf(response: RafthttpResponse): PeerProgram {
+  if (response.status !== 200) throw new Error(`/version has status ${response.status}`);
+  const { etcdserver, etcdcluster } = JSON.parse(Buffer.from(response.body).toString()) as Record<string, unknown>;
+  if (typeof etcdserver !== "string") throw new Error("/version names no version");
+  const quorate = response.header(quorateHeader);
+  return {
+    kind: quorate === undefined ? "etcd" : "quorate",
+    version: (quorate ?? etcdserver).slice(0, 64),
+    clusterVersion: typeof etcdcluster === "string" ? etcdcluster : "",
+  };
+}

@@ -1,0 +1,219 @@
+import { AssertionError, type MemberId } from "@quorate/common";
+import { hex } from "../peers/handshake.js";
+import { readWhole, withoutStalls } from "./bodies.js";
+import type { EtcdLink, StreamKind } from "./etcd-link.js";
+import { FrameCutter } from "./frames.js";
+import { type LinkHost, quorateHeader } from "./link-host.js";
+
+/** A request to the peer port. */
+export type RouteCall = Readonly<{
+  method: string;
+  path: string;
+  headers: Headers;
+  body: AsyncIterable<Uint8Array> | undefined;
+}>;
+
+/** The links of a member, as its routes need them. */
+export interface Links {
+  get(member: MemberId): EtcdLink | undefined;
+  /** The link of a member, made on demand for one that is not listed. */
+  admit(member: MemberId): EtcdLink;
+}
+
+/** An error response. 403 and 410 are reserved for removed members: etcd exits when it gets one. */
+class Refusal extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+const streamPath = /^\/raft\/stream\/(message|msgapp)\/([^/]*)$/;
+
+/** Serves `/raft` and the paths below it. */
+export class RaftRoutes {
+  private readonly host: LinkHost;
+  private readonly links: Links;
+  /** Of all request bodies that are being read into memory. */
+  private heldBytes = 0;
+  private isReceivingSnapshot = false;
+
+  constructor(host: LinkHost, links: Links) {
+    this.host = host;
+    this.links = links;
+  }
+
+  serve(call: RouteCall): Promise<Response> {
+    return this.refusing(call, () => {
+      if (call.path === "/raft") return this.message(call);
+      if (call.path === "/raft/snapshot") return this.snapshot(call);
+      if (call.path === "/raft/probing") return this.probe();
+      const [, kind, caller = ""] = streamPath.exec(call.path) ?? [];
+      if (kind === undefined) throw new Refusal(404, "404 page not found");
+      return this.stream(call, kind as StreamKind, caller);
+    });
+  }
+
+  /** Reads a request's whole body within the limits of the peer port, then lets `route` respond. */
+  withBody(
+    call: RouteCall,
+    bytesMax: number,
+    route: (body: Uint8Array) => Promise<Response> | Response,
+  ): Promise<Response> {
+    return this.refusing(call, async () => route(await this.read(call, bytesMax)));
+  }
+
+  private async refusing(call: RouteCall, run: () => Promise<Response> | Response): Promise<Response> {
+    try {
+      return await run();
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      const { status, message } = error;
+      this.host.warn("rejected a request in etcd's peer protocol", {
+        "remote-peer-id": (call.headers.get("x-server-from") ?? "").slice(0, 16),
+        "url.path": call.path.slice(0, 64),
+        error: message,
+      });
+      // Closing also frees a connection whose body has stalled.
+      const headers = { ...this.headers(), "content-type": "text/plain; charset=utf-8", connection: "close" };
+      return new Response(`${message}\n`, { status, headers });
+    }
+  }
+
+  private probe(): Response {
+    const body = JSON.stringify({ OK: true, Now: new Date(this.host.clock.wallMs()).toISOString() });
+    return new Response(`${body}\n`, { headers: this.headers() });
+  }
+
+  private stream(call: RouteCall, kind: StreamKind, caller: string): Response {
+    const from = this.caller(call, "GET", caller);
+    if (this.host.owner.isRemoved(from)) throw new Refusal(410, "removed member");
+    const link = this.links.get(from);
+    if (link === undefined) throw new Refusal(404, "error sender not found");
+    if (call.headers.get("x-raft-to") !== hex(this.host.self)) throw new Refusal(412, "to field mismatch");
+    link.heardFromEtcd(versionOf(call));
+    if (link.program?.kind !== "etcd") throw new Refusal(503, "this peer ran Quorate a moment ago");
+    return new Response(link.attach(kind), { headers: this.headers() });
+  }
+
+  private async message(call: RouteCall): Promise<Response> {
+    const from = this.poster(call);
+    const message = await this.read(call, this.host.limits.messageBytesMax);
+    const problem = this.host.deliver(from, message, "pipeline");
+    if (problem !== undefined) throw new Refusal(400, problem);
+    // A member that lags behind has to answer a leader that it has not heard of yet.
+    this.links.admit(from).heardFromEtcd(versionOf(call));
+    return new Response(null, { status: 204, headers: this.headers() });
+  }
+
+  private async snapshot(call: RouteCall): Promise<Response> {
+    const from = this.poster(call);
+    // An unlisted leader has posted a heartbeat before it sends a snapshot.
+    if (this.links.get(from) === undefined) throw new Refusal(404, "error sender not found");
+    if (this.isReceivingSnapshot) throw new Refusal(503, "another snapshot is being received");
+    const { limits, clock, metrics, owner } = this.host;
+    const startMs = clock.monotonicMs();
+    const ended = metrics.snapshotBegins("receive", from);
+    let isGood = false;
+    this.isReceivingSnapshot = true;
+    try {
+      const chunks = withoutStalls(call.body, limits.snapshotStallMs, clock);
+      const { store, file } = await splitSnapshot(chunks, limits.messageBytesMax)
+        .then(({ message, file }) => ({ store: owner.snapshot(from, message), file }))
+        .catch((error: Error) => {
+          throw new Refusal(400, `failed to decode raft message (${error.message})`);
+        });
+      await store(file);
+      isGood = true;
+      return new Response(null, { status: 204, headers: this.headers() });
+    } catch (error) {
+      if (error instanceof AssertionError || error instanceof Refusal) throw error;
+      throw new Refusal(500, `failed to save KV snapshot (${(error as Error).message})`);
+    } finally {
+      this.isReceivingSnapshot = false;
+      ended({ isGood, tookMs: clock.monotonicMs() - startMs });
+    }
+  }
+
+  private poster(call: RouteCall): MemberId {
+    const from = this.caller(call, "POST", call.headers.get("x-server-from") ?? "");
+    if (this.host.owner.isRemoved(from)) throw new Refusal(403, "cannot process message from removed member");
+    return from;
+  }
+
+  private caller(call: RouteCall, method: string, id: string): MemberId {
+    const { headers } = call;
+    const { owner, cluster, self } = this.host;
+    if (call.method !== method) throw new Refusal(405, "Method Not Allowed");
+    const [theirs, theirMin] = [rankOf(versionOf(call)), rankOf(headers.get("x-min-cluster-version") ?? "3.0.0")];
+    if (!(theirs >= rankOf("3.0.0") && theirMin <= rankOf(owner.version()))) {
+      throw new Refusal(412, "incompatible version");
+    }
+    if (headers.get("x-etcd-cluster-id") !== hex(cluster)) throw new Refusal(412, "cluster ID mismatch");
+    const from = (/^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : 0n) as MemberId;
+    if (from === 0n || from === self) throw new Refusal(method === "GET" ? 404 : 400, "invalid from");
+    if (headers.has(quorateHeader) || owner.hasOwnLink(from)) {
+      throw new Refusal(409, "Quorate members use their own peer protocol with each other");
+    }
+    return from;
+  }
+
+  private async read(call: RouteCall, bytesMax: number): Promise<Uint8Array> {
+    const { limits, clock } = this.host;
+    const untilMs = clock.monotonicMs() + limits.snapshotStallMs;
+    let held = 0;
+    const admit = (bytes: number): void => {
+      held += bytes;
+      this.heldBytes += bytes;
+      if (this.heldBytes > 2 * limits.messageBytesMax) throw new Refusal(503, "too many requests are being received");
+      if (clock.monotonicMs() > untilMs) throw new Refusal(408, "the body arrives too slowly");
+    };
+    try {
+      if (Number(call.headers.get("content-length")) > bytesMax) {
+        throw new RangeError(`the body exceeds the limit of ${bytesMax} bytes`);
+      }
+      return await readWhole(withoutStalls(call.body, limits.keepAliveTimeoutMs, clock), bytesMax, admit);
+    } catch (error) {
+      if (error instanceof Refusal) throw error;
+      throw new Refusal(error instanceof RangeError ? 413 : 400, `error reading body (${(error as Error).message})`);
+    } finally {
+      this.heldBytes -= held;
+    }
+  }
+
+  private headers(): Record<string, string> {
+    return { "x-etcd-cluster-id": hex(this.host.cluster), "x-server-version": this.host.owner.version() };
+  }
+}
+
+/** The body of a snapshot is one message with its length, then the file until the body ends. */
+async function splitSnapshot(
+  chunks: AsyncGenerator<Uint8Array, void>,
+  messageBytesMax: number,
+): Promise<{ message: Uint8Array; file: AsyncIterable<Uint8Array> }> {
+  const frames = new FrameCutter(messageBytesMax);
+  async function* file(): AsyncGenerator<Uint8Array> {
+    const first = frames.rest();
+    if (first.length > 0) yield first;
+    yield* chunks;
+  }
+  for (;;) {
+    const next = await chunks.next();
+    if (next.done === true) throw new Error("unexpected EOF");
+    frames.push(next.value);
+    const message = frames.next();
+    if (message !== undefined) return { message, file: file() };
+  }
+}
+
+function versionOf({ headers }: RouteCall): string {
+  return (headers.get("x-server-version") ?? "").slice(0, 64);
+}
+
+/** Grows with major.minor; NaN for what is no version. */
+function rankOf(version: string): number {
+  const [, major, minor] = /^(\d{1,3})\.(\d{1,3})\.\d/.exec(version) ?? [];
+  return Number(major) * 1000 + Number(minor);
+}

@@ -72,6 +72,12 @@ export interface PeerReceiver {
   message(from: MemberId, frame: Uint8Array): void;
   /** Messages on their way to that member may be lost. */
   linkLost(member: MemberId): void;
+  /**
+   * All connections to and from that member are closed, and it refuses new ones. Its process has
+   * probably ended, but a firewall or a proxy in front of a running member looks the same. Never
+   * reported for a timeout, and repeated while it lasts.
+   */
+  connectionRefused?(member: MemberId): void;
   /** A snapshot begins, or is continued; undefined refuses it. */
   snapshot(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined;
   /** Answers a question. A rejection becomes the asker's PeerError "peer/refused" with its message. */

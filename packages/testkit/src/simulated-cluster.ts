@@ -168,7 +168,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   crash(member: MemberId, kind: "process" | "power"): void {
     const machine = this.machine(member);
     const process = this.#processes.get(member);
-    this.#end(machine);
+    this.#end(machine, kind);
     machine.loseDatabase(kind, process?.databaseMark());
     machine.crashDisk(kind);
     this.#abandon(machine, process);
@@ -275,7 +275,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   #die(member: MemberId, by: "process" | "power", done: () => void = () => {}): void {
     const machine = this.machine(member);
     const process = this.#processes.get(member);
-    this.#end(machine);
+    this.#end(machine, by);
     machine.loseDatabase(by, process?.databaseMark());
     this.clock.after(0, () => {
       machine.crashDisk(by);
@@ -292,10 +292,10 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     );
   }
 
-  #end(machine: SimulatedMachine): void {
+  #end(machine: SimulatedMachine, by: "process" | "power" = "process"): void {
     machine.life?.end();
     machine.life = undefined;
-    this.network.leave(machine.member);
+    this.network.leave(machine.member, { isRefusing: by === "process" });
     this.#processes.delete(machine.member);
   }
 }

@@ -31,6 +31,9 @@ export const calmNetwork: NetworkFaults = { dropChance: 0, repeatChance: 0, dela
 /** What a member does with what arrives: run it, or, while it is held up, keep it for later. */
 export type ArrivalGate = (run: () => void) => void;
 
+/** When a refusal is reported, counted from the first attempt to reconnect. */
+const refusalReportsMs = [0, 25, 100, 300];
+
 type End = {
   readonly member: MemberId;
   readonly gate: ArrivalGate;
@@ -86,13 +89,30 @@ export class SimulatedNetwork {
     };
   }
 
-  /** The member is gone; frames to it are lost, also those on the way, and its peers hear of it. */
-  leave(member: MemberId): void {
+  /**
+   * The member is gone; frames to it are lost, also those on the way, and its peers hear of it.
+   * @param isRefusing its machine still runs, and refuses the connections of the peers that reach it.
+   */
+  leave(member: MemberId, { isRefusing = false }: { isRefusing?: boolean } = {}): void {
     const end = this.#ends.get(member);
     if (end === undefined) return;
     end.isGone = true;
     this.#ends.delete(member);
     this.#reportLosses((_, to) => to === member);
+    if (!isRefusing) return;
+    for (const peer of this.#ends.keys()) {
+      this.#reportRefusals(peer, member, () => !this.#ends.has(member) && !this.isCut(member, peer));
+    }
+  }
+
+  /**
+   * Like a firewall that rejects: `to` runs, but `from` finds its connections refused and receives
+   * nothing from it, until `heal`. With `isOneWay`, frames of `from` still arrive.
+   */
+  reject(from: MemberId, to: MemberId, { isOneWay = false }: { isOneWay?: boolean } = {}): void {
+    this.cut(to, from);
+    if (!isOneWay) this.cut(from, to);
+    this.#reportRefusals(from, to, () => this.isCut(to, from));
   }
 
   setFaults(faults: NetworkFaults): void {
@@ -168,6 +188,17 @@ export class SimulatedNetwork {
         if (!isBroken(end.member, peer)) continue;
         this.#clock.after(this.#delayMs(), () => this.#tell(end, () => end.receiver?.linkLost(peer)));
       }
+    }
+  }
+
+  #reportRefusals(at: MemberId, peer: MemberId, isRefusing: () => boolean): void {
+    const end = this.#ends.get(at);
+    if (end === undefined || !end.peers.has(peer)) return;
+    const firstMs = this.#delayMs() + this.#delayMs();
+    for (const laterMs of refusalReportsMs) {
+      this.#clock.after(firstMs + laterMs, () => {
+        if (isRefusing()) this.#tell(end, () => end.receiver?.connectionRefused?.(peer));
+      });
     }
   }
 

@@ -9,6 +9,18 @@ export type LostConnection = Readonly<
   | { kind: "silent"; afterMs: number }
 >;
 
+/** ENOENT is a Unix socket whose file is gone. */
+const refusalCodes: ReadonlySet<string | undefined> = new Set(["ECONNREFUSED", "ECONNRESET", "EPIPE", "ENOENT"]);
+
+/**
+ * True when the other end rejected or closed the connection, as opposed to staying silent. A TCP
+ * proxy whose server is gone accepts a connection and then closes it.
+ */
+export function isRejected(lost: LostConnection): boolean {
+  if (lost.kind === "failed") return refusalCodes.has((lost.error as NodeJS.ErrnoException).code);
+  return lost.kind === "closed";
+}
+
 /** Says it in a sentence. */
 export function describeLoss(lost: LostConnection): string {
   switch (lost.kind) {

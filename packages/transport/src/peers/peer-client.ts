@@ -3,6 +3,7 @@ import { createSecureContext, type PeerCertificate, type SecureContextOptions } 
 import { authorityOf, type Clock, parseServerAddress, proxyFor, serverNameOf, type SocketPlace } from "@quorate/common";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
 import type { DialTarget } from "../calls/http-get.js";
+import { describeLoss, isRejected } from "../calls/lost-connection.js";
 import { type ClientTls, openSocket } from "../calls/open-socket.js";
 import type { PeerLimits } from "./peer-limits.js";
 
@@ -20,11 +21,12 @@ export type PeerTls = Readonly<{
 
 /**
  * Makes a client with connections of its own to a base URL; it connects with the first call.
+ * `onRejected` runs before the calls fail, when the other end has refused or closed a connection.
  * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
  */
 export function openPeerClient(
   url: string,
-  { tls, limits }: { tls: PeerTls | undefined; limits: PeerLimits },
+  { tls, limits, onRejected }: { tls: PeerTls | undefined; limits: PeerLimits; onRejected?: (() => void) | undefined },
   ports: { clock: Clock },
 ): CallChannel {
   const { place, tls: secure, route } = peerTarget(url, tls);
@@ -36,6 +38,10 @@ export function openPeerClient(
       connectTimeoutMs: limits.connectMs,
       answerBytesMax: limits.messageBytesMax + limits.batchBytesMax,
       pings: { everyMs: limits.keepAliveIntervalMs, timeoutMs: limits.keepAliveTimeoutMs },
+      describe: (lost) => {
+        if (isRejected(lost)) onRejected?.();
+        return describeLoss(lost);
+      },
     },
     ports,
   );

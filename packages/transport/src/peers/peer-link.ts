@@ -28,14 +28,22 @@ export interface LinkHost {
   readonly random: Random;
   readonly logger: Logger;
   /** Makes a client with connections of its own. @throws what `openPeerClient` throws. */
-  open(url: string): CallChannel;
+  open(url: string, onRejected?: () => void): CallChannel;
   /** Messages have been queued: flush the link at the end of this turn of the event loop. */
   flushLater(link: PeerLink): void;
   batch(from: MemberId, bytes: Buffer): void;
   receiver(): PeerReceiver | undefined;
   linkLost(member: MemberId): void;
   refused(by: MemberId, refusal: Refusal): void;
+  /** A connection to or from that member has ended or failed. */
+  disconnected(member: MemberId): void;
 }
+
+/**
+ * Pauses before the first attempts after a link was closed by the other end. They find out quickly
+ * whether the peer is gone.
+ */
+const redialMs = [0, 5, 20];
 
 type Lane = { readonly name: MessageUrgency; readonly queue: MessageQueue; stream: LaneStream | undefined };
 
@@ -56,6 +64,11 @@ export class PeerLink {
   private urlPlace = 0;
   /** Attempts that failed since the link was last up for a while. */
   private failures = 0;
+  /** Consecutive attempts that the other end rejected. */
+  private rejections = 0;
+  /** The other end has rejected or closed a connection of the current attempt or link. */
+  private isRejected = false;
+  private redials: number[] = [];
   private timer: Timer | undefined;
   private isWaiting = false;
   private activeSinceMs: number | undefined;
@@ -85,6 +98,11 @@ export class PeerLink {
 
   get isUp(): boolean {
     return this.activeSinceMs !== undefined;
+  }
+
+  /** True when the last attempt at each of the peer's URLs was rejected. */
+  get isRefusing(): boolean {
+    return this.rejections >= Math.max(1, this.urls.length);
   }
 
   /** Bytes that wait in its queues. */
@@ -132,8 +150,8 @@ export class PeerLink {
   }
 
   /** A client for a call of its own, to where the link is connected to. @throws what `LinkHost.open` throws. */
-  openClient(): CallChannel {
-    return this.host.open(this.urls[this.urlPlace % this.urls.length] ?? "");
+  openClient(onRejected?: () => void): CallChannel {
+    return this.host.open(this.urls[this.urlPlace % this.urls.length] ?? "", onRejected);
   }
 
   status(): PeerStatus {
@@ -152,6 +170,7 @@ export class PeerLink {
     this.urls = urls;
     this.urlPlace = 0;
     this.failures = 0;
+    this.rejections = 0;
     this.host.logger.info("updated remote peer", {
       "local-member-id": hex(this.host.identity.self),
       "updated-remote-peer-id": hex(this.member),
@@ -178,6 +197,7 @@ export class PeerLink {
   private connect(): void {
     this.timer?.cancel();
     this.isWaiting = false;
+    this.isRejected = false;
     const { limits, clock } = this.host;
     try {
       this.open(this.urgent);
@@ -198,7 +218,10 @@ export class PeerLink {
       batch: (bytes: Buffer) => this.host.batch(this.member, bytes),
       room: () => this.pump(lane),
     };
-    lane.stream = new LaneStream(this.openClient(), metadata, { limits: this.host.limits, events });
+    const client = this.openClient(() => {
+      this.isRejected = true;
+    });
+    lane.stream = new LaneStream(client, metadata, { limits: this.host.limits, events });
   }
 
   private laneUp(): void {
@@ -206,6 +229,8 @@ export class PeerLink {
     this.timer?.cancel();
     const { clock, identity, logger, metrics } = this.host;
     this.activeSinceMs = clock.monotonicMs();
+    this.rejections = 0;
+    this.redials = [];
     metrics.linked(identity.self, this.member, true);
     logger.info("peer became active", { "peer-id": hex(this.member) });
     void this.prober.probe();
@@ -216,11 +241,17 @@ export class PeerLink {
     const { clock, limits, random } = this.host;
     const upMs = this.activeSinceMs === undefined ? 0 : clock.monotonicMs() - this.activeSinceMs;
     if (upMs > limits.reconnectMaxMs) this.failures = 0;
+    // A link that breaks as soon as it is up gets the usual pauses, so that it cannot spin.
+    if (this.isRejected && upMs >= limits.reconnectMinMs) this.redials = [...redialMs];
+    this.rejections = this.isRejected && !this.isUp ? this.rejections + 1 : 0;
     this.down(reason);
     if (refusal !== undefined) this.host.refused(this.member, refusal);
+    this.host.disconnected(this.member);
     if (this.isClosed) return; // closed by whoever heard of it
-    this.failures++;
     this.urlPlace = (this.urlPlace + 1) % Math.max(1, this.urls.length);
+    const soonMs = this.isRejected ? this.redials.shift() : undefined;
+    if (soonMs !== undefined) return this.connectLater(soonMs);
+    this.failures++;
     const rounds = Math.floor((this.failures - 1) / Math.max(1, this.urls.length));
     this.connectLater(refusal === undefined ? backoffMs(rounds, limits, random) : partly(limits.refusedMs, random));
   }

@@ -94,8 +94,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.service.register(services);
   }
 
-  open(url: string): CallChannel {
-    return openPeerClient(url, { tls: this.options.tls, limits: this.limits }, this);
+  open(url: string, onRejected?: () => void): CallChannel {
+    return openPeerClient(url, { tls: this.options.tls, limits: this.limits, onRejected }, this);
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -203,6 +203,11 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
 
   linkLost(member: MemberId): void {
     this.receiver()?.linkLost(member);
+  }
+
+  disconnected(member: MemberId): void {
+    if (this.links.get(member)?.isRefusing !== true || this.service.hasStreamFrom(member)) return;
+    this.receiver()?.connectionRefused?.(member);
   }
 
   isRemoved(member: MemberId): boolean {

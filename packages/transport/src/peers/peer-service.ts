@@ -49,6 +49,10 @@ export class PeerService {
     return true;
   }
 
+  hasStreamFrom(member: MemberId): boolean {
+    return this.inbound.has(`${member} ordered`) || this.inbound.has(`${member} urgent`);
+  }
+
   /** Ends the streams of members that may not speak to us any more. */
   dropRemoved(): void {
     for (const [key, call] of this.inbound) {
@@ -98,6 +102,7 @@ export class PeerService {
     call.onHalfClose(() => this.drop(key, call, "the stream has ended"));
     call.onCancel(() => {
       if (this.inbound.get(key) === call) this.inbound.delete(key);
+      this.host.disconnected(from);
     });
     call.sendHead();
     if (lane === "ordered") this.host.heardFrom(from);

@@ -14,4 +14,6 @@ export interface ServiceHost {
   isRemoved(member: MemberId): boolean;
   /** That member has just come to us. */
   heardFrom(member: MemberId): void;
+  /** A connection to or from that member has ended or failed. */
+  disconnected(member: MemberId): void;
 }

@@ -1,0 +1,63 @@
+import type { MemberId } from "@quorate/common";
+import { describe, expect, it } from "vitest";
+import { peerListenerLimits } from "../../src/index.js";
+import { introduce, startPeer, startRelay, until, untilLinked } from "./support.js";
+
+/** Two connected members. The first reaches the second through a relay, and records refusals. */
+async function startPair(options: Parameters<typeof startPeer>[1] = {}) {
+  const refusals: MemberId[] = [];
+  const a = await startPeer(1, { ...options, receiver: { connectionRefused: (id) => void refusals.push(id) } });
+  const b = await startPeer(2, { listener: { limits: { ...peerListenerLimits, keepAliveMinPingMs: 1 } } });
+  const relay = await startRelay(b.port);
+  introduce(a, b);
+  a.network.setPeers([{ member: b.id, urls: [relay.url] }]);
+  await Promise.all([untilLinked(a, b), untilLinked(b, a)]);
+  return { a, b, relay, refusals };
+}
+
+describe("a refused connection", () => {
+  it("is reported repeatedly when the peer's port is closed", async () => {
+    const { b, relay, refusals } = await startPair();
+    await Promise.all([relay.close(), b.stop()]);
+    await until(() => refusals.length >= 2);
+    expect(new Set(refusals)).toEqual(new Set([b.id]));
+  });
+
+  it("is reported when a proxy accepts connections for a peer that is gone", async () => {
+    const { b, refusals } = await startPair();
+    await b.stop();
+    await until(() => refusals.length > 0);
+    expect(refusals[0]).toBe(b.id);
+  });
+
+  it("is not reported when a broken link can be opened again", async () => {
+    const { a, b, relay, refusals } = await startPair();
+    b.network.setPeers([]);
+    relay.cut();
+    await until(() => a.lost.includes(b.id));
+    await untilLinked(a, b);
+    expect(refusals).toEqual([]);
+  });
+
+  it("is not reported until the peer's own connections have closed", async () => {
+    const { a, b, relay, refusals } = await startPair();
+    await relay.close();
+    const reason = (): Promise<string> =>
+      a.network.ask(b.id, Buffer.from("?"), { timeoutMs: 1000 }).then(String, (error) => error.fault.reason);
+    while (!(await reason())?.includes("ECONNREFUSED")) await new Promise(setImmediate);
+    expect(refusals).toEqual([]);
+    b.network.setPeers([]);
+    await until(() => refusals.length > 0);
+  });
+
+  it("is not reported for a peer that is silent", async () => {
+    const { b, relay, refusals } = await startPair({
+      limits: { keepAliveIntervalMs: 20, keepAliveTimeoutMs: 500, connectMs: 500 },
+    });
+    relay.stall();
+    b.network.setPeers([]);
+    const { taken } = relay;
+    await until(() => relay.taken >= taken + 4); // two attempts, so the first has timed out
+    expect(refusals).toEqual([]);
+  });
+});

@@ -13,6 +13,7 @@ export const PeerQuestion = {
   condition: 9,
   changes: 10,
   migration: 11,
+  leaderLease: 12,
 } as const;
 
 type Answerer = (body: Uint8Array, from: MemberId) => Promise<Uint8Array>;

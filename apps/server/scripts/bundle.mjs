@@ -18,6 +18,7 @@ const threads = {
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
   worker: beside("@quorate/mvcc", "./body/worker.js"),
   "copy-worker": beside("@quorate/mvcc", "./body/copy-worker.js"),
+  "conversion-worker": beside("@quorate/datadir", "./conversion/conversion-worker.js"),
   "etcd-copy-worker": beside("@quorate/datadir", "./etcd-copy-worker.js"),
 };
 

@@ -10,6 +10,7 @@ export class BoltFileDatabase implements EtcdDatabase {
   readonly #path: string;
   readonly #file: BoltFile;
   readonly #database: BoltDatabase;
+  #walkedBytes = 0;
 
   /**
    * @throws DatadirError "datadir/missing", "datadir/not-a-database", "datadir/corrupt",
@@ -32,9 +33,16 @@ export class BoltFileDatabase implements EtcdDatabase {
     }
   }
 
+  /** The part of the file that the last walk has covered. Free pages keep it below 1. */
+  get shareRead(): number {
+    return Math.min(1, this.#walkedBytes / this.dataBytes);
+  }
+
   *entries(bucket: string): Generator<BucketEntry> {
+    this.#walkedBytes = 0;
     try {
       for (const entry of this.#database.bucket(bucket)?.entries() ?? []) {
+        if (entry.kind === "value") this.#walkedBytes += entry.key.length + entry.value.length;
         if (entry.kind === "value") yield [entry.key, entry.value];
         else
           throw new DatadirError({ code: "datadir/corrupt", path: this.#path, reason: `a bucket in bucket ${bucket}` });

@@ -4,6 +4,7 @@ import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "./etcd-database.js";
 import { DatadirError } from "./datadir-error.js";
 import type { Membership } from "./etcd-log/former-members.js";
+import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
 
 /** What a new database has of its own. */
@@ -87,11 +88,16 @@ function copyRecords(
   return last;
 }
 
-function copyBuckets(source: EtcdDatabase, builder: DatabaseBuilder, { members, removed }: Membership): void {
+function copyBuckets(
+  source: EtcdDatabase,
+  builder: DatabaseBuilder,
+  { members, removed, clusterVersion }: Membership,
+): void {
   for (const bucket of sameBuckets) {
     for (const [key, value] of source.entries(bucket))
       builder.setBucket(bucket, Buffer.from(key).toString("latin1"), value);
   }
+  if (clusterVersion !== undefined) builder.setBucket("cluster", clusterVersionKey, Buffer.from(clusterVersion));
   for (const member of members) {
     builder.setBucket("members", member.id.toString(16), Buffer.from(memberToJson(member)));
   }
@@ -100,7 +106,7 @@ function copyBuckets(source: EtcdDatabase, builder: DatabaseBuilder, { members, 
 }
 
 /** The members that a database names. @throws DatadirError "datadir/corrupt". */
-function membershipOf(source: EtcdDatabase, path: string): Membership {
+export function membershipOf(source: EtcdDatabase, path: string): Membership {
   const members = [...source.entries("members")].map(([key, value]) => {
     const id = Buffer.from(key).toString();
     try {

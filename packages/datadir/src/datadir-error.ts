@@ -25,6 +25,7 @@ export type DatadirFault =
   | { code: "datadir/log-mismatch"; path: string; reason: string }
   /** A log entry has no counterpart in the other log, etcd's or Quorate's. */
   | { code: "datadir/untranslatable"; reason: string }
+  | { code: "datadir/no-space"; path: string; neededBytes: number; freeBytes: number }
   | { code: "datadir/io"; path: string; reason: string };
 
 /** The one error class of this package. `fault.code` tells the cases apart. */

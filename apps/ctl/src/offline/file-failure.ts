@@ -40,6 +40,8 @@ function faultText(fault: DatadirFault): string {
         `${fault.path} holds ${fault.count} key(s) of the v2 API (${fault.examples.join(", ")}), which Quorate does not serve: ` +
         "copy them to the v3 API first, or pass --skip-v2-keys to import without them"
       );
+    case "datadir/no-space":
+      return `${fault.path} has ${fault.freeBytes} bytes of free space, and ${fault.neededBytes} are needed`;
     case "datadir/digest-missing":
       return "snapshot missing hash but --skip-hash-check=false";
     case "datadir/digest-mismatch":

@@ -1,27 +1,32 @@
 import type { MemberId } from "@quorate/common";
-import { RaftpbConfChange, RaftpbConfChangeType, RaftpbEntryType } from "@quorate/proto";
+import { InternalRaftRequest, RaftpbConfChange, RaftpbConfChangeType, RaftpbEntryType } from "@quorate/proto";
 import { memberFromEtcdJson, type MemberRecord } from "../member-json.js";
 import { readFormerRequest } from "./former-request.js";
 import type { EtcdLog } from "./read-etcd-log.js";
-import { readV2Tree, type V2Node } from "./v2-store.js";
+import { readV2Snapshot, type V2Node } from "./v2-store.js";
 
 /** Who is in a cluster, and who never comes back. */
-export type Membership = Readonly<{ members: readonly MemberRecord[]; removed: readonly MemberId[] }>;
+export type Membership = Readonly<{
+  members: readonly MemberRecord[];
+  removed: readonly MemberId[];
+  /** Present where the v2 store has it, which then counts. */
+  clusterVersion?: string | undefined;
+}>;
 
 /** Up to 3.5 etcd admits one learner, and judges that when it applies the entry. */
 export const formerLearnersMax = 1;
 
 /**
- * The members of a cluster of etcd 3.4 as of an entry. That version also names members in its
- * database, but does not read them there: a cluster that was restored from a snapshot still has
- * those of the old one. What counts is its last snapshot of the tree of its second API, and what
+ * The members of a cluster of etcd 3.4 or 3.5 as of an entry. They also name members in the
+ * database, but do not read them there: a cluster that was restored from a snapshot still has
+ * those of the old one. What counts is the last snapshot of the v2 store, and what
  * the log has changed since.
  * @param directory of the snapshots.
  * @throws DatadirError "datadir/corrupt".
  */
 export function formerMembers(directory: string, log: EtcdLog, applied: number): Membership {
   const base = log.snapshots.findLast(({ index }) => index > 0 && index <= applied);
-  const table = base === undefined ? new MemberTable({}) : new MemberTable(readV2Tree(directory, base));
+  const table = base === undefined ? new MemberTable({}) : tableOf(readV2Snapshot(directory, base));
   for (const entry of log.aboutMembers) {
     const index = Number(entry.Index ?? 0n);
     if (index <= (base?.index ?? 0) || index > applied) continue;
@@ -32,11 +37,23 @@ export function formerMembers(directory: string, log: EtcdLog, applied: number):
   return table.membership;
 }
 
+/** The members and the cluster version in a v2 store. @throws when a record is malformed. */
+export function membersOfV2Tree(tree: V2Node): Membership {
+  return new MemberTable(tree).membership;
+}
+
+/** Older releases forget in the v2 store that a member is a learner when its URLs change. Raft does not. */
+function tableOf({ tree, learners }: ReturnType<typeof readV2Snapshot>): MemberTable {
+  return new MemberTable(tree, learners);
+}
+
 class MemberTable {
+  #clusterVersion: string | undefined;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
 
-  constructor(tree: V2Node) {
+  constructor(tree: V2Node, learners: readonly bigint[] = []) {
+    this.#clusterVersion = tree.Children?.["0"]?.Children?.version?.Value || undefined;
     const ids = (name: string): [MemberId, V2Node][] =>
       Object.entries(tree.Children?.["0"]?.Children?.[name]?.Children ?? {}).map(([id, node]) => [
         BigInt(`0x${id}`) as MemberId,
@@ -46,13 +63,14 @@ class MemberTable {
       const parts = [Children?.raftAttributes?.Value, Children?.attributes?.Value].map((json) =>
         JSON.parse(json || "{}"),
       );
-      this.#members.set(id, memberFromEtcdJson(id, JSON.stringify(Object.assign({}, ...parts))));
+      const member = memberFromEtcdJson(id, JSON.stringify(Object.assign({}, ...parts)));
+      this.#members.set(id, { ...member, isLearner: member.isLearner || learners.includes(id) });
     }
     for (const [id] of ids("removed_members")) this.#removed.add(id);
   }
 
   get membership(): Membership {
-    return { members: [...this.#members.values()], removed: [...this.#removed] };
+    return { members: [...this.#members.values()], removed: [...this.#removed], clusterVersion: this.#clusterVersion };
   }
 
   /**
@@ -82,10 +100,11 @@ class MemberTable {
     }
   }
 
-  /** A member has said its name and where clients reach it. */
+  /** A member has said its name and where clients reach it, or the leader has set the cluster version. */
   publish(data: Uint8Array): void {
-    const request = readFormerRequest(data);
-    if (request === undefined || request === "nothing") return;
+    const request = readFormerRequest(data) ?? InternalRaftRequest.decode(data);
+    if (request === "nothing") return;
+    this.#clusterVersion = request.clusterVersionSet?.ver ?? this.#clusterVersion;
     const { memberID = 0n, memberAttributes } = request.clusterMemberAttrSet ?? {};
     const known = this.#members.get(memberID as MemberId);
     if (known === undefined || memberAttributes === undefined) return;

@@ -1,8 +1,17 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { crc32c } from "@node-rs/crc32";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
-import { Metadata, RaftpbEntry, RaftpbEntryType, RaftpbHardState, WalpbRecord, WalpbSnapshot } from "@quorate/proto";
+import {
+  InternalRaftRequest,
+  Metadata,
+  RaftpbEntry,
+  RaftpbEntryType,
+  RaftpbHardState,
+  WalpbRecord,
+  WalpbSnapshot,
+} from "@quorate/proto";
 import type { EntryId, HardState } from "@quorate/raft";
+import { FileWindow } from "./file-window.js";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { lengthBytes, paddingOf, parseSegmentFileName, RecordKind } from "./etcd-log-format.js";
 
@@ -17,14 +26,16 @@ export type EtcdLog = Readonly<{
   /** Entries from the index asked for on, without a gap, as they are. */
   entries: readonly RaftpbEntry[];
   /**
-   * Of all entries that are left, those that change the members, and requests of etcd's second API,
-   * in which members told their names.
+   * Of all entries that are left, those that change the members, their names or the cluster
+   * version, and all requests of the v2 API.
    */
   aboutMembers: readonly RaftpbEntry[];
 }>;
 
 /** Requests of etcd's second API begin with their id, all others with a message. */
 const formerRequestTag = 0x08;
+/** The first byte of the tags of the header and of these requests. Writes of keys begin otherwise. */
+const clusterRequestTags = [0xa2, 0xaa];
 /** A sector is written whole or not at all. */
 const sectorBytes = 512;
 
@@ -39,13 +50,15 @@ export function readEtcdLog(directory: string, from: number): EtcdLog {
   const reading = new LogReading(directory, from);
   for (const [place, name] of names.entries()) {
     const path = `${directory}/${name}`;
-    let bytes: Buffer;
+    let file: FileWindow | undefined;
     try {
-      bytes = readFileSync(path);
+      file = new FileWindow(path);
+      reading.addFile(path, file, place === names.length - 1);
     } catch (error) {
       throw asDatadirError(error, path);
+    } finally {
+      file?.close();
     }
-    reading.addFile(path, bytes, place === names.length - 1);
   }
   return reading.finish();
 }
@@ -84,15 +97,16 @@ class LogReading {
     this.#from = from;
   }
 
-  addFile(path: string, bytes: Buffer, isLast: boolean): void {
-    for (let at = 0; at + lengthBytes <= bytes.length; ) {
-      const length = bytes.readUIntLE(at, 6) + (bytes[at + 6] as number) * 2 ** 48;
-      if (length === 0 && bytes[at + 7] === 0) return;
+  addFile(path: string, file: FileWindow, isLast: boolean): void {
+    for (let at = 0; at + lengthBytes <= file.size; ) {
+      const head = file.read(at, at + lengthBytes);
+      const length = head.readUIntLE(0, 6) + (head[6] as number) * 2 ** 48;
+      if (length === 0 && head[7] === 0) return;
       const start = at + lengthBytes;
       const end = start + length;
-      const isCutShort = end > bytes.length;
-      if (isCutShort || !this.#addRecord(path, bytes.subarray(start, end), at)) {
-        if (isLast && (isCutShort || hasEmptySector(bytes, start, end))) return;
+      const isCutShort = end > file.size;
+      if (isCutShort || !this.#addRecord(path, file.read(start, end), at)) {
+        if (isLast && (isCutShort || hasEmptySector(file, start, end))) return;
         throw this.#corrupt(path, at, "a record is damaged");
       }
       at = end + paddingOf(length);
@@ -161,8 +175,7 @@ class LogReading {
   #takeEntry(path: string, at: number, entry: RaftpbEntry): void {
     const index = Number(entry.Index ?? 0n);
     while (Number(this.#aboutMembers.at(-1)?.Index ?? 0n) >= index) this.#aboutMembers.pop();
-    const isRequest = entry.Type === RaftpbEntryType.EntryNormal;
-    if (!isRequest || entry.Data?.[0] === formerRequestTag) this.#aboutMembers.push(ownCopy(entry));
+    if (isAboutMembers(entry)) this.#aboutMembers.push(ownCopy(entry));
     if (index < this.#from) return;
     const first = Number(this.#entries[0]?.Index ?? index);
     if (index < first) this.#entries = [];
@@ -177,9 +190,16 @@ class LogReading {
   }
 }
 
+function isAboutMembers({ Type, Data = new Uint8Array(0) }: RaftpbEntry): boolean {
+  if (Type !== RaftpbEntryType.EntryNormal || Data[0] === formerRequestTag) return true;
+  if (!clusterRequestTags.includes(Data[0] ?? 0)) return false;
+  const request = decoded(() => InternalRaftRequest.decode(Data));
+  return (request?.clusterMemberAttrSet ?? request?.clusterVersionSet) !== undefined;
+}
+
 /** An entry that does not hold on to the memory of its file. */
 function ownCopy(entry: RaftpbEntry): RaftpbEntry {
-  return { ...entry, Data: Uint8Array.from(entry.Data ?? []) };
+  return { ...entry, Data: new Uint8Array(entry.Data ?? []) };
 }
 
 function decoded<T>(run: () => T): T | undefined {
@@ -191,10 +211,10 @@ function decoded<T>(run: () => T): T | undefined {
 }
 
 /** True when a sector of what was being written is still as it was before: all zero. */
-function hasEmptySector(bytes: Buffer, start: number, end: number): boolean {
+function hasEmptySector(file: FileWindow, start: number, end: number): boolean {
   for (let at = start; at < end; ) {
     const sectorEnd = Math.min(at - (at % sectorBytes) + sectorBytes, end);
-    if (bytes.subarray(at, sectorEnd).every((byte) => byte === 0)) return true;
+    if (file.read(at, sectorEnd).every((byte) => byte === 0)) return true;
     at = sectorEnd;
   }
   return false;

@@ -12,18 +12,26 @@ export type V2Node = Readonly<{ Value?: string; Children?: Readonly<Record<strin
 /** Below `/0` etcd keeps its members, below `/1` the keys of clients, below `/2` v2 users and roles. */
 const clientPath = /^\/[12]\//;
 
-/** Reads the tree in a snapshot file. @throws DatadirError "datadir/corrupt". */
-export function readV2Tree(directory: string, snapshot: EntryId): V2Node {
+/** Reads the tree in a snapshot file, and the learners in its Raft configuration. @throws DatadirError "datadir/corrupt". */
+export function readV2Snapshot(directory: string, snapshot: EntryId): { tree: V2Node; learners: readonly bigint[] } {
   const path = snapshotPath(directory, snapshot);
   try {
     const { crc = 0, data = new Uint8Array(0) } = SnappbSnapshot.decode(readFileSync(path));
     if (crc32c(data) !== crc >>> 0) throw new Error("its checksum does not fit");
-    const tree = Buffer.from(RaftpbSnapshot.decode(data).data ?? []).toString();
-    return (JSON.parse(tree || "{}") as { Root?: V2Node }).Root ?? {};
+    const decoded = RaftpbSnapshot.decode(data);
+    return {
+      tree: parseV2Tree(decoded.data ?? new Uint8Array(0)),
+      learners: decoded.metadata?.confState?.learners ?? [],
+    };
   } catch (error) {
     const reason = `it names the members, and cannot be read: ${(error as Error).message}`;
     throw new DatadirError({ code: "datadir/corrupt", path, reason }, { cause: error });
   }
+}
+
+/** Reads the JSON of a v2 store, which may be empty. @throws SyntaxError. */
+export function parseV2Tree(json: Uint8Array): V2Node {
+  return (JSON.parse(Buffer.from(json).toString() || "{}") as { Root?: V2Node }).Root ?? {};
 }
 
 function snapshotPath(directory: string, { index, term }: EntryId): string {
@@ -40,7 +48,7 @@ function snapshotPath(directory: string, { index, term }: EntryId): string {
  */
 export function v2Keys(directory: string, log: EtcdLog): readonly string[] {
   const base = log.snapshots.findLast((one) => one.index > 0 && existsSync(snapshotPath(directory, one)));
-  const keys = new Set(base === undefined ? [] : leaves(readV2Tree(directory, base), ""));
+  const keys = new Set(base === undefined ? [] : leaves(readV2Snapshot(directory, base).tree, ""));
   for (const { Index, Type, Data = new Uint8Array(0) } of log.aboutMembers) {
     if (Number(Index) <= (base?.index ?? 0) || Type !== RaftpbEntryType.EntryNormal) continue;
     const write = readV2Write(Data);
@@ -49,7 +57,16 @@ export function v2Keys(directory: string, log: EtcdLog): readonly string[] {
     if (write?.kind !== "delete-tree") continue;
     for (const key of keys) if (key.startsWith(`${write.path}/`)) keys.delete(key);
   }
-  return [...keys]
+  return clientKeys(keys);
+}
+
+/** The keys, users and roles that clients have stored in a v2 store. */
+export function v2KeysOfTree(tree: V2Node): readonly string[] {
+  return clientKeys(leaves(tree, ""));
+}
+
+function clientKeys(paths: Iterable<string>): readonly string[] {
+  return [...paths]
     .filter((path) => clientPath.test(path))
     .sort()
     .map((path) => (path.startsWith("/1/") ? path.slice(2) : `(authentication)${path.slice(2)}`));

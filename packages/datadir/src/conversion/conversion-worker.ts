@@ -1,0 +1,44 @@
+import { parentPort, workerData } from "node:worker_threads";
+import { withDefaultPorts } from "@quorate/common";
+import { lowerThreadPriority } from "@quorate/mvcc";
+import { asDatadirError, DatadirError } from "../datadir-error.js";
+import type { Conversion, ConversionMessage, ConversionResults } from "./conversion-thread.js";
+import { type ConversionProgress, convertInPlace } from "./convert-in-place.js";
+import { snapshotFromEtcd } from "./snapshot-from-etcd.js";
+import { snapshotToEtcd } from "./snapshot-to-etcd.js";
+
+/** Progress within one step is reported this often. */
+const progressMs = 2000;
+
+const post = (message: ConversionMessage): void => parentPort?.postMessage(message);
+
+async function convert(conversion: Conversion): Promise<ConversionResults[keyof ConversionResults]> {
+  if (conversion.kind !== "directory") {
+    // The member is serving meanwhile, and its clients come first.
+    lowerThreadPriority();
+    if (conversion.kind === "to-etcd") return { v2Store: snapshotToEtcd(conversion) };
+    snapshotFromEtcd(conversion);
+    return undefined;
+  }
+  const { clock, logger } = withDefaultPorts({});
+  const startMs = clock.monotonicMs();
+  let last = { step: "", atMs: startMs };
+  const onProgress = (progress: ConversionProgress): void => {
+    const atMs = clock.monotonicMs();
+    if (progress.step === last.step && atMs - last.atMs < progressMs) return;
+    last = { step: progress.step, atMs };
+    post({ progress });
+  };
+  const kept = await convertInPlace(conversion, { clock, logger, onProgress });
+  return { kept, tookMs: Math.round(clock.monotonicMs() - startMs) };
+}
+
+const conversion = workerData as Conversion;
+convert(conversion).then(
+  (result) => post({ result }),
+  (cause: unknown) => {
+    const error = asDatadirError(cause, conversion.kind === "directory" ? conversion.dataDir : conversion.from);
+    if (!(error instanceof DatadirError)) throw error;
+    post({ fault: error.fault });
+  },
+);

@@ -1,0 +1,187 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Clock, Logger } from "@quorate/common";
+import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
+import { asDatadirError, DatadirError } from "../datadir-error.js";
+import { checkStopped, StoppedEtcd } from "../stopped-etcd.js";
+import { memberPaths } from "../member-directory.js";
+import type { MemberTarget } from "../member-target.js";
+import { writeMigration } from "../migration-record.js";
+import { findEtcdFiles, guardName } from "./etcd-files.js";
+import { checkFreeSpace } from "./free-space.js";
+import { checkSpaceForOwn } from "./own-size.js";
+
+/** How far a conversion is. `bytes` is the size of etcd's database, 0 while that is not known. */
+export type ConversionProgress = Readonly<{ step: string; percent: number; bytes: number }>;
+
+type Ports = Readonly<{
+  clock: Clock;
+  logger: Logger;
+  onProgress?: ((progress: ConversionProgress) => void) | undefined;
+  /** Runs before each change of the directories, which is where a crash can leave them. */
+  beforeChange?: (() => void) | undefined;
+}>;
+
+/** New files are built, and etcd's are kept, inside the directory where they belong: each may be a file system of its own. */
+const stageName = "quorate.part";
+const backupName = "etcd-backup";
+const etcdLogFile = /\.(?:wal|tmp|broken)$/;
+const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|.*\.snap(?:\.db|\.broken)?)$/;
+
+/**
+ * Replaces the files of a stopped etcd member with those of a migrating Quorate member that has the
+ * same ids, term, vote and log position. Call it again after a crash.
+ *
+ * The new files are built beside etcd's, which stay valid. One rename then puts the guard into the
+ * log directory: before it a conversion starts over, and after it etcd cannot start. When the guard
+ * is gone, etcd fails on Quorate's database.
+ * @returns the directories that hold etcd's files.
+ * @throws DatadirError.
+ */
+export async function convertInPlace(target: MemberTarget, ports: Ports): Promise<readonly string[]> {
+  const swap = new Swap(target, ports);
+  try {
+    swap.checkStopped();
+    const lock = await lockAtOnce(join(target.dataDir, "member"), ports);
+    try {
+      await swap.run();
+    } finally {
+      lock.release();
+    }
+    return swap.backups;
+  } catch (error) {
+    throw asDatadirError(error, target.dataDir);
+  }
+}
+
+async function lockAtOnce(directory: string, ports: Ports): Promise<DirectoryLock> {
+  if (!existsSync(directory)) throw new DatadirError({ code: "datadir/missing", path: directory });
+  // The first attempt to lock is made before the call returns.
+  const giveUp = new AbortController();
+  const locking = lockDirectory(directory, ports, { signal: giveUp.signal });
+  giveUp.abort();
+  return locking.catch((error: unknown) => {
+    const isBusy = error instanceof WalError && error.fault.code === "wal/lock-aborted";
+    throw isBusy ? new DatadirError({ code: "datadir/busy", path: directory }) : error;
+  });
+}
+
+class Swap {
+  readonly backups: readonly string[];
+  readonly #target: MemberTarget;
+  readonly #ports: Ports;
+  readonly #disk = new RealDisk();
+  readonly #snap: string;
+  readonly #log: string;
+  readonly #guard: string;
+
+  constructor(target: MemberTarget, ports: Ports) {
+    const { database, log } = memberPaths(target.dataDir, target.walDir);
+    this.#target = target;
+    this.#ports = ports;
+    this.#snap = dirname(database);
+    this.#log = log;
+    this.#guard = join(log, guardName);
+    this.backups = [join(this.#snap, backupName), join(log, backupName)];
+  }
+
+  checkStopped(): void {
+    const database = join(this.#snap, "db");
+    checkStopped([database, ...readdirSync(this.#log).map((name) => join(this.#log, name))], database);
+  }
+
+  async run(): Promise<void> {
+    const found = findEtcdFiles(this.#target);
+    // Another process may have done the work before this one got the lock.
+    if (found !== "member" && found !== "converting") return;
+    // Until the first file has moved, etcd may have slipped in before the guard.
+    const hasMoved = [backupName, `${backupName}.part`].some((name) => existsSync(join(this.#log, name)));
+    if (found === "member" || !hasMoved) await this.#build();
+    this.#setAside(this.#log, etcdLogFile);
+    this.#setAside(this.#snap, etcdSnapFile);
+    this.#moveUp(join(this.#snap, stageName));
+    this.#moveUp(this.#guard);
+  }
+
+  async #build(): Promise<void> {
+    const taken = this.backups.flatMap((path) => [path, `${path}.part`]).find((path) => existsSync(path));
+    if (taken !== undefined) throw new DatadirError({ code: "datadir/exists", path: taken });
+    this.#discard();
+    this.#ports.onProgress?.({ step: "reading the log", percent: 0, bytes: 0 });
+    const etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
+    try {
+      await this.#stage(etcd);
+      this.#rename(join(this.#log, stageName), this.#guard);
+      etcd.checkUntouched();
+    } catch (error) {
+      this.#discard();
+      throw error;
+    } finally {
+      etcd.close();
+    }
+  }
+
+  async #stage(etcd: StoppedEtcd): Promise<void> {
+    const { onProgress } = this.#ports;
+    const { logBytes, database: source } = etcd;
+    const bytes = source.dataBytes;
+    onProgress?.({ step: "checking free space", percent: 0, bytes });
+    const isOneDisk = statSync(this.#snap).dev === statSync(this.#log).dev;
+    checkSpaceForOwn(source, this.#snap, isOneDisk ? logBytes : 0);
+    checkFreeSpace(this.#log, logBytes);
+    const staged = { database: join(this.#snap, stageName, "db"), log: join(this.#log, stageName) };
+    this.#create(dirname(staged.database));
+    this.#create(staged.log);
+    await etcd.writeTo(staged, (_, share) =>
+      onProgress?.({ step: "copying the database", percent: Math.floor(share * 100), bytes }),
+    );
+    this.#ports.beforeChange?.();
+    writeMigration(staged.database, { etcdReleases: [] });
+    onProgress?.({ step: "replacing the files", percent: 100, bytes });
+  }
+
+  /** Removes what was built, the guard first and in one step. */
+  #discard(): void {
+    const stagedLog = join(this.#log, stageName);
+    if (existsSync(this.#guard)) this.#rename(this.#guard, stagedLog);
+    for (const path of [stagedLog, join(this.#snap, stageName)]) {
+      this.#ports.beforeChange?.();
+      rmSync(path, { recursive: true, force: true });
+    }
+  }
+
+  /** The backup gets its name when it is complete. From then on, files with these names are Quorate's. */
+  #setAside(directory: string, names: RegExp): void {
+    const backup = join(directory, backupName);
+    if (existsSync(backup)) return;
+    const part = `${backup}.part`;
+    if (!existsSync(part)) this.#create(part);
+    for (const entry of readdirSync(directory, { withFileTypes: true })) {
+      const to = join(part, entry.name);
+      // An etcd that was started by mistake creates an empty database before it fails on the guard.
+      if (entry.isDirectory() || !names.test(entry.name) || existsSync(to)) continue;
+      this.#rename(join(directory, entry.name), to);
+    }
+    this.#rename(part, backup);
+  }
+
+  #moveUp(stage: string): void {
+    if (!existsSync(stage)) return;
+    for (const name of readdirSync(stage)) this.#rename(join(stage, name), join(dirname(stage), name));
+    this.#ports.beforeChange?.();
+    rmdirSync(stage);
+    this.#disk.syncDirectory(dirname(stage));
+  }
+
+  #create(directory: string): void {
+    this.#ports.beforeChange?.();
+    mkdirSync(directory, { mode: 0o700 });
+    this.#disk.syncDirectory(dirname(directory));
+  }
+
+  #rename(from: string, to: string): void {
+    this.#ports.beforeChange?.();
+    renameSync(from, to);
+    for (const directory of new Set([dirname(to), dirname(from)])) this.#disk.syncDirectory(directory);
+  }
+}

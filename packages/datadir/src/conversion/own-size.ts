@@ -1,0 +1,29 @@
+import { KeyValue } from "@quorate/proto";
+import type { BoltFileDatabase } from "../bolt-file-database.js";
+import { checkFreeSpace } from "./free-space.js";
+
+/** Space in pages that is not filled, relative to their content. */
+const slack = 1.3;
+/** Of a record's row and its index entries, besides the key. */
+const recordOverheadBytes = 40;
+/** The indexes hold a record's key again, and a record can be little more than its key. */
+const growthMax = 3;
+
+/**
+ * Checks that the converted form of etcd's database fits into a directory. Most of etcd's file can
+ * be free pages, so the records are measured when space is short.
+ * @param extraBytes are needed there as well.
+ * @throws DatadirError "datadir/no-space", "datadir/corrupt".
+ */
+export function checkSpaceForOwn(source: BoltFileDatabase, directory: string, extraBytes = 0): void {
+  checkFreeSpace(directory, source.dataBytes * growthMax + extraBytes, () => {
+    let bytes = 0;
+    for (const name of source.names) {
+      for (const [key, value] of source.entries(name)) {
+        const indexed = name === "key" ? KeyValue.decode(value).key : key;
+        bytes += value.length + indexed.length + recordOverheadBytes;
+      }
+    }
+    return bytes * slack + extraBytes;
+  });
+}

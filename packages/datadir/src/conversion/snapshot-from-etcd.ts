@@ -1,0 +1,70 @@
+import { dirname } from "node:path";
+import type { MemberId } from "@quorate/common";
+import type { EntryId } from "@quorate/mvcc";
+import { BoltFileDatabase } from "../bolt-file-database.js";
+import { buildOwnDatabase, membershipOf } from "../build-own-database.js";
+import { DatadirError } from "../datadir-error.js";
+import { checkStorageVersion, readMeta } from "../etcd-database.js";
+import { type Membership, membersOfV2Tree } from "../etcd-log/former-members.js";
+import { minorOf } from "../etcd-version.js";
+import { parseV2Tree, v2KeysOfTree } from "../etcd-log/v2-store.js";
+import { checkSpaceForOwn } from "./own-size.js";
+
+/** A snapshot that an etcd leader has sent: its file, and what its message says. */
+export type EtcdSnapshot = Readonly<{
+  from: string;
+  /** Must not exist. */
+  to: string;
+  applied: EntryId;
+  voters: readonly MemberId[];
+  learners: readonly MemberId[];
+  /** The JSON of the v2 store; may be empty. */
+  v2Store: Uint8Array;
+}>;
+
+/** From this minor version on, etcd takes members and cluster version from the database. */
+const firstMinorWithoutV2 = 6;
+
+/**
+ * Converts a snapshot from etcd into a Quorate database. The upload has neither a size nor a digest,
+ * so all its pages are checked first.
+ * @throws DatadirError, MvccError. The caller removes both files.
+ */
+export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
+  const { from, to, applied } = snapshot;
+  const source = new BoltFileDatabase(from);
+  try {
+    source.check();
+    const meta = readMeta(source);
+    checkStorageVersion(meta, from);
+    // Up to 3.5, entries that change no key may leave the index in the file behind.
+    if (!source.names.includes("key") || (meta.appliedIndex ?? 0) > applied.index) {
+      throw corrupt(from, `it is not a database as of entry ${applied.index}`);
+    }
+    const membership = membershipIn(snapshot, membershipOf(source, from));
+    checkSpaceForOwn(source, dirname(to));
+    buildOwnDatabase(source, { from, to }, { applied, membership });
+  } finally {
+    source.close();
+  }
+}
+
+/** Raft's configuration says who is a member and who votes. The two tables only add names and URLs. */
+function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored: Membership): Membership {
+  const tree = parseV2Tree(v2Store);
+  const keys = v2KeysOfTree(tree);
+  if (keys.length > 0) {
+    throw new DatadirError({ code: "datadir/v2-keys", path: from, count: keys.length, examples: keys.slice(0, 3) });
+  }
+  const v2 = membersOfV2Tree(tree);
+  const isV2Authoritative = v2.members.length > 0 && (minorOf(v2.clusterVersion) ?? 0) < firstMinorWithoutV2;
+  const [first, second] = isV2Authoritative ? [v2, stored] : [stored, v2];
+  const members = [...voters, ...learners].map((id) => {
+    const member = [...first.members, ...second.members].find((one) => one.id === id);
+    if (member === undefined) throw corrupt(from, `it has no record of member ${id.toString(16)}`);
+    return { ...member, isLearner: learners.includes(id) };
+  });
+  return { ...first, members };
+}
+
+const corrupt = (path: string, reason: string): Error => new DatadirError({ code: "datadir/corrupt", path, reason });

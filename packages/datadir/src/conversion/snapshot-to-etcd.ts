@@ -1,0 +1,86 @@
+import { statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { StoredLease } from "@quorate/proto";
+import { membershipOf } from "../build-own-database.js";
+import { type BucketEntry, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "../etcd-database.js";
+import { v2StoreJson } from "./v2-store-json.js";
+import { clusterVersionOf, minorOf } from "../etcd-version.js";
+import { OwnDatabase } from "../own-database.js";
+import { writeEtcdFile } from "../write-etcd-file.js";
+import { checkFreeSpace } from "./free-space.js";
+
+/** A copy of Quorate's database that is to go to an etcd member. */
+export type OwnSnapshot = Readonly<{
+  from: string;
+  /** Must not exist. */
+  to: string;
+  /** The receiver's release, such as `3.4.23`, if it is known. */
+  release: string | undefined;
+}>;
+
+/** etcd's file is at most this much larger: a record that fills half a page takes a whole one. */
+const growthMax = 2;
+const usualGrowth = 1.3;
+
+/** By minor version, the first patch release whose compaction keeps a deletion at its own revision. */
+const keepsLastDeletionFrom: Readonly<Record<number, number>> = { 4: 34, 5: 16 };
+
+/**
+ * Writes the file of a snapshot as an etcd leader of the cluster's version would send it.
+ * @returns the JSON of the v2 store, which goes into the snapshot's message.
+ * @throws DatadirError, MvccError, the system's error. The caller removes the file.
+ */
+export function snapshotToEtcd({ from, to, release }: OwnSnapshot): Uint8Array {
+  const { size } = statSync(from);
+  checkFreeSpace(dirname(to), size * growthMax, () => size * usualGrowth);
+  const own = new OwnDatabase(from);
+  try {
+    const clusterVersion = clusterVersionOf(own);
+    const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
+    const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
+    writeFileSync(to, "", { flag: "wx", mode: 0o600 });
+    writeEtcdFile(viewFor(own, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
+    return v2StoreJson({ ...membershipOf(own, from), clusterVersion });
+  } finally {
+    own.close();
+  }
+}
+
+function keepsLastDeletion(release: string): boolean {
+  return Number.parseInt(release.split(".")[2] ?? "0", 10) >= (keepsLastDeletionFrom[minorOf(release) ?? 4] ?? 0);
+}
+
+function viewFor(own: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
+  const { scheduledCompaction, finishedCompaction } = readMeta(own);
+  // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.
+  const dropped = !keepsDeletion && scheduledCompaction === finishedCompaction ? finishedCompaction : undefined;
+  return {
+    names: own.names,
+    *entries(bucket) {
+      for (const entry of own.entries(bucket)) {
+        if (bucket === "meta") yield* metaEntry(entry, minor);
+        else if (bucket === "lease") yield [entry[0], withoutCheckpoint(entry[1])];
+        else if (bucket !== "key" || !isDeletionAt(entry[0], dropped)) yield entry;
+      }
+    },
+  };
+}
+
+function isDeletionAt(key: Uint8Array, revision: number | undefined): boolean {
+  if (revision === undefined) return false;
+  const place = parseRecordKey(key);
+  return place?.isDeletion === true && place.main === revision;
+}
+
+/** A key of a later version makes etcd fail, at once or at its next start. */
+function metaEntry([key, value]: BucketEntry, minor: number): readonly BucketEntry[] {
+  const name = Buffer.from(key).toString();
+  if (name === metaNames.storageVersion) return minor >= 6 ? [[key, Buffer.from(`3.${minor}.0`)]] : [];
+  const isFrom35 = name === metaNames.appliedTerm || name === metaNames.confState;
+  return isFrom35 && minor < 5 ? [] : [[key, value]];
+}
+
+/** An etcd leader without checkpoints never clears a remaining TTL, so a renewed lease would end early. */
+function withoutCheckpoint(lease: Uint8Array): Uint8Array {
+  return StoredLease.encode({ ...StoredLease.decode(lease), RemainingTTL: 0n });
+}

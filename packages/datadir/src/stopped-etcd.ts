@@ -1,0 +1,223 @@
+import { statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } from "@quorate/common";
+import type { EntryId } from "@quorate/mvcc";
+import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
+import type { Entry } from "@quorate/raft";
+import { BoltFileDatabase } from "./bolt-file-database.js";
+import { buildOwnDatabase } from "./build-own-database.js";
+import { confStateOf } from "./conf-state-json.js";
+import { DatadirError } from "./datadir-error.js";
+import { checkStorageVersion, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
+import { formerLearnersMax, formerMembers, type Membership } from "./etcd-log/former-members.js";
+import { ownEntry } from "./etcd-log/own-entry.js";
+import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-log.js";
+import { entryFromEtcd } from "./etcd-log/translate-entry.js";
+import { v2Keys } from "./etcd-log/v2-store.js";
+import { clusterVersionOf, isDowngrading, minorOf } from "./etcd-version.js";
+import { processUsing } from "./file-locks.js";
+import { type MemberPaths, memberPaths, writeLog } from "./member-directory.js";
+import type { MemberRecord } from "./member-json.js";
+import type { MemberTarget } from "./member-target.js";
+
+type Ports = Readonly<{ clock: Clock; logger: Logger }>;
+type Options = Readonly<{
+  /** The new member stays in etcd's cluster, so its log must be what it can send on to etcd. */
+  isMigration: boolean;
+  skipsV2Keys?: boolean | undefined;
+}>;
+
+/** The data directory of a stopped etcd member, 3.4 to 3.7, checked and open for reading. */
+export class StoppedEtcd {
+  readonly database: BoltFileDatabase;
+  readonly #dataDir: string;
+  readonly #paths: MemberPaths;
+  readonly #ports: Ports;
+  readonly #files: readonly string[];
+  readonly #modifications: string;
+  readonly #log: EtcdLog;
+  readonly #applied: EntryId;
+  readonly #entries: readonly Entry[];
+  readonly #membership: Membership | undefined;
+  readonly #isLearnerLimitUnknown: boolean;
+
+  /** @throws DatadirError. */
+  constructor(from: MemberTarget, options: Options, ports: Ports) {
+    const paths = memberPaths(from.dataDir, from.walDir);
+    const snapshots = dirname(paths.database);
+    this.#dataDir = from.dataDir;
+    this.#paths = paths;
+    this.#ports = ports;
+    checkStopped([paths.database], paths.database);
+    this.database = new BoltFileDatabase(paths.database);
+    try {
+      this.#files = [paths.database, ...segmentNames(paths.log).map((name) => join(paths.log, name))];
+      // The locks on the log also show when etcd runs in another container.
+      checkStopped(this.#files, paths.database);
+      this.#modifications = modificationsOf(this.#files);
+      const meta = readMeta(this.database);
+      checkStorageVersion(meta, paths.database);
+      const index = (meta.appliedIndex ?? 0) as LogIndex;
+      this.#log = readEtcdLog(paths.log, index);
+      this.#applied = { index, term: termAt(index, this.#log, meta, paths) };
+      const isFormer = isOfFormerVersion(this.database, meta, this.#applied.term);
+      // etcd writes a storage version from 3.6 on, where the limit is a setting.
+      const isBefore36 = meta.storageVersion === undefined || isFormer;
+      this.#isLearnerLimitUnknown = !isBefore36 && !options.isMigration;
+      const translate = options.isMigration
+        ? entryFromEtcd
+        : (entry: RaftpbEntry) => ownEntry(entry, isBefore36 ? formerLearnersMax : undefined);
+      this.#entries = entriesAfter(this.#applied, this.#log, { path: paths.log, translate });
+      checkV2Keys(v2Keys(snapshots, this.#log), { path: from.dataDir, skipsV2Keys: options.skipsV2Keys }, ports);
+      const readsV2Store = options.isMigration ? isBefore36 : isFormer;
+      this.#membership = readsV2Store ? formerMembers(snapshots, this.#log, index) : undefined;
+      if (options.isMigration) checkMigratable(this.database);
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** The size of the entries that the database has not applied. */
+  get logBytes(): number {
+    return this.#entries.reduce((sum, { data }) => sum + data.length, 0);
+  }
+
+  /**
+   * Writes the database and the log of a Quorate member.
+   * @throws DatadirError, MvccError, WalError.
+   */
+  async writeTo(
+    target: MemberPaths,
+    onProgress: (changes: number, share: number) => void,
+  ): Promise<Readonly<{ member: MemberId; cluster: ClusterId; revision: Revision; entriesInLog: number }>> {
+    const [applied, entries] = [this.#applied, this.#entries];
+    const { members, revision } = buildOwnDatabase(
+      this.database,
+      { from: this.#paths.database, to: target.database },
+      { applied, membership: this.#membership, onProgress: (changes) => onProgress(changes, this.database.shareRead) },
+    );
+    if (this.#isLearnerLimitUnknown) {
+      const later = this.#log.entries.filter(({ Index }) => Number(Index) > applied.index);
+      checkLearners(members, later, this.#paths.log);
+    }
+    this.checkUntouched();
+    const { member, cluster, hardState } = this.#log;
+    const commit = Math.max(hardState?.commit ?? 0, applied.index) as LogIndex;
+    const mark = applied.index === 0 ? undefined : { ...applied, confState: confStateOf(members) };
+    const log = { member, cluster, mark, entries, hardState: hardState && { ...hardState, commit } };
+    await writeLog(target.log, log, this.#ports);
+    return { member, cluster, revision, entriesInLog: entries.length };
+  }
+
+  /** @throws DatadirError when etcd has been started since the directory was opened. */
+  checkUntouched(): void {
+    if (modificationsOf(this.#files) !== this.#modifications) {
+      throw new DatadirError({ code: "datadir/changed", path: this.#dataDir });
+    }
+    checkStopped(this.#files, this.#paths.database);
+  }
+
+  close(): void {
+    this.database.close();
+  }
+}
+
+function checkMigratable(database: EtcdDatabase): void {
+  const version = clusterVersionOf(database);
+  // A cluster is at 3.0 until its first leader has heard from all members.
+  if (version !== undefined && [1, 2, 3].includes(minorOf(version) ?? 0)) {
+    const reason = `the cluster version is ${version}; upgrade all etcd members to 3.4 or later first`;
+    throw new DatadirError({ code: "datadir/untranslatable", reason });
+  }
+  if (isDowngrading(database)) {
+    const reason = 'a downgrade is in progress; complete it, or end it with "etcdctl downgrade cancel"';
+    throw new DatadirError({ code: "datadir/untranslatable", reason });
+  }
+}
+
+/** @throws DatadirError "datadir/in-use" when a process has locked one of the files. */
+export function checkStopped(files: readonly string[], path: string): void {
+  const process = processUsing(files);
+  if (process !== undefined) throw new DatadirError({ code: "datadir/in-use", path, process });
+}
+
+/** Changes when one of the files is written to. Locks do not show on every system. */
+function modificationsOf(files: readonly string[]): string {
+  return files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
+}
+
+const v2ExamplesMax = 3;
+
+function checkV2Keys(
+  keys: readonly string[],
+  { path, skipsV2Keys }: Readonly<{ path: string; skipsV2Keys: boolean | undefined }>,
+  ports: { logger: Logger },
+): void {
+  if (keys.length === 0) return;
+  const found = { path, count: keys.length, examples: keys.slice(0, v2ExamplesMax) };
+  if (skipsV2Keys !== true) throw new DatadirError({ code: "datadir/v2-keys", ...found });
+  ports.logger.warn("keys of the v2 API are not imported", found);
+}
+
+/** Whether etcd accepts a second learner depends on its `--max-learners`, which is not on disk. */
+function checkLearners(members: readonly MemberRecord[], later: readonly RaftpbEntry[], path: string): void {
+  const added = later.filter(
+    ({ Type, Data = new Uint8Array(0) }) =>
+      Type === RaftpbEntryType.EntryConfChange &&
+      RaftpbConfChange.decode(Data).type === RaftpbConfChangeType.ConfChangeAddLearnerNode,
+  );
+  if (added.length === 0 || added.length + members.filter(({ isLearner }) => isLearner).length <= 1) return;
+  const reason = `entry ${added.at(-1)?.Index} adds a further learner, which etcd may have refused; ${settleAdvice}`;
+  throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
+}
+
+const settleAdvice = "start this etcd member, let it catch up, stop it cleanly and import again";
+
+/**
+ * The term of the last entry that the database has. etcd 3.4 does not write it down there, but its
+ * log has the entry, or a snapshot of it.
+ */
+function termAt(index: number, log: EtcdLog, meta: MetaFacts, paths: MemberPaths): Term {
+  if (index === 0) return 0 as Term;
+  const entry = log.entries.find(({ Index }) => Number(Index) === index);
+  const snapshot = log.snapshots.findLast((one) => one.index === index);
+  const term = entry === undefined ? (snapshot?.term ?? meta.appliedTerm) : Number(entry.Term ?? 0n);
+  if (term !== undefined) return term as Term;
+  const reason = `the database has entry ${index}, the log has neither it nor a snapshot of it`;
+  throw new DatadirError({ code: "datadir/log-mismatch", path: paths.log, reason });
+}
+
+/**
+ * Whether an etcd 3.4 kept this directory: from 3.5 on etcd reads its members in the database. Only
+ * those later versions write a term there, but 3.4 leaves the one it finds in a snapshot that a
+ * later version has made. Then the term is an old one, or the version of the cluster is 3.4.
+ */
+function isOfFormerVersion(source: EtcdDatabase, { appliedTerm }: MetaFacts, termInLog: Term): boolean {
+  if (appliedTerm !== termInLog) return true;
+  return (minorOf(clusterVersionOf(source)) ?? 5) < 5;
+}
+
+function entriesAfter(
+  applied: EntryId,
+  log: EtcdLog,
+  { path, translate }: Readonly<{ path: string; translate: (entry: RaftpbEntry) => Entry | string }>,
+): readonly Entry[] {
+  const later = log.entries.filter(({ Index }) => Number(Index) > applied.index);
+  const first = Number(later[0]?.Index ?? applied.index + 1);
+  if (first !== applied.index + 1) {
+    const reason = `the database ends with entry ${applied.index}, the log goes on with entry ${first}`;
+    throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
+  }
+  const commit = log.hardState?.commit ?? 0;
+  if (commit > applied.index + later.length) {
+    // It was stopped while it installed a snapshot from its leader.
+    const reason = `entry ${commit} is committed, but neither has it; ${settleAdvice}`;
+    throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
+  }
+  return later.map((entry) => {
+    const own = translate(entry);
+    if (typeof own === "string") throw new DatadirError({ code: "datadir/corrupt", path, reason: own });
+    return own;
+  });
+}

@@ -19,6 +19,7 @@ import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from ".
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "./data-directory.js";
+import { adoptEtcdDirectory } from "./etcd-directory.js";
 import { explainFailure } from "./explain-failure.js";
 import type { AskPeer } from "./ask-peer.js";
 import { type NotifyInit, noticeReady, noticeStopping } from "./init-notice.js";
@@ -120,7 +121,7 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
     crash: (error) => crash(world, { logger, config }, error),
   };
   const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
-  const member = await startSafely(start, context);
+  const member = await startSafely(start, context, world);
   restoreSignals();
   if ("kind" in member) {
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
@@ -172,9 +173,14 @@ function fail(world: ProcessWorld, logger: AppLogger, failure: StartFailure): vo
   world.end(failure.exitCode);
 }
 
-async function startSafely(start: StartMember, context: StartContext): Promise<RunningMember | StartFailure> {
+async function startSafely(
+  start: StartMember,
+  context: StartContext,
+  { notifyInit }: ProcessWorld,
+): Promise<RunningMember | StartFailure> {
   try {
-    return await start(context);
+    // Before the ports open, so that clients go to other members during a conversion.
+    return (await adoptEtcdDirectory(context.config, { logger: context.logger, notifyInit })) ?? (await start(context));
   } catch (error) {
     const explanation = explainFailure(error, context.config);
     return withAdvice(bootstrapFailed(explanation.error), explanation.advice);

@@ -73,7 +73,7 @@ function missingLog({ log, data, database, config }: Place): Sentences {
 }
 
 const importEtcd = (data: string): string =>
-  `If ${data} is the data directory of an etcd, convert it with "quorateutl import ${data} --data-dir NEW" and start with --data-dir NEW.`;
+  `If ${data} is the data directory of an etcd, start with its --wal-dir and --migrate-from-etcd, or convert it with "quorateutl import ${data} --data-dir NEW" and start with --data-dir NEW.`;
 const sameBackup = "Check that --data-dir and --wal-dir belong to the same member and were copied at the same moment.";
 
 /** A fault that is added to one of the unions does not compile until it has an entry here. */

@@ -7,6 +7,7 @@ import {
   memberIdOf,
   type MemberRecord,
   type MemberUrl,
+  type MigrationRecord,
   missingLocal,
   parseInitialCluster,
   sharedUrl,
@@ -15,7 +16,17 @@ import {
 } from "@quorate/datadir";
 import type { Config } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
-import { type AskUrl, describeRemote, fetchCluster, isCompatible, type RemoteCluster } from "./remote-cluster.js";
+import { judgeCluster } from "./etcd-cluster.js";
+import {
+  type AskUrl,
+  describeRemote,
+  fetchCluster,
+  fetchVersions,
+  isCompatible,
+  isDecided,
+  type RemoteCluster,
+  retryTimeouts,
+} from "./remote-cluster.js";
 import { addMember, replaceMember } from "../failure/advice.js";
 import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
 
@@ -32,6 +43,8 @@ export type Founding = Readonly<{
   isJoining: boolean;
   /** The members as far as they are known before the log tells: where the others can be reached. */
   known: readonly MemberRecord[];
+  /** Present when the cluster that it joins is etcd's, or is being migrated. */
+  migration?: MigrationRecord | undefined;
   lines: readonly LogLine[];
 }>;
 
@@ -59,6 +72,9 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
   if (identity === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config));
   // Who cannot be asked has not been founded either: nothing is said of it.
   const remote = await fetchCluster(remoteUrls(cluster, config.name), ports.ask, []);
+  const answering = remote === undefined ? [] : [{ id: identity.member, peerURLs: [remote.url] }];
+  const verdict = await judgeCluster(config, await fetchVersions(answering, ports.ask, []), ports.ask);
+  if (verdict !== undefined && "error" in verdict) return refuse(verdict.error, verdict.advice);
   const self = remote?.members.find(({ id }) => id === identity.member);
   if (self !== undefined && self.clientURLs.length > 0) {
     return refuse(`member ${identity.member.toString(16)} has already been bootstrapped`, findLostData(config));
@@ -80,7 +96,11 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
   const shared = sharedUrl(cluster);
   if (shared !== undefined) return refuse(shared, listMembers(config));
   const lines: LogLine[] = [];
-  const remote = await fetchCluster(remoteUrls(cluster, config.name), ports.ask, lines);
+  const remote = await retryTimeouts(
+    ports.ask,
+    (ask) => fetchCluster(remoteUrls(cluster, config.name), ask, lines),
+    (found) => found !== undefined,
+  );
   if (remote === undefined) {
     const reason = "could not retrieve cluster information from the given URLs";
     const advice = `Check that another member in --initial-cluster is running, and that member ${config.name} reaches its peer URL with its peer TLS settings. To bootstrap a new cluster, use --initial-cluster-state=new.`;
@@ -94,10 +114,17 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
   const member = assigned.get(config.name);
   if (member === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config), lines);
   const others = remote.members.filter(({ id }) => id !== member);
-  if (!(await isCompatible(others, ports.ask, lines))) {
+  const versions = await retryTimeouts(
+    ports.ask,
+    (ask) => fetchVersions(others, ask, lines),
+    (told) => told.some(isDecided),
+  );
+  if (!isCompatible(versions, lines)) {
     const advice = `Member ${config.name} found no running member with a cluster version that it supports. If the cluster has never had a quorum, start this member with --initial-cluster-state=new. Otherwise use the release that the other members run.`;
     return refuse("incompatible with current running cluster", advice, lines);
   }
+  const migration = await judgeCluster(config, versions, ports.ask);
+  if (migration !== undefined && "error" in migration) return refuse(migration.error, migration.advice, lines);
   const { learnersMax } = config.bootstrap;
   if (remote.members.filter(({ isLearner }) => isLearner).length > learnersMax) {
     const advice = `Start member ${config.name} with the --max-learners of the other members, or promote or remove a learner.`;
@@ -107,7 +134,7 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
     lines.push(lostDataLine("this member has run before, but its data directory is empty", config));
   }
   const identity: Identity = { member, cluster: remote.cluster, members: [] };
-  return { kind: "founding", identity, isJoining: true, known: remote.members, lines };
+  return { kind: "founding", identity, isJoining: true, known: remote.members, migration, lines };
 }
 
 /**

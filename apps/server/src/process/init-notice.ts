@@ -1,7 +1,7 @@
 import type { Logger } from "@quorate/common";
 
 /** What an init system is told. @see sd_notify(3). */
-export type InitNotice = "READY=1" | "STOPPING=1";
+export type InitNotice = "READY=1" | "STOPPING=1" | `STATUS=${string}`;
 
 /** Tells the init system. Rejects, with what went wrong in words, when that cannot be done. */
 export type NotifyInit = ((notice: InitNotice) => Promise<void>) & {

@@ -1,5 +1,5 @@
-import { existsSync, statSync } from "node:fs";
-import type { Identity, MemberRecord } from "@quorate/datadir";
+import { existsSync, rmSync, statSync } from "node:fs";
+import { type Identity, type MemberRecord, migrationPath, writeMigration } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory } from "@quorate/wal";
 import type { Config } from "../config/config.js";
@@ -94,6 +94,9 @@ async function prepareLocked(
   const { founding, peerServerName } = await discoverCluster(config, { isInitialised }, { ...ports, askAs });
   if (founding.kind === "founding") {
     writeLines(ports.logger, founding.lines);
+    // Before the log is created, since a member with a log does not ask again. Without a log, a record is left over.
+    if (founding.migration !== undefined) writeMigration(directories.database, founding.migration);
+    else if (!isInitialised) rmSync(migrationPath(directories.database), { force: true });
     return { ...ready, identity: founding.identity, isJoining, known: founding.known, peerServerName };
   }
   return isInitialised ? saidByLog : founding;

@@ -3,8 +3,19 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { LogLine } from "../config/log-line.js";
 import type { PeerAnswer } from "./ask-peer.js";
 
-/** A running cluster as one of its members describes it. */
-export type RemoteCluster = Readonly<{ cluster: ClusterId; members: readonly MemberRecord[] }>;
+/** A running cluster as the member at `url` describes it. */
+export type RemoteCluster = Readonly<{ cluster: ClusterId; members: readonly MemberRecord[]; url: string }>;
+
+/** What the member at `url` says about its versions. */
+export type RemoteVersion = Readonly<{
+  member: MemberId;
+  url: string;
+  server: string | undefined;
+  cluster: string | undefined;
+  /** False for etcd, and for the first release of Quorate. */
+  isQuorate: boolean;
+  isMigrating: boolean;
+}>;
 
 /** Asks a peer with a GET for a path of its peer URL. @throws when there is no answer. */
 export type AskUrl = (url: string) => Promise<PeerAnswer>;
@@ -34,7 +45,7 @@ export async function fetchCluster(
       }
       const members = readMembers(answer.body);
       // An empty list is the answer of a member that knows nothing itself.
-      if (members.length > 0) return { cluster: BigInt(`0x${id}`) as ClusterId, members };
+      if (members.length > 0) return { cluster: BigInt(`0x${id}`) as ClusterId, members, url };
     } catch (error) {
       lines.push({
         level: "warn",
@@ -46,33 +57,71 @@ export async function fetchCluster(
   return undefined;
 }
 
-/** Whether a server of this version may join the cluster: at least one member must have told a version, and none one that does not fit. */
-export async function isCompatible(members: readonly MemberRecord[], ask: AskUrl, lines: LogLine[]): Promise<boolean> {
-  const told = await Promise.all(members.map((member) => fetchVersion(member, ask, lines)));
-  let isKnown = false;
-  for (const [index, version] of told.entries()) {
-    const rank = rankOf(version);
-    if (rank === undefined) continue;
-    if (rank < versions.min || rank > versions.max) {
-      const fields = {
-        "remote-member-id": members[index]?.id.toString(16),
-        "remote-member-cluster-version": version,
-      };
-      const message = `cluster version of remote member is not compatible; too ${rank < versions.min ? "low" : "high"}`;
-      lines.push({ level: "warn", message, fields });
-      return false;
-    }
-    isKnown = true;
-  }
-  return isKnown;
+/** How often a joining member asks peers that do not answer in time. */
+export const timeoutAttemptsMax = 5;
+
+/** Whether a request failed because its time was up. */
+export function isTimeout(error: unknown): boolean {
+  return error instanceof Error && (error.name === "TimeoutError" || isTimeout(error.cause));
 }
 
-async function fetchVersion(member: MemberRecord, ask: AskUrl, lines: LogLine[]): Promise<string | undefined> {
+/** Repeats a round of requests that had no result while a peer was slow. A refusal is final. */
+export async function retryTimeouts<T>(
+  ask: AskUrl,
+  round: (ask: AskUrl) => Promise<T>,
+  hasResult: (found: T) => boolean,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    let hasTimedOut = false;
+    const found = await round((url) =>
+      ask(url).catch((error: unknown) => {
+        hasTimedOut ||= isTimeout(error);
+        throw error;
+      }),
+    );
+    if (hasResult(found) || !hasTimedOut || attempt === timeoutAttemptsMax) return found;
+  }
+}
+
+/** Asks members for their versions, all at once. `lines` say who did not answer. */
+export async function fetchVersions(
+  members: readonly Pick<MemberRecord, "id" | "peerURLs">[],
+  ask: AskUrl,
+  lines: LogLine[],
+): Promise<readonly RemoteVersion[]> {
+  const told = await Promise.all(members.map((member) => fetchVersion(member, ask, lines)));
+  return told.filter((version) => version !== undefined);
+}
+
+/** Whether the member has told a cluster version. */
+export const isDecided = ({ cluster }: RemoteVersion): boolean => rankOf(cluster) !== undefined;
+
+/** Whether a server of this version may join the cluster: at least one member must have told a version, and none one that does not fit. */
+export function isCompatible(told: readonly RemoteVersion[], lines: LogLine[]): boolean {
+  for (const { member, cluster } of told) {
+    const rank = rankOf(cluster);
+    if (rank === undefined || (rank >= versions.min && rank <= versions.max)) continue;
+    const fields = { "remote-member-id": member.toString(16), "remote-member-cluster-version": cluster };
+    const message = `cluster version of remote member is not compatible; too ${rank < versions.min ? "low" : "high"}`;
+    lines.push({ level: "warn", message, fields });
+    return false;
+  }
+  return told.some(isDecided);
+}
+
+async function fetchVersion(
+  member: Pick<MemberRecord, "id" | "peerURLs">,
+  ask: AskUrl,
+  lines: LogLine[],
+): Promise<RemoteVersion | undefined> {
   for (const url of member.peerURLs) {
     const address = `${url}/version`;
     try {
-      const read = JSON.parse((await ask(address)).body) as { etcdcluster?: string };
-      return read.etcdcluster;
+      const answer = await ask(address);
+      const read = JSON.parse(answer.body) as { etcdserver?: string; etcdcluster?: string; migrating?: boolean };
+      const isMigrating = read.migrating === true;
+      const isQuorate = isMigrating || answer.header("x-quorate-server") !== undefined;
+      return { member: member.id, url, server: read.etcdserver, cluster: read.etcdcluster, isQuorate, isMigrating };
     } catch (error) {
       const fields = { address, "remote-member-id": member.id.toString(16), error: textOf(error) };
       lines.push({ level: "warn", message: "failed to get version", fields });

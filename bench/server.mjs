@@ -34,11 +34,12 @@ function lastErrorOf(log) {
 
 /** One process. */
 class Process {
-  constructor(name, { binary, directory, port, peerPort, farPort = peerPort, tls }) {
-    Object.assign(this, { name, binary, directory, port, peerPort, tls });
+  constructor(name, { binary, directory, port, peerPort, farPort = peerPort, tls, peerTls }) {
+    Object.assign(this, { name, binary, directory, port, peerPort, tls, peerTls });
+    this.peerScheme = peerTls ? "https" : "http";
     this.client = `${tls ? "https" : "http"}://127.0.0.1:${port}`;
     /** Where the others reach it. */
-    this.peer = `http://127.0.0.1:${farPort}`;
+    this.peer = `${this.peerScheme}://127.0.0.1:${farPort}`;
     this.logFile = join(directory, "log");
   }
 
@@ -48,13 +49,17 @@ class Process {
       `--data-dir=${this.directory}/data`,
       `--listen-client-urls=${this.client}`,
       `--advertise-client-urls=${this.client}`,
-      `--listen-peer-urls=http://127.0.0.1:${this.peerPort}`,
+      `--listen-peer-urls=${this.peerScheme}://127.0.0.1:${this.peerPort}`,
       `--initial-advertise-peer-urls=${this.peer}`,
       `--initial-cluster=${initialCluster}`,
       "--quota-backend-bytes=16000000000",
       "--log-level=error",
     ];
     if (this.tls) words.push(`--cert-file=${fixtures}/server.crt`, `--key-file=${fixtures}/server.key`);
+    if (this.peerTls) {
+      words.push(`--peer-cert-file=${fixtures}/server.crt`, `--peer-key-file=${fixtures}/server.key`);
+      words.push(`--peer-trusted-ca-file=${fixtures}/ca.crt`, "--peer-client-cert-auth");
+    }
     this.isWantedToEnd = false;
     const log = openSync(this.logFile, "a");
     this.startedAt = performance.now();
@@ -127,11 +132,11 @@ class Process {
 /** One member, or a cluster of several on this machine. */
 export class Server {
   /**
-   * @param options `members` (1), `isSpread` for members that a millisecond lies between (false), `tls` for the client port (false), `environment` to
-   *   be added for the process.
+   * @param options `members` (1), `isSpread` for members that a millisecond lies between (false), `tls` for the client port (false), `peerTls`
+   *   for the peer port (false), `environment` to be added for the process.
    */
-  constructor(side, binary, { members = 1, isSpread = false, tls = false, environment = {} } = {}) {
-    Object.assign(this, { side, binary, count: members, isSpread, tls, environment });
+  constructor(side, binary, { members = 1, isSpread = false, tls = false, peerTls = false, environment = {} } = {}) {
+    Object.assign(this, { side, binary, count: members, isSpread, tls, peerTls, environment });
     this.ways = [];
     this.directory = mkdtempSync(join(tmpdir(), "quorate-bench-"));
   }
@@ -165,7 +170,7 @@ export class Server {
         this.ways.push(way);
         ports.farPort = way.port;
       }
-      processes.push(new Process(`bench${i + 1}`, { binary: this.binary, directory, ...ports, tls: this.tls }));
+      processes.push(new Process(`bench${i + 1}`, { binary: this.binary, directory, ...ports, tls: this.tls, peerTls: this.peerTls }));
     }
     return processes;
   }

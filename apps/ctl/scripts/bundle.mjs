@@ -23,6 +23,7 @@ const rareParts = [
   /\/ctl\/dist\/(commands\/|commands\.js|output\/(waterfall|silent-members)\.js)/,
   /\/client\/dist\/(admin|concurrency|kv|lease|watch|grpc)\/|\/client\/dist\/(async-queue|persistent-stream|server-stream)\.js$/,
   /\/proto\/dist\/(registry|named-list|json)|\/proto\/dist\/gen\/(?!etcdserverpb-kv|mvccpb)[\w-]+\.js$/,
+  /\/common\/dist\/etcd-differences\.js$/,
   /\/diff\/|\/no-grpc\.mjs$/,
 ];
 

@@ -18,6 +18,7 @@ import { restore } from "./commands/history/restore.js";
 import { lease } from "./commands/lease/lease.js";
 import { makeMirror } from "./commands/make-mirror.js";
 import { member } from "./commands/member/member.js";
+import { migration } from "./commands/migration/migration.js";
 import { moveLeader } from "./commands/move-leader.js";
 import { options } from "./commands/options.js";
 import { put } from "./commands/put.js";
@@ -67,6 +68,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       completionCommand(programName, () => root),
       downgrade,
       diagnose,
+      migration,
       trace,
       log,
       diff,

@@ -68,8 +68,8 @@ export interface World {
   /** The targets of the SRV records of a name, best first. @throws Error as node:dns does. */
   resolveService(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>;
   openTransport(endpoint: Endpoint, options: TransportOptions): Transport;
-  /** The text of a member's /metrics; `undefined` when it cannot be had. */
-  fetchMetrics(endpoint: string, tls: TlsSettings | undefined): Promise<string | undefined>;
+  /** The text of a member's /metrics, or of another page; `undefined` when it cannot be had. */
+  fetchMetrics(endpoint: string, tls: TlsSettings | undefined, path?: string): Promise<string | undefined>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
   /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */

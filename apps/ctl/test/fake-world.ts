@@ -46,6 +46,8 @@ export type FakeSettings = {
   readonly passwords?: string[];
   /** What /metrics shows. */
   readonly metrics?: string;
+  /** What a page of a member shows, before `metrics`. */
+  readonly page?: (endpoint: string, path: string) => string | undefined;
   /** By name of the SRV record. */
   readonly services?: Record<string, readonly { host: string; port: number }[]>;
 };
@@ -97,7 +99,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
       connections.push({ endpoint, options });
       return fakeTransport(endpoint, settings, requests);
     },
-    fetchMetrics: async () => settings.metrics,
+    fetchMetrics: async (endpoint, _tls, path = "/metrics") => settings.page?.(endpoint, path) ?? settings.metrics,
     runProgram: async (program, options) =>
       settings.runProgram?.(program, options.env) ?? { kind: "failed", message: "no programs here" },
     onInterrupt: () => () => {},

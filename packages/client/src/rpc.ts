@@ -91,6 +91,15 @@ export const rpcs = {
   trace: rpc("quoratepb.Insight/Trace", "read", () => [proto.TraceRequest, proto.TraceResponse]),
   changes: rpc("quoratepb.Insight/Changes", "read", () => [proto.ChangesRequest, proto.ChangesResponse]),
   diagnose: rpc("quoratepb.Insight/Diagnose", "read", () => [proto.DiagnoseRequest, proto.DiagnoseResponse]),
+  /** Quorate's own: the member-by-member migration from etcd. */
+  migrationStatus: rpc("quoratepb.Migration/Status", "read", () => [
+    proto.MigrationStatusRequest,
+    proto.MigrationStatusResponse,
+  ]),
+  migrationFinish: rpc("quoratepb.Migration/Finish", "write", () => [
+    proto.MigrationFinishRequest,
+    proto.MigrationFinishResponse,
+  ]),
   healthCheck: rpc("grpc.health.v1.Health/Check", "read", () => [proto.HealthCheckRequest, proto.HealthCheckResponse]),
   authenticate: rpc("etcdserverpb.Auth/Authenticate", "read", () => [
     proto.AuthenticateRequest,

@@ -44,7 +44,7 @@ export async function openSession(
       { endpoints, credentials, attemptsMax: Number.MAX_SAFE_INTEGER, timeoutMs: patienceMs },
       { clock: world.clock, transport: (endpoint) => world.openTransport(endpoint, options) },
     );
-    return new Session(client, endpoints, { patienceMs, isTraced: globals.trace }, world);
+    return new Session(client, endpoints, { patienceMs, isTraced: globals.trace, credentials }, world);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type CallOptions, type Client, ClientError, type Rpc } from "@quorate/client";
+import { type CallOptions, type Client, ClientError, type Credentials, type Rpc } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
@@ -18,6 +18,7 @@ export class Session {
    * it.
    */
   readonly patienceMs: number;
+  readonly credentials: Credentials | undefined;
   readonly #endpoints: readonly string[];
   readonly #world: World;
   readonly #isTraced: boolean;
@@ -26,11 +27,16 @@ export class Session {
   constructor(
     client: Client,
     endpoints: readonly string[],
-    options: { readonly patienceMs: number; readonly isTraced?: boolean },
+    options: {
+      readonly patienceMs: number;
+      readonly isTraced?: boolean;
+      readonly credentials?: Credentials | undefined;
+    },
     world: World,
   ) {
     this.#isTraced = options.isTraced ?? false;
     this.client = client;
+    this.credentials = options.credentials;
     this.patienceMs = options.patienceMs;
     this.#endpoints = endpoints;
     this.#world = world;

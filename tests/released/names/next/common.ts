@@ -30,3 +30,10 @@ export {
   RpcConventions,
   type SamplingTracer,
 } from "@quorate/common";
+export {
+  differencesOf,
+  type EtcdDifference,
+  etcdDifference,
+  etcdDifferences,
+  fixedIn,
+} from "@quorate/common";

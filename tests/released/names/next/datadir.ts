@@ -8,3 +8,19 @@ export {
   checkIntegrity,
   readablePath,
 } from "@quorate/datadir";
+export {
+  differencesOf,
+  type EtcdDifference,
+  etcdDifference,
+  etcdDifferences,
+  fixedIn,
+  whyFatalToEtcd,
+  whyUnsafeProposal,
+  readV2Write,
+  entryFromEtcd,
+  entryToEtcd,
+  type MigrationRecord,
+  migrationPath,
+  readMigration,
+  writeMigration,
+} from "@quorate/datadir";

@@ -7,3 +7,9 @@ export {
   peerTarget,
   peerLimitsFor,
 } from "@quorate/transport";
+export {
+  type MessageWay,
+  type RafthttpOwner,
+  loadRafthttp,
+  type Rafthttp,
+} from "@quorate/transport";

@@ -1,0 +1,57 @@
+import { CommandFailure } from "../../command-failure.js";
+import { ExitCode } from "../../exit-codes.js";
+import { defineCommand } from "../../frame/command.js";
+import { harmless } from "../../output/terminal-text.js";
+import { clusterFindings, findAuthentication } from "./cluster-findings.js";
+import type { Finding } from "./finding.js";
+import { releaseFindings } from "./release-findings.js";
+import { clusterVersionOf, connectWithoutArguments, surveyCluster } from "./survey.js";
+
+export const migrationCheck = defineCommand({
+  name: "check",
+  short: "Checks whether Quorate can safely join an etcd cluster",
+  long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, hashes, v2 keys, alarms, authentication,
+and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
+
+One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.`,
+  async run(context) {
+    const survey = await surveyCluster(context, await connectWithoutArguments(context));
+    const authentication = await findAuthentication(survey);
+    const clusterVersion = await clusterVersionOf(survey);
+    const releases = survey.reached.filter(({ runs }) => runs === "etcd").map(({ status }) => status.version);
+    const ofReleases = releaseFindings(releases, clusterVersion, authentication.isEnabled);
+    const findings = [
+      ...ofReleases.filter(({ check }) => check === "versions"),
+      ...(await clusterFindings(survey, authentication)),
+      ...ofReleases.filter(({ check }) => check !== "versions"),
+    ];
+    const isSafe = findings.every(({ result }) => result !== "unsafe");
+    const upgrade = requiredUpgrade(findings);
+    const rows = findings.map(({ result, check, message }) => [result, check, harmless(message)] as const);
+    context.print({
+      simple(page) {
+        for (const [result, check, message] of rows) page.line(`${result.padEnd(9)}${check.padEnd(16)}${message}`);
+        if (isSafe) page.line(releases.length > 0 ? "Migration is safe." : "No member runs etcd.");
+      },
+      table: () => ({ header: ["result", "check", "message"], rows }),
+      json: () => ({
+        safe: isSafe,
+        required_upgrade: upgrade ?? null,
+        cluster_version: clusterVersion,
+        members: survey.reached.map(({ member, endpoint, runs, status }) => {
+          return { id: member.ID.toString(16), name: member.name, endpoint, runs, version: status.version };
+        }),
+        authentication: { enabled: authentication.isEnabled, token_type: authentication.tokenType },
+        findings,
+      }),
+    });
+    if (isSafe) return undefined;
+    const advice = upgrade === undefined ? "" : `; upgrade all etcd members to ${upgrade} or later`;
+    throw new CommandFailure(ExitCode.Error, `migration is unsafe${advice}`);
+  },
+});
+
+function requiredUpgrade(findings: readonly Finding[]): string | undefined {
+  const upgrades = findings.flatMap(({ result, upgrade }) => (result === "unsafe" ? (upgrade ?? []) : []));
+  return upgrades.sort((a, b) => a.localeCompare(b, "en", { numeric: true })).at(-1);
+}

@@ -1,0 +1,119 @@
+import { ClientError, rpcs } from "@quorate/client";
+import { errorText } from "../../connection/go-error.js";
+import { compareHashes, readThrough } from "./compare-hashes.js";
+import type { Finding } from "./finding.js";
+import { nameOf, type Reached, type Survey } from "./survey.js";
+
+type Verdict = readonly [result: Finding["result"], message: string];
+
+/** How clients authenticate. The token type is known only from a token. */
+export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" | "jwt" | "unknown" }>;
+
+/** What follows from the members' state. Apart from a login, none of the requests enters the log. */
+export async function clusterFindings(survey: Survey, authentication: Authentication): Promise<Finding[]> {
+  const as = (check: Finding["check"], verdicts: readonly Verdict[]) =>
+    verdicts.map(([result, message]): Finding => ({ check, result, message }));
+  return [
+    ...as("health", await health(survey)),
+    ...as("hashes", [await hashes(survey)]),
+    ...as("v2-keys", [await v2Keys(survey)]),
+    ...as("alarms", [alarms(survey)]),
+    ...as("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
+  ];
+}
+
+/** Tries a login. AuthStatus would enter the log, where it is fatal to members before 3.4.31. */
+export async function findAuthentication({ session, timeoutMs }: Survey): Promise<Authentication> {
+  const { credentials } = session;
+  const login = credentials !== undefined && "user" in credentials ? credentials : { user: "", password: "" };
+  let token = credentials !== undefined && "token" in credentials ? credentials.token : "";
+  try {
+    const request = { name: login.user, password: login.password };
+    ({ token } = await session.client.call(rpcs.authenticate, request, { timeoutMs }));
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    if (error.code !== "etcd/authentication-failed") return { isEnabled: false, tokenType: "unknown" };
+  }
+  if (token === "") return { isEnabled: true, tokenType: "unknown" };
+  return { isEnabled: true, tokenType: token.split(".").length === 3 ? "jwt" : "simple" };
+}
+
+async function health(survey: Survey): Promise<Verdict[]> {
+  const problems = survey.unreached.map((one) => `${nameOf(one)} cannot be reached (${one.reason}).`);
+  for (const one of survey.reached) {
+    const read = one.member.isLearner ? undefined : await readThrough(survey, one);
+    if (read instanceof Error) problems.push(`${nameOf(one)} serves no linearizable read (${errorText(read)}).`);
+    if (one.status.downgradeInfo?.enabled)
+      problems.push(`${nameOf(one)} has a downgrade enabled. Cancel or finish it.`);
+  }
+  if (problems.length > 0) return problems.map((problem) => ["unsafe", problem]);
+  const voters = survey.reached.filter(({ member }) => !member.isLearner).length;
+  const healthy: Verdict = ["ok", `All members respond: ${survey.reached.map(nameOf).join(", ")}.`];
+  if (voters > 2) return [healthy];
+  return [healthy, ["warning", "With fewer than three voting members, the cluster is unavailable during each swap."]];
+}
+
+async function hashes(survey: Survey): Promise<Verdict> {
+  const found = await compareHashes(survey);
+  if ("reason" in found) return ["unsafe", `The hashes cannot be compared: ${found.reason}.`];
+  if (new Set(found.hashes.values()).size === 1) {
+    return ["ok", `Equal at revision ${found.revision} on ${[...found.hashes.keys()].map(nameOf).join(", ")}.`];
+  }
+  const list = [...found.hashes].map(([one, hash]) => `${nameOf(one)} ${hash}`).join(", ");
+  return ["unsafe", `Different at revision ${found.revision}: ${list}. Replace the members that differ first.`];
+}
+
+async function v2Keys(survey: Survey): Promise<Verdict> {
+  const holders = survey.reached.filter(({ runs, status }) => runs === "etcd" && /^3\.[0-5]\./.test(status.version));
+  if (holders.length === 0) return ["ok", "No member runs a release that can hold v2 keys."];
+  for (const holder of holders) {
+    const keys = topLevelKeys(await survey.page(holder, "/v2/keys/"));
+    if (keys === undefined) continue;
+    if (keys.length === 0) return ["ok", "None."];
+    const examples = keys.slice(0, 5).join(", ");
+    return ["unsafe", `Quorate has no v2 API, and there are v2 keys (${examples}). Copy them to v3 and delete them.`];
+  }
+  return [
+    "warning",
+    "Cannot tell, because no member lets this client list them (--enable-v2). Quorate refuses to take over a store that has any.",
+  ];
+}
+
+function topLevelKeys(page: string | undefined): string[] | undefined {
+  try {
+    const { nodes = [] }: { nodes?: { key: string }[] } = JSON.parse(page ?? "").node;
+    return nodes.map(({ key }) => key);
+  } catch {
+    return undefined;
+  }
+}
+
+function alarms({ reached }: Survey): Verdict {
+  const errors = reached.flatMap(({ status }) => status.errors);
+  const active = new Set(errors.flatMap((error) => /alarm:\s*(\w+)/.exec(error)?.[1] ?? []));
+  if (active.size === 0) return ["ok", "None."];
+  return ["unsafe", `${[...active].join(" and ")} is active. Remove the cause and run "alarm disarm".`];
+}
+
+function tokens({ isEnabled, tokenType }: Authentication): Verdict {
+  if (!isEnabled) return ["ok", "Disabled."];
+  if (tokenType === "simple") return ["ok", "Enabled, with simple tokens. Clients log in again after a swap."];
+  const advice = "Quorate members need etcd's --auth-token setting and keys.";
+  if (tokenType === "jwt") return ["note", `Enabled, with JWT tokens. ${advice}`];
+  return ["note", `Enabled. The token type shows only with --user. With JWT, ${advice}`];
+}
+
+/** HashKV does not cover users and roles. Asks twice, since a change may be under way. */
+async function authRevisions(survey: Survey): Promise<Verdict[]> {
+  const read = async (one: Reached): Promise<string[][]> => {
+    const revision = /^etcd_debugging_auth_revision (\S+)$/m.exec((await survey.page(one, "/metrics")) ?? "")?.[1];
+    return revision === undefined ? [] : [[nameOf(one), revision]];
+  };
+  let found: string[][] = [];
+  for (let attempt = 0; attempt < 2; attempt++) {
+    found = (await Promise.all(survey.reached.filter(({ runs }) => runs === "etcd").map(read))).flat();
+    if (new Set(found.map(([, revision]) => revision)).size < 2) return [];
+  }
+  const list = found.map((pair) => pair.join(" ")).join(", ");
+  return [["unsafe", `The auth revisions differ: ${list}. Replace the members that differ first.`]];
+}

@@ -1,0 +1,8 @@
+/** One line of `migration check`. */
+export type Finding = Readonly<{
+  check: "versions" | "health" | "hashes" | "v2-keys" | "alarms" | "authentication" | "behaviour";
+  result: "ok" | "note" | "warning" | "unsafe";
+  message: string;
+  /** The etcd release that ends the finding. */
+  upgrade?: string;
+}>;

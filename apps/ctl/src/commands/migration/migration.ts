@@ -1,0 +1,10 @@
+import { defineCommand } from "../../frame/command.js";
+import { migrationCheck } from "./check.js";
+import { migrationFinish, migrationStatus } from "./status.js";
+
+export const migration = defineCommand({
+  name: "migration",
+  short: "Replaces the members of an etcd cluster one by one",
+  group: "Cluster maintenance commands",
+  commands: [migrationCheck, migrationStatus, migrationFinish],
+});

@@ -1,0 +1,95 @@
+import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import type { Member, StatusResponse } from "@quorate/proto";
+import { CommandFailure } from "../../command-failure.js";
+import { errorText, isLoginFailure } from "../../connection/go-error.js";
+import type { Session } from "../../connection/session.js";
+import { readTlsSettings } from "../../connection/tls-settings.js";
+import { ExitCode } from "../../exit-codes.js";
+import type { CommandContext } from "../../frame/command.js";
+import type { FlagTable } from "../../frame/flag-table.js";
+
+/** A member that responded. */
+export type Reached = Readonly<{ member: Member; endpoint: string; runs: "etcd" | "quorate"; status: StatusResponse }>;
+
+/** The members of a cluster, each asked directly. */
+export type Survey = Readonly<{
+  session: Session;
+  timeoutMs: number;
+  reached: readonly Reached[];
+  unreached: readonly Readonly<{ member: Member; reason: string }>[];
+  /** An HTTP page of a member; undefined unless it is served. */
+  page(member: Reached, path: string): Promise<string | undefined>;
+}>;
+
+/** Connects for a command that has no arguments. */
+export function connectWithoutArguments(context: CommandContext<FlagTable>): Promise<Session> {
+  if (context.args.length > 0) throw new CommandFailure(ExitCode.BadArguments, "the command takes no arguments");
+  return context.connect();
+}
+
+/** Reaches each member at one of the given endpoints, or else at the client URLs that it advertises. */
+export async function surveyCluster(context: CommandContext<FlagTable>, session: Session): Promise<Survey> {
+  const { timeoutMs, world } = context;
+  const { client } = session;
+  const { members } = await session.call(rpcs.memberList, {}, { timeoutMs });
+  const endpoints = [...new Set([...session.endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)])];
+  client.setEndpoints(endpoints);
+  const probes = await Promise.all(
+    endpoints.map(async (endpoint) => ({
+      endpoint,
+      status: await orFailure(client.call(rpcs.status, {}, { endpoint, timeoutMs })),
+    })),
+  );
+  const reached: Reached[] = [];
+  const unreached: { member: Member; reason: string }[] = [];
+  for (const member of members.toSorted((a, b) => a.name.localeCompare(b.name))) {
+    const found = probes.find(({ status }) => !(status instanceof Error) && status.header?.memberId === member.ID);
+    if (found === undefined || found.status instanceof Error) {
+      unreached.push({ member, reason: reasonOf(probes.find(({ endpoint }) => member.clientURLs.includes(endpoint))) });
+      continue;
+    }
+    const { endpoint, status } = found;
+    const own = await orFailure(client.call(rpcs.migrationStatus, {}, { endpoint, timeoutMs }));
+    if (own instanceof Error && own.code.startsWith("client/")) unreached.push({ member, reason: errorText(own) });
+    else reached.push({ member, endpoint, status, runs: isEtcdResponse(own) ? "etcd" : "quorate" });
+  }
+  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
+  const page = ({ endpoint }: Reached, path: string) => world.fetchMetrics(endpoint, tls, path);
+  return { session, timeoutMs, reached, unreached, page };
+}
+
+/** Whether this is how etcd responds to a request of Quorate's own. */
+export function isEtcdResponse(outcome: unknown): boolean {
+  return outcome instanceof ClientError && outcome.status === StatusCode.Unimplemented;
+}
+
+/** A failed request as a value. Missing or wrong credentials still end the command. */
+export async function orFailure<T>(request: Promise<T>): Promise<T | ClientError> {
+  try {
+    return await request;
+  } catch (error) {
+    if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
+    if (error.code !== "etcd/user-empty" && error.code !== "etcd/permission-denied") return error;
+    const message = `${errorText(error)}: authentication is enabled, and this command needs a user with the root role (--user)`;
+    throw new CommandFailure(ExitCode.Error, message, { cause: error });
+  }
+}
+
+export function nameOf({ member }: { readonly member: Member }): string {
+  return member.name === "" ? member.ID.toString(16) : member.name;
+}
+
+/** The cluster version by the first member that tells it; empty if none does. */
+export async function clusterVersionOf(survey: Survey): Promise<string> {
+  for (const member of survey.reached) {
+    const version = /"etcdcluster":"(\d[^"]*)"/.exec((await survey.page(member, "/version")) ?? "")?.[1];
+    if (version !== undefined) return version;
+  }
+  return "";
+}
+
+function reasonOf(probe: { endpoint: string; status: StatusResponse | ClientError } | undefined): string {
+  if (probe === undefined) return "it has never started";
+  const { endpoint, status } = probe;
+  return `${endpoint}: ${status instanceof Error ? errorText(status) : "another member responds there"}`;
+}

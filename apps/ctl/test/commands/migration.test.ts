@@ -1,0 +1,95 @@
+import {
+  AuthenticateResponse,
+  HashKVResponse,
+  Member,
+  MemberListResponse,
+  RangeResponse,
+  ResponseHeader,
+  StatusResponse,
+} from "@quorate/proto";
+import { expect, test } from "vitest";
+import { type FakeSettings, runFake } from "../fake-world.js";
+
+type Etcd = { version?: string; hash?: number; errors?: string[]; authRevision?: number; answersAs?: number };
+type Cluster = { all?: Etcd; last?: Etcd; v2?: string; token?: string };
+
+const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
+
+/** Three etcd members on ports 1 to 3, of which the command is given the first. */
+function run(words: readonly string[], { all, last, v2, token }: Cluster = {}) {
+  const idAt = (endpoint: string) => BigInt(endpoint.at(-1) ?? 0);
+  const at = (endpoint: string) => ({ version: "3.4.23", ...all, ...(idAt(endpoint) === 3n ? last : {}) });
+  const header = (url: string) =>
+    ResponseHeader.create({ memberId: BigInt(at(url).answersAs ?? idAt(url)), revision: 9n });
+  const members = [1n, 2n, 3n].map((ID) =>
+    Member.create({ ID, name: `m${ID}`, clientURLs: [`http://127.0.0.1:${ID}`] }),
+  );
+  const settings: FakeSettings = {
+    answers: {
+      "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
+      "/etcdserverpb.KV/Range": (_, { url }) => RangeResponse.encode({ header: header(url) }),
+      "/etcdserverpb.Maintenance/HashKV": (_, { url }) =>
+        HashKVResponse.encode({ header: header(url), hash: at(url).hash ?? 1 }),
+      "/etcdserverpb.Maintenance/Status": (_, { url }) =>
+        StatusResponse.encode({
+          header: header(url),
+          version: at(url).version,
+          errors: at(url).errors ?? [],
+          leader: 1n,
+        }),
+      "/etcdserverpb.Auth/Authenticate":
+        token === undefined
+          ? refusal(9, "etcdserver: authentication is not enabled")
+          : () => AuthenticateResponse.encode({ token }),
+      "/quoratepb.Migration/Status": refusal(12, "unknown service"),
+      "/quoratepb.Migration/Finish": refusal(12, "unknown service"),
+    },
+    page: (endpoint, path) =>
+      ({ "/v2/keys/": v2, "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\n` })[path],
+  };
+  return runFake(["--endpoints=http://127.0.0.1:1", "migration", ...words], settings);
+}
+
+test("a healthy 3.4.23 cluster passes, with the behaviours of that release", async () => {
+  const { exitCode, stdout } = await run(["check"]);
+  expect(exitCode).toBe(0);
+  expect(stdout).toMatch(/^ok +hashes +Equal at revision 9 on m1, m2, m3/m);
+  expect(stdout).toMatch(/^warning +v2-keys +Cannot tell/m);
+  expect(stdout).toMatch(/^warning +behaviour .*reversed range.*changed in 3\.4\.25/m);
+  expect(stdout.match(/^\w+ +behaviour/gm)).toHaveLength(13);
+  expect((await run(["check"], { all: { version: "3.7.1" } })).stdout).not.toMatch(/behaviour|warning/);
+});
+
+test.each<[Cluster, RegExp]>([
+  [{ all: { version: "3.3.27" } }, /upgrade all etcd members to 3\.4\.8/],
+  [{ all: { version: "3.5.2" } }, /upgrade all etcd members to 3\.5\.3/],
+  [{ all: { version: "3.8.0" } }, /not supported/],
+  [{ last: { version: "3.4.30" } }, /upgrade all etcd members to 3\.4\.25/],
+  [{ last: { version: "3.5.33" } }, /upgrade or downgrade is in progress/],
+  [{ last: { hash: 2 } }, /Different at revision 9: m1 1, m2 1, m3 2/],
+  [{ last: { authRevision: 2 } }, /auth revisions differ/],
+  [{ last: { errors: ["memberID:3 alarm:NOSPACE "] } }, /NOSPACE is active/],
+  [{ last: { answersAs: 1 } }, /m3 cannot be reached/],
+  [{ v2: '{"node":{"dir":true,"nodes":[{"key":"/a"}]}}' }, /there are v2 keys \(\/a\)/],
+])("%j is unsafe", async (cluster, cause) => {
+  const { exitCode, stdout, stderr } = await run(["check"], cluster);
+  expect(exitCode).toBe(1);
+  expect(stdout + stderr).toMatch(cause);
+});
+
+test.each([
+  ["abc.12", "simple"],
+  ["a.b.c", "jwt"],
+])("the token %s is of type %s", async (token, type) => {
+  const { stdout } = await run(["check", "--user=root:pw", "-w", "json"], { token });
+  expect(JSON.parse(stdout)).toMatchObject({ safe: true, authentication: { enabled: true, token_type: type } });
+});
+
+test("an etcd endpoint gives a status, and a refusal to finish", async () => {
+  const { stdout } = await run(["status", "-w", "json"], { last: { hash: 2 } });
+  expect(JSON.parse(stdout)).toMatchObject({
+    phase: "not-started",
+    members: [{ runs: "etcd", role: "leader" }, { hash: "equal" }, { hash: "different" }],
+  });
+  expect(await run(["finish"])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("run etcd: m1, m2, m3") });
+});

@@ -1,0 +1,11 @@
+export {
+  MigrationFinish,
+  MigrationFinishRequest,
+  MigrationFinishResponse,
+  MigrationMember,
+  MigrationMember_Hash,
+  MigrationMember_Kind,
+  MigrationStatusRequest,
+  MigrationStatusResponse,
+  MigrationStatusResponse_Phase,
+} from "@quorate/proto";

@@ -107,6 +107,7 @@ export const floors = {
     "core",
     "core/read",
     "core/snapshot",
+    "core/migrate",
     "core/apply",
     "core/maintain",
     "core/insight",

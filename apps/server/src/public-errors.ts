@@ -166,6 +166,11 @@ export const publicErrors = {
     status: Code.FailedPrecondition,
     message: "etcdserver: root user does not have root role",
   },
+  "server/migrating": {
+    status: Code.FailedPrecondition,
+    message: "quorate: not supported until the migration from etcd is finished",
+  },
+  "server/migration-not-ready": { status: Code.FailedPrecondition, message: "quorate: cannot finish the migration" },
   "server/session-expired": inner("mutex: session is expired"),
   "server/election-no-leader": inner("election: no leader"),
   "server/election-not-leader": inner("election: not leader"),
@@ -210,5 +215,7 @@ export const publicErrors = {
 
 /** The status and text for a fault. */
 export function publicError(fault: Fault): PublicError {
-  return publicErrors[fault.code];
+  const error = publicErrors[fault.code];
+  const hasReason = fault.code === "server/migrating" || fault.code === "server/migration-not-ready";
+  return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;
 }

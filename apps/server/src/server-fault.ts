@@ -57,5 +57,8 @@ export type ServerFault =
   | { code: "server/downgrade-without-version" }
   | { code: "server/downgrade-in-progress" }
   | { code: "server/unknown-method" }
+  /** A request that is unsafe while etcd may be a member. */
+  | { code: "server/migrating"; reason: string }
+  | { code: "server/migration-not-ready"; reason: string }
   /** A role was to be given a right, and the request does not say which. */
   | { code: "server/permission-not-given" };

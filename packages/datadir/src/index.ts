@@ -12,7 +12,7 @@ export { etcdCopy } from "./etcd-copy.js";
 export { type BucketEntry, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
 export { differencesOf, type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "@quorate/common";
 export { whyFatalToEtcd, whyUnsafeProposal } from "./etcd-log/fatal-entry.js";
-export { readFormerRequest, readV2Write } from "./etcd-log/former-request.js";
+export { readFormerRequest, readV2Request, readV2Write } from "./etcd-log/former-request.js";
 export { type EtcdLog, readEtcdLog } from "./etcd-log/read-etcd-log.js";
 export { entryFromEtcd, entryToEtcd } from "./etcd-log/translate-entry.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";

@@ -12,6 +12,8 @@ export type MigrationRecord = Readonly<{
   etcdReleases: readonly string[];
   /** The member has applied the entry that finishes the migration. */
   isFinished?: boolean | undefined;
+  /** The last entry whose effect depends on the etcd release. The member sends it to no one who joins. */
+  unreplayableIndex?: number | undefined;
   /** Why the member stopped itself. It does not start again on this data. */
   stoppedBecause?: string | undefined;
 }>;

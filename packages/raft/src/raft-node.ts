@@ -1,4 +1,4 @@
-import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assert, assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { drawElectionTimeout, forgetLeader } from "./become.js";
 import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
@@ -90,6 +90,13 @@ export class RaftNode {
 
   get confState(): ConfState {
     return this.#raft.confState;
+  }
+
+  /** Changes `isCommitForetold`, with the same condition on all members. */
+  foretellCommits(isCommitForetold: boolean): void {
+    const { settings } = this.#raft;
+    assert(!isCommitForetold || !settings.mayApplyUnstable, "entries are stored before a foretold commit applies them");
+    this.#raft.settings = { ...settings, isCommitForetold };
   }
 
   /** True when a leader of this member's configuration would serve `member`. */

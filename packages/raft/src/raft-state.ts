@@ -11,7 +11,7 @@ import type { Leader, Role } from "./role.js";
 /** All that a member is. The functions of this package change it in place; nobody else sees it. */
 export type RaftState = {
   readonly id: MemberId;
-  readonly settings: RaftSettings;
+  settings: RaftSettings;
   readonly random: RaftPorts["random"];
   readonly log: RaftLog;
   readonly outbox: Outbox;

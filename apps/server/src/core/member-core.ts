@@ -42,6 +42,7 @@ import { ChangeMembers } from "./members/change-members.js";
 import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
 import { LeaveCluster } from "./members/leave-cluster.js";
+import { Migration, type OpenMigration } from "./members/migration.js";
 import { PromoteLearner } from "./members/promote-learner.js";
 import { PublishMember } from "./members/publish-member.js";
 import { Milestones } from "./milestones.js";
@@ -79,6 +80,8 @@ export type CoreParts = Readonly<{
   /** The last snapshot that the log has a record of; 0 when there is none. */
   markedIndex: LogIndex;
   origin: OriginRecord;
+  /** Present for a member that is migrating from etcd. */
+  openMigration?: OpenMigration | undefined;
 }>;
 
 /**
@@ -117,6 +120,8 @@ export class MemberCore implements CoreLink {
   readonly #autoCompaction: AutoCompaction;
   /** Compares the data of this member with that of the others. */
   readonly corruptionCheck: CorruptionCheck;
+  /** Keeps the log safe for etcd members. */
+  readonly migration: Migration;
   /** Remembers requests that are worth a look. */
   readonly traces: RequestTraces;
   readonly #others: OtherMembers;
@@ -202,6 +207,13 @@ export class MemberCore implements CoreLink {
 
     const downgrade = new Downgrade(
       { state, ids, requests, gate, headers, leadership, proposals, clusterVersion },
+      options,
+      ports,
+    );
+    const { openMigration: open } = given;
+    const { published } = publishMember;
+    const migration = new Migration(
+      { state, raft, log, ids, requests, headers, gate, leadership, proposals, questions, others, published, open },
       options,
       ports,
     );
@@ -298,6 +310,7 @@ export class MemberCore implements CoreLink {
         peers,
         changeMembers,
         leaveCluster,
+        migration,
         milestones,
       },
       options,
@@ -359,6 +372,7 @@ export class MemberCore implements CoreLink {
     this.#downgrade = downgrade;
     this.#autoCompaction = autoCompaction;
     this.corruptionCheck = corruptionCheck;
+    this.migration = migration;
     this.traces = requestTraces;
     this.#others = others;
     this.#conditions = conditions;
@@ -394,6 +408,7 @@ export class MemberCore implements CoreLink {
       downgrade,
       autoCompaction,
       corruptionCheck,
+      migration,
       origins,
       requestTraces,
       leaveSlowDisk,
@@ -448,6 +463,7 @@ export class MemberCore implements CoreLink {
     this.#keepNotes.start();
     this.#witness.start();
     this.corruptionCheck.start();
+    this.migration.start();
   }
 
   /**
@@ -456,7 +472,8 @@ export class MemberCore implements CoreLink {
    */
   send(given: ToCore): void {
     if (this.#isStopped) return;
-    const message = this.#admission.admit(given);
+    const admitted = this.#admission.admit(given);
+    const message = admitted && this.migration.admit(admitted);
     if (message === undefined) return;
     switch (message.kind) {
       case "propose":
@@ -492,6 +509,9 @@ export class MemberCore implements CoreLink {
       case "changes":
       case "diagnose":
         return this.#insight.take(message);
+      case "migration-status":
+      case "migration-finish":
+        return this.migration.take(message);
       case "downgrade":
         return this.#downgrade.request(message);
       case "member-change":

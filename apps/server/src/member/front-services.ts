@@ -12,6 +12,7 @@ import { registerInsight } from "../front/insight-service.js";
 import { registerKv } from "../front/kv-service.js";
 import { registerLease } from "../front/lease-service.js";
 import { registerMaintenance } from "../front/maintenance-service.js";
+import { registerMigration } from "../front/migration-service.js";
 import { registerWatch } from "../front/watch-service.js";
 
 /** All services that clients call, answered by way of one front. */
@@ -38,6 +39,7 @@ export class FrontServices {
     registerElection(services, waiting);
     this.#health.register(services);
     registerInsight(services, front);
+    registerMigration(services, front);
     registerAbsent(services);
   }
 

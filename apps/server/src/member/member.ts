@@ -1,6 +1,5 @@
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, MemberId } from "@quorate/common";
-import { type MigrationRecord, readMigration, writeMigration } from "@quorate/datadir";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
@@ -20,6 +19,7 @@ import { Front } from "../front/front.js";
 import type { Readiness } from "../front/health-service.js";
 import { FrontRouter } from "./front-router.js";
 import { FrontServices } from "./front-services.js";
+import { importMigration, loadMigration } from "./load-migration.js";
 import { canServeLocally } from "./local-service.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { noteDamage } from "./damaged-database.js";
@@ -75,7 +75,9 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     given.fatal(error);
   };
   const ports = { ...given, fatal };
+  loadMigration(settings.databasePath); // a member that has stopped itself opens no file
   const { recovered, state } = await recoverState(settings, ports);
+  const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
   const { member, cluster } = recovered.identity;
   const startMs = ports.clock.wallMs();
   const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
@@ -86,7 +88,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const hasRoom = (): boolean =>
     (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
   const core = new MemberCore(
-    { ...recovered, state, hub, ids },
+    { ...recovered, state, hub, ids, openMigration },
     settings,
     { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),
@@ -152,8 +154,6 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   auth.restore(loadAuth(mvcc));
   const membership = new Membership(identity.cluster, mvcc, settings.knownMembers);
   membership.expel(recovered.expelled);
-  const record = readMigration(settings.databasePath);
-  const save = (next: MigrationRecord): void => writeMigration(settings.databasePath, next);
   return {
     ...identity,
     mvcc,
@@ -161,7 +161,7 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     auth,
     alarms: new AlarmTable(mvcc),
     membership,
-    compatibility: new Compatibility(membership, mvcc, record && { record, save }),
+    compatibility: new Compatibility(membership, mvcc, loadMigration(settings.databasePath)),
     headers: new HeaderWriter(identity.cluster, identity.member),
     authSpans: authTracer && new AuthSpans(authTracer),
     leaseSpans,

@@ -3,6 +3,7 @@ import { CodedError, type TlsFileFault } from "@quorate/common";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
 import type { WalFault } from "@quorate/wal";
+import type { MigrationFault } from "../core/state/migration-stop.js";
 import {
   type AdvisedMember,
   emptyDirectories,
@@ -16,7 +17,7 @@ import type { RecoverFault } from "../member/recover-error.js";
 import { type Directories, directoriesOf, hasLog } from "./data-directory.js";
 
 /** Every coded fault that can end a start or a running member. */
-export type FatalFault = WalFault | MvccFault | RecoverFault | RaftFault | TlsFileFault;
+export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileFault;
 
 /** The fields of the last log line: the error's own message followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;
@@ -78,6 +79,10 @@ const sameBackup = "Check that --data-dir and --wal-dir belong to the same membe
 
 /** A fault that is added to one of the unions does not compile until it has an entry here. */
 const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
+  "migration/stopped": (_, { config }) => ({
+    cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,
+    advice: `Run "quoratectl migration check" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster first.`,
+  }),
   "recover/log-behind-database": ({ applied, lastKept }, place) => {
     if (lastKept === 0) return missingLog(place);
     const { log, database, config } = place;

@@ -24,9 +24,9 @@ const anonymous: Identified = { identity: undefined };
  * signed into it here: rights may have changed on the way.
  */
 export class Access {
-  readonly #state: Pick<MemberState, "auth" | "lessor" | "authSpans">;
+  readonly #state: Pick<MemberState, "auth" | "lessor" | "authSpans" | "compatibility">;
 
-  constructor(state: Pick<MemberState, "auth" | "lessor" | "authSpans">) {
+  constructor(state: Pick<MemberState, "auth" | "lessor" | "authSpans" | "compatibility">) {
     this.#state = state;
   }
 
@@ -59,9 +59,10 @@ export class Access {
    * when it can say so now.
    */
   entryToAwait(caller: Caller, applied: LogIndex): LogIndex | undefined {
-    const { auth } = this.#state;
+    const { auth, compatibility } = this.#state;
     if (caller.token === undefined || auth.identify(caller.token) !== undefined) return undefined;
-    const index = auth.entryOfToken(caller.token);
+    const named = auth.entryOfToken(caller.token);
+    const index = named === undefined ? undefined : ((named + compatibility.tokenIndexOffset) as LogIndex);
     return index !== undefined && index > applied ? index : undefined;
   }
 
@@ -136,6 +137,8 @@ export class Access {
       case "trace":
       case "changes":
       case "diagnose":
+      case "migration-status":
+      case "migration-finish":
       case "member-change":
       case "set-password":
         return faultOf(auth.authorizeAdmin(identity));

@@ -9,12 +9,13 @@ import type { ChangeWitness } from "../insight/change-witness.js";
 import type { FirstElection } from "../lead/first-election.js";
 import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
+import type { Migration } from "../members/migration.js";
 import type { Peers } from "../peers/peers.js";
 import type { Logins } from "../propose/logins.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
 import { databaseBytesOf, putOverheadBytes } from "../state/quota.js";
-import type { MemberState } from "../state/replicated-state.js";
+import { type MemberState, refuse } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { Stages } from "../tracing/stages.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
@@ -53,6 +54,7 @@ type ApplierParts = Readonly<{
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
+  migration: Pick<Migration, "examine">;
   milestones: {
     /** All entries up to this one are applied. Called once for a run of entries. */
     applied(entry: Entry): void;
@@ -65,7 +67,7 @@ type ApplierParts = Readonly<{
  */
 export class Applier {
   readonly #parts: ApplierParts;
-  readonly #options: Pick<CoreOptions, "store" | "limits">;
+  readonly #options: Pick<CoreOptions, "store" | "limits" | "bootstrap">;
   readonly #alarmLog: AlarmLog;
   readonly #ports: CorePorts;
   readonly #queue: ApplyQueue;
@@ -74,7 +76,7 @@ export class Applier {
   /** The serial of the last entry of this member's own in the run that is being applied. */
   #lastOwn: number | undefined;
 
-  constructor(parts: ApplierParts, options: Pick<CoreOptions, "store" | "limits">, ports: CorePorts) {
+  constructor(parts: ApplierParts, options: Pick<CoreOptions, "store" | "limits" | "bootstrap">, ports: CorePorts) {
     this.#parts = parts;
     this.#options = options;
     this.#ports = ports;
@@ -118,10 +120,11 @@ export class Applier {
 
   #apply(entry: Entry): void {
     const applied = { index: entry.index, term: entry.term };
+    const refusal = this.#parts.migration.examine(entry);
     this.#parts.progress.applied = applied;
     if (entry.kind !== "normal") this.#applyConfChange(entry);
     else if (entry.data.length === 0) this.#parts.state.mvcc.markApplied(applied);
-    else this.#applyRequest(entry);
+    else this.#applyRequest(entry, refusal);
   }
 
   #applyConfChange(entry: Entry): void {
@@ -131,14 +134,14 @@ export class Applier {
     const isAwaited = id !== undefined && ids.mayBeAwaited(id);
     const nowMs = this.#ports.clock.monotonicMs();
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
-    const outcome = applyConfChange(state, raft, change, context);
+    const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax);
     firstElection.membersChanged();
     peers.membersChanged();
     changeMembers.applied(change, outcome, isAwaited ? id.serial : undefined);
     leaveCluster.membersChanged();
   }
 
-  #applyRequest(entry: Entry): void {
+  #applyRequest(entry: Entry, refusal: Fault | undefined): void {
     const { state, watches, ids, spans, stages, notes, witness, spaceAlarm } = this.#parts;
     const { index, term } = entry;
     const { observe, clock } = this.#ports;
@@ -152,7 +155,7 @@ export class Applier {
     const trace = span?.context;
     const context = { index, term, nowMs, isAwaited, identity, isReplay, trace };
     const revisionBefore = state.mvcc.revision;
-    const outcome = applyRequest(state, entry.data, view, context);
+    const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : refuse(refusal);
     const tookMs = clock.monotonicMs() - nowMs;
     observe.applied(view.field, tookMs / 1000, outcome.kind === "done");
     stages.applied(index, nowMs, tookMs);

@@ -90,13 +90,13 @@ function carryOut(state: MemberState, data: Uint8Array, view: EntryView, context
     case EntryField.userAdd: {
       const request = AuthUserAddRequest.decode(data, start, end);
       const hasNoPassword = request.options?.noPassword === true;
-      return { records: auth.addUser(request.name, hasNoPassword ? undefined : hashOf(request, context)) };
+      return { records: auth.addUser(request.name, hasNoPassword ? undefined : hashOf(state, request, context)) };
     }
     case EntryField.userDelete:
       return { records: auth.deleteUser(AuthUserDeleteRequest.decode(data, start, end).name) };
     case EntryField.userChangePassword: {
       const request = AuthUserChangePasswordRequest.decode(data, start, end);
-      return { records: auth.changePassword(request.name, hashOf(request, context)) };
+      return { records: auth.changePassword(request.name, hashOf(state, request, context)) };
     }
     case EntryField.userGrantRole: {
       const { user, role } = AuthUserGrantRoleRequest.decode(data, start, end);
@@ -154,16 +154,19 @@ function logIn(
   view: EntryView,
   context: ApplyContext,
 ): Given {
-  const { auth } = state;
+  const { auth, compatibility } = state;
   if (context.isReplay || !(context.isAwaited || auth.sharesTokens)) return {};
-  const issue = () =>
+  const issue = (offset: number = compatibility.tokenIndexOffset) =>
     auth.login({
       user: request.name,
-      revision: view.authRevision as AuthRevision,
+      // etcd's entry names no revision: the member that was asked compares revisions afterwards.
+      revision: (view.authRevision as AuthRevision) || auth.revision,
       nonce: request.simpleToken,
-      index: context.index as LogIndex,
+      index: (context.index - offset) as LogIndex,
     });
-  const token = (context.trace && state.authSpans?.issue(context.trace, issue)) ?? issue();
+  // etcd releases differ in the number that ends a simple token, so both are valid here.
+  if (compatibility.isMigrating && auth.sharesTokens) issue(1 - compatibility.tokenIndexOffset);
+  const token = (context.trace && state.authSpans?.issue(context.trace, () => issue())) ?? issue();
   return { body: AuthenticateResponse.encode({ token }) };
 }
 
@@ -190,10 +193,13 @@ function tellRole(state: MemberState, name: string, context: ApplyContext): Give
  * taken over: it is hashed here, with a salt that is the same on every member.
  */
 function hashOf(
+  { membership }: MemberState,
   { name, password, hashedPassword }: { name: string; password: string; hashedPassword: string },
   { index, term }: ApplyContext,
 ): string {
-  if (hashedPassword !== "" || password === "") return Buffer.from(hashedPassword, "base64").toString();
+  // Only 3.4 makes the empty password a usable one.
+  const isPlain = password !== "" || membership.clusterVersion === "3.4.0";
+  if (hashedPassword !== "" || !isPlain) return Buffer.from(hashedPassword, "base64").toString();
   const salt = createHash("sha256").update(`${index} ${term} ${name}`).digest().subarray(0, 16);
   return hashAtOnce(password, salt);
 }

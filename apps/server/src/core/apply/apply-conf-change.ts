@@ -11,15 +11,17 @@ import { MessageBuilder } from "../wire/message-builder.js";
  * Applies a change of the members: to the consensus core, to the table of members, and to the
  * configuration that a restart reads. A change that does not fit the members as they are has no
  * effect, on every member alike, and its caller learns why.
+ * @param learnersMax this member's own limit, by which etcd judges the entries that it has written.
  */
 export function applyConfChange(
   state: MemberState,
   raft: RaftNode,
   change: ConfChange,
   context: ApplyContext,
+  learnersMax = 1,
 ): Outcome {
   const { membership, mvcc } = state;
-  const changes = decodeMemberChanges(change);
+  const changes = decodeMemberChanges(change, state.compatibility.etcdLearnersMax(learnersMax));
   for (const one of changes) {
     const fault = findMemberFault(membership, one);
     if (fault === undefined) continue;

@@ -7,9 +7,11 @@ import {
   MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
   CompactionRequest,
   DeleteRangeRequest,
+  LeaseCheckpointRequest,
   LeaseGrantRequest,
   LeaseRevokeRequest,
   LeaseWork,
+  MigrationFinish,
   PutRequest,
   TxnRequest,
 } from "@quorate/proto";
@@ -20,6 +22,7 @@ import { type ApplyContext, type MemberState, type Outcome, refuse } from "../st
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
 import { applyAlarm, applyClusterVersion, applyDowngrade, applyMemberAttributes } from "./apply-cluster.js";
+import { applyLeaseCheckpoint, applyMigrationFinish, applyNothing, applyV2Request } from "./apply-etcd-entries.js";
 import { applyCompaction, applyDeleteRange, applyPut, applyTxn } from "./apply-kv.js";
 import { applyLeaseGrant, applyLeaseRevoke, applyLeaseWork } from "./apply-lease.js";
 
@@ -84,6 +87,15 @@ export function applyRequest(state: MemberState, data: Uint8Array, view: EntryVi
       return applyClusterVersion(state, ClusterVersionSetRequest.decode(data, start, end), context);
     case EntryField.downgradeInfoSet:
       return applyDowngrade(state, DowngradeInfoSetRequest.decode(data, start, end), context);
+    case EntryField.leaseCheckpoint:
+      return applyLeaseCheckpoint(state, LeaseCheckpointRequest.decode(data, start, end), context);
+    case EntryField.v2:
+      return applyV2Request(state, data, context);
+    case EntryField.range:
+    case EntryField.downgradeVersionTest:
+      return applyNothing(state, context);
+    case EntryField.migrationFinish:
+      return applyMigrationFinish(state, MigrationFinish.decode(data, start, end), context);
     default:
       if (isAuthField(view.field)) return applyAuth(state, data, view, context);
       throw new AssertionError(

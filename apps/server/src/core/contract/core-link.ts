@@ -99,6 +99,9 @@ export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: 
     | { kind: "changes"; request: ChangesRequest }
     /** What is wrong in the cluster. */
     | { kind: "diagnose" }
+    /** The state of a migration from etcd, and its end. */
+    | { kind: "migration-status"; comparesHashes: boolean }
+    | { kind: "migration-finish" }
     /**
      * Changes the members; answered when the change is applied here, with the encoded answer, or
      * refused. Waits as long as its caller does.

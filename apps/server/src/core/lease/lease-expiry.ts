@@ -10,6 +10,7 @@ import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { EntryField } from "../wire/entry-codec.js";
 import { MessageBuilder } from "../wire/message-builder.js";
+import { singleLeaseEntries } from "./single-lease-entries.js";
 
 const lookMs = 500;
 
@@ -120,7 +121,7 @@ export class LeaseExpiry {
    * gives no lease its whole time again.
    */
   checkpointAll(): void {
-    if (!this.#isLeading) return;
+    if (!this.#isLeading || !this.#state.compatibility.mayBatchLeaseWork) return;
     for (const checkpoints of this.#state.lessor.checkpointAll(this.#clock.monotonicMs()))
       this.#propose([], checkpoints);
   }
@@ -219,7 +220,8 @@ export class LeaseExpiry {
     const { expired, checkpoints } = this.#state.lessor.tick(this.#clock.monotonicMs());
     let span: Span | undefined;
     if (expired.length > 0) {
-      span = this.#spans.start("core.lease-expiry", { "lease.count": expired.length });
+      if (this.#state.compatibility.mayBatchLeaseWork)
+        span = this.#spans.start("core.lease-expiry", { "lease.count": expired.length });
       this.#logger.debug("leases expired", { "lease.count": expired.length });
       this.#observe.leasesExpired(expired.length);
     }
@@ -227,6 +229,7 @@ export class LeaseExpiry {
   }
 
   #propose(expired: readonly LeaseId[], checkpoints: readonly LeaseCheckpoint[], span?: Span): void {
+    if (!this.#state.compatibility.mayBatchLeaseWork) return this.#proposeSingly(expired, checkpoints);
     const work = {
       expired: [...expired],
       checkpoints: checkpoints.map(({ id, remainingTtlSeconds }) => ({
@@ -237,5 +240,12 @@ export class LeaseExpiry {
       seenIndex: BigInt(this.#progress.applied.index),
     };
     this.#proposals.proposeOwn(EntryField.leaseWork, LeaseWork.encode(work), span);
+  }
+
+  /** Writes no remaining times, since an etcd leader may never clear them. It clears those of etcd. */
+  #proposeSingly(expired: readonly LeaseId[], checkpoints: readonly LeaseCheckpoint[]): void {
+    const cleared = checkpoints.filter(({ remainingTtlSeconds }) => remainingTtlSeconds === 0);
+    for (const { id } of checkpoints) this.#state.lessor.settleCheckpoints(id);
+    this.#proposals.appendAsLeader(this.#raft, (ids) => singleLeaseEntries({ expired, cleared }, ids));
   }
 }

@@ -99,7 +99,8 @@ export class CorruptionCheck {
     if (intervalMs === 0 || this.#isStopped) return;
     const timer = this.#clock.after(intervalMs, () => {
       this.#timers.delete(timer);
-      const done = this.#parts.leadership.isLeader ? run() : Promise.resolve();
+      const { leadership, state } = this.#parts;
+      const done = leadership.isLeader && state.compatibility.mayRaiseCorruptAlarm ? run() : Promise.resolve();
       done.then(() => this.#every(intervalMs, run));
     });
     this.#timers.add(timer);

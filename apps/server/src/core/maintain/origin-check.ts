@@ -66,7 +66,8 @@ export class OriginCheck implements OriginJudge {
     this.#parts = parts;
     this.#name = options.name;
     this.#ports = ports;
-    this.#origin = parts.origin.found;
+    // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
+    this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
   }
 
   claim(): string {

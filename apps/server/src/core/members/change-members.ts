@@ -95,7 +95,13 @@ export class ChangeMembers implements RequestOwner {
     if (request.kind === "update") return { kind: "update", record: { ...blank, id: request.id } };
     const seconds = Math.floor(this.#ports.clock.wallMs() / 1000);
     const record: MemberRecord = { ...blank, id: memberIdOf(peerURLs, String(seconds)), isLearner: request.isLearner };
-    return { kind: "add", record, learnersMax: this.#options.learnersMax };
+    const { compatibility } = this.#state;
+    const { learnersMax } = this.#options;
+    return {
+      kind: "add",
+      record,
+      learnersMax: compatibility.isMigrating ? compatibility.etcdLearnersMax(learnersMax) : learnersMax,
+    };
   }
 
   #health(): Parameters<typeof findObstacle>[1] {

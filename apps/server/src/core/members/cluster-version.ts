@@ -50,6 +50,10 @@ export class ClusterVersion {
     this.#network = ports.network;
     this.#told = parts.state.membership.clusterVersion;
     parts.questions.register(PeerQuestion.serverVersion, () => Promise.resolve(Buffer.from(this.#own)));
+    parts.state.compatibility.onFinish(() => {
+      this.#timer?.cancel();
+      this.#timer = this.#clock.after(0, () => this.look());
+    });
   }
 
   /** Asks the members, now and every few seconds, as long as this member leads. */
@@ -58,6 +62,7 @@ export class ClusterVersion {
     if (this.#isStopped) return;
     this.#timer = this.#clock.after(lookEveryMs, () => this.look());
     if (!this.#parts.leadership.isLeader || this.#isAsking) return;
+    if (!this.#parts.state.compatibility.mayChangeClusterVersion) return;
     if (this.#others().length === 0) return this.#decide([this.#own]);
     this.#isAsking = true;
     this.askAll().then((versions) => {

@@ -20,7 +20,7 @@ import type { ClusterVersion } from "./cluster-version.js";
 type DowngradeQuestion = Extract<ToCore, { kind: "downgrade" }>;
 
 type DowngradeParts = Readonly<{
-  state: Pick<MemberState, "membership">;
+  state: Pick<MemberState, "membership" | "compatibility">;
   ids: RequestIds;
   requests: Requests;
   gate: ReadGate;
@@ -110,6 +110,8 @@ export class Downgrade implements RequestOwner {
 
   #findFault(target: string): Fault | undefined {
     const { clusterVersion, downgrade } = this.#parts.state.membership;
+    if (!this.#parts.state.compatibility.mayChangeClusterVersion)
+      return { code: "server/migrating", reason: "a downgrade" };
     if (clusterVersion === undefined) return { code: "server/downgrade-without-version" };
     if (target !== versionBefore(clusterVersion)) return { code: "server/downgrade-target" };
     return downgrade === undefined ? undefined : { code: "server/downgrade-in-progress" };

@@ -5,6 +5,7 @@ import type { Leadership } from "../lead/leadership.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { EntryField } from "../wire/entry-codec.js";
+import { encodeV2Attributes } from "../wire/etcd-entries.js";
 
 const retryMs = 1000;
 
@@ -79,8 +80,13 @@ export class PublishMember {
     const isMember = this.#state.membership.get(this.#state.member) !== undefined;
     if (this.#leadership.leader !== undefined && isMember && !this.#isPublished()) {
       const { name, clientURLs } = this.#options;
-      const request = { memberID: this.#state.member, memberAttributes: { name, clientUrls: [...clientURLs] } };
-      this.#proposals.proposeOwn(EntryField.clusterMemberAttrSet, ClusterMemberAttrSetRequest.encode(request));
+      const { member, compatibility } = this.#state;
+      if (compatibility.attributesForm === "v2") {
+        this.#proposals.proposeEncoded((id) => encodeV2Attributes(member, { name, clientURLs }, id));
+      } else if (compatibility.attributesForm === "v3") {
+        const request = { memberID: member, memberAttributes: { name, clientUrls: [...clientURLs] } };
+        this.#proposals.proposeOwn(EntryField.clusterMemberAttrSet, ClusterMemberAttrSetRequest.encode(request));
+      }
     }
     this.#retry = this.#clock.after(retryMs, () => this.#publish());
     this.applied();

@@ -26,7 +26,7 @@ type Login = LoginRequest & {
 };
 
 type LoginParts = Readonly<{
-  state: Pick<MemberState, "auth" | "authSpans">;
+  state: Pick<MemberState, "auth" | "authSpans" | "compatibility">;
   ids: RequestIds;
   gate: ReadGate;
   requests: Requests;
@@ -41,7 +41,8 @@ const loginsMax = 10_000;
 
 /**
  * Everything that is done with passwords. They are hashed and compared beside this thread, and
- * never leave this member: the log gets a hash, or the fact that a password was right.
+ * never leave this member: the log gets a hash, or the fact that a password was right. Only during
+ * a migration from etcd 3.4, which reads no hash, does the log get new passwords too.
  *
  * A crowd that logs in at once waits in line, each for as long as its client wants to. The request
  * timeout counts only while a request waits for the cluster.
@@ -201,15 +202,16 @@ export class Logins implements RequestOwner {
 
   #encodeChange(serial: number, change: PasswordChange, hash: string): Uint8Array {
     const hashedPassword = Buffer.from(hash).toString("base64");
+    const password = this.#parts.state.compatibility.needsPlainPasswords ? (change.password ?? "") : "";
     const id = { proposer: this.#parts.ids.proposer, serial };
     if (change.kind === "change-password") {
-      const request = AuthUserChangePasswordRequest.encode({ name: change.user, hashedPassword });
+      const request = AuthUserChangePasswordRequest.encode({ name: change.user, password, hashedPassword });
       return encodeEntry(EntryField.userChangePassword, request, id);
     }
     const options = { noPassword: change.password === undefined };
     return encodeEntry(
       EntryField.userAdd,
-      AuthUserAddRequest.encode({ name: change.user, options, hashedPassword }),
+      AuthUserAddRequest.encode({ name: change.user, password, options, hashedPassword }),
       id,
     );
   }

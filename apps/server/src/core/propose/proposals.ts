@@ -1,5 +1,5 @@
 import type { Clock, Span, SpanContext, Timer } from "@quorate/common";
-import type { ConfChange, RaftFault } from "@quorate/raft";
+import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
@@ -7,7 +7,7 @@ import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
-import { encodeEntry } from "../wire/entry-codec.js";
+import { encodeEntry, type RequestId } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
 import { ReturningWriters } from "./returning-writers.js";
@@ -85,6 +85,22 @@ export class Proposals {
     const id = ids.nextId();
     if (root !== undefined) spans.proposedAlone(id.serial, root);
     inbox.push({ kind: "propose", data: encodeEntry(field, body, id), proposalId: id.serial });
+  }
+
+  /** Like `proposeOwn`, for an entry that is not an `InternalRaftRequest`. */
+  proposeEncoded(encode: (id: RequestId) => Uint8Array): void {
+    const id = this.#parts.ids.nextId();
+    this.#parts.inbox.push({ kind: "propose", data: encode(id), proposalId: id.serial });
+  }
+
+  /**
+   * Appends entries at once if this member leads, and drops them otherwise. They are never held or
+   * forwarded, so they cannot take effect under another leader's term.
+   */
+  appendAsLeader(raft: Pick<RaftNode, "isLeader" | "step">, encode: (ids: RequestIds) => readonly Uint8Array[]): void {
+    if (!raft.isLeader) return;
+    raft.step({ kind: "propose-batch", proposals: encode(this.#parts.ids).map((data) => ({ data })) });
+    this.#parts.inbox.pushAll([], "read");
   }
 
   /**

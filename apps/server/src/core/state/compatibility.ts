@@ -154,6 +154,15 @@ export class Compatibility {
     if (store.bucket(bucket).has(finishedKey)) this.#finished();
   }
 
+  /** The last entry that another member might apply differently if it replayed the log; 0 for none. */
+  get unreplayableIndex(): number {
+    return this.#record?.unreplayableIndex ?? 0;
+  }
+
+  noteUnreplayable(index: number): void {
+    if (index > this.unreplayableIndex) this.#update({ unreplayableIndex: index });
+  }
+
   /** Keeps this member from starting again on its data. */
   noteStop(stoppedBecause: string): void {
     this.#update({ stoppedBecause });

@@ -52,11 +52,13 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
 /**
  * Reads what the log carries. A joint change, which no member of this version proposes, gives one
  * for each part.
+ * @param etcdLearnersMax the limit for an entry that etcd has written, which names none.
  */
-export function decodeMemberChanges(change: ConfChange): readonly MemberChange[] {
+export function decodeMemberChanges(change: ConfChange, etcdLearnersMax = 1): readonly MemberChange[] {
   const parts = change.version === 1 ? [change.change] : change.changes;
   const json = Buffer.from(change.context).toString();
-  const read = json === "" ? {} : (JSON.parse(json) as { isPromote?: boolean; learnersMax?: number });
+  const read = json === "" ? {} : (JSON.parse(json) as { isPromote?: boolean; learnersMax?: number; etcd?: string });
+  const learnersMax = read.learnersMax ?? (read.etcd === undefined ? unbounded : etcdLearnersMax);
   return parts.flatMap(({ kind, member }): readonly MemberChange[] => {
     if (kind === "remove") return [{ kind: "remove", id: member }];
     if (read.isPromote === true) return [{ kind: "promote", id: member }];
@@ -64,7 +66,7 @@ export function decodeMemberChanges(change: ConfChange): readonly MemberChange[]
     const record = { ...memberFromJson(json), id: member };
     if (kind === "update") return [{ kind: "update", record }];
     const isLearner = kind === "add-learner";
-    return [{ kind: "add", record: { ...record, isLearner }, learnersMax: read.learnersMax ?? unbounded }];
+    return [{ kind: "add", record: { ...record, isLearner }, learnersMax }];
   });
 }
 

@@ -1,11 +1,15 @@
 import type { AuthRevision, Identity } from "@quorate/auth";
 import { assert, ByteSlab, varintLength, writeVarint } from "@quorate/common";
+import { readV2Request } from "@quorate/datadir";
 
 /**
  * Numbers of the members of `etcdserverpb.InternalRaftRequest` that this server writes, by what
- * they ask for. `leaseWork` is our own: what a leader's clock asks of many leases, in one entry.
+ * they ask for, or reads in a log of etcd's. `leaseWork` is our own: what a leader's clock asks of
+ * many leases, in one entry. So is `migrationFinish`.
  */
 export const EntryField = {
+  v2: 2,
+  range: 3,
   put: 4,
   deleteRange: 5,
   txn: 6,
@@ -13,6 +17,7 @@ export const EntryField = {
   leaseGrant: 8,
   leaseRevoke: 9,
   alarm: 10,
+  leaseCheckpoint: 11,
   authEnable: 1000,
   authDisable: 1011,
   authenticate: 1012,
@@ -33,7 +38,9 @@ export const EntryField = {
   clusterVersionSet: 1300,
   clusterMemberAttrSet: 1301,
   downgradeInfoSet: 1302,
+  downgradeVersionTest: 9900,
   leaseWork: 20000,
+  migrationFinish: 20001,
 } as const;
 
 const headerField = 100;
@@ -114,9 +121,15 @@ export function viewEntry(data: Uint8Array): EntryView {
     authRevision: 0,
   };
   let at = 0;
+  let hasNumbers = false;
   while (at < data.length) {
     const tag = readVarint(data, at);
     at += varintLength(tag);
+    if (tag % 8 === 0) {
+      hasNumbers = true;
+      while ((data[at++] ?? 0) >= 128);
+      continue;
+    }
     assert(tag % 8 === 2, "an entry holds messages only");
     const length = readVarint(data, at);
     at += varintLength(length);
@@ -129,6 +142,10 @@ export function viewEntry(data: Uint8Array): EntryView {
       view.end = at + length;
     }
     at += length;
+  }
+  // etcd writes a v2 request bare: with its id as a number in front, and without a header.
+  if (hasNumbers && view.serial === 0 && readV2Request(data) !== undefined) {
+    return { ...view, field: EntryField.v2, start: 0, end: data.length };
   }
   return view;
 }

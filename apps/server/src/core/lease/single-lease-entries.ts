@@ -1,0 +1,24 @@
+import { rootName } from "@quorate/auth";
+import type { LeaseId } from "@quorate/common";
+import type { LeaseCheckpoint } from "@quorate/lease";
+import { LeaseCheckpointRequest, LeaseRevokeRequest } from "@quorate/proto";
+import { EntryField, encodeEntry, signEntry } from "../wire/entry-codec.js";
+import { timelessRevision } from "../wire/etcd-entries.js";
+import type { RequestIds } from "../wire/request-ids.js";
+
+/** Signed even while authentication is off: it may be enabled before the entry is applied. */
+const root = { user: rootName, revision: timelessRevision };
+
+/** A leader's lease work in entries that etcd knows: one revocation for each lease. */
+export function singleLeaseEntries(
+  { expired, cleared }: Readonly<{ expired: readonly LeaseId[]; cleared: readonly LeaseCheckpoint[] }>,
+  ids: Pick<RequestIds, "nextId">,
+): Uint8Array[] {
+  const entries = expired.map((ID) =>
+    signEntry(encodeEntry(EntryField.leaseRevoke, LeaseRevokeRequest.encode({ ID }), ids.nextId()), root),
+  );
+  if (cleared.length === 0) return entries;
+  const checkpoints = cleared.map(({ id }) => ({ ID: id, remainingTTL: 0n }));
+  const request = LeaseCheckpointRequest.encode({ checkpoints });
+  return [...entries, encodeEntry(EntryField.leaseCheckpoint, request, ids.nextId())];
+}

@@ -1,0 +1,185 @@
+import type { MemberId, Revision, Timer } from "@quorate/common";
+import {
+  AuthStatusResponse,
+  MigrationFinishResponse,
+  MigrationStatusResponse,
+  MigrationStatusResponse_Phase as Phase,
+} from "@quorate/proto";
+import type { Entry } from "@quorate/raft";
+import type { Fault } from "../../public-errors.js";
+import type { ToCore } from "../contract/core-link.js";
+import type { CoreOptions, CorePorts } from "../contract/core-options.js";
+import type { WaitingRead } from "../lead/read-gate.js";
+import type { MigrationParts, MigrationWork } from "../members/migration.js";
+import { MigrationStop } from "../state/migration-stop.js";
+import { EntryField, fieldOf } from "../wire/entry-codec.js";
+import { encodeMigrationFinish } from "../wire/etcd-entries.js";
+import { DivergenceCheck } from "./divergence-check.js";
+import { EntryWatch } from "./entry-watch.js";
+import { findObstacle, surveyMembers } from "./migration-survey.js";
+import { screenEntry, screenMemberRequest } from "./screen-request.js";
+
+const lookMs = 1000;
+
+/** What a member does only while it is migrating. Other members do not load this folder. */
+export class ActiveMigration implements MigrationWork {
+  readonly #parts: MigrationParts;
+  readonly #options: CoreOptions;
+  readonly #ports: CorePorts;
+  readonly #entries: EntryWatch;
+  readonly #divergence: DivergenceCheck;
+  #timer: Timer | undefined;
+  #isCaughtUp = false;
+  #isStopped = false;
+
+  constructor(parts: MigrationParts, options: CoreOptions, ports: CorePorts) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#ports = ports;
+    const { state, others } = parts;
+    const halt = (reason: string): void => this.#halt(reason);
+    const isEtcd = (member: MemberId): boolean => this.#isEtcd(member);
+    const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
+    this.#entries = new EntryWatch({ state, halt, hasEtcdMember: () => this.#hasEtcdMember() });
+    this.#divergence = new DivergenceCheck({ state, others, isEtcd, caughtUp, halt }, ports);
+  }
+
+  start(): void {
+    this.#look();
+    this.#parts.published.then(() => {
+      this.#isCaughtUp = true;
+      this.#divergence.start();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#divergence.stop();
+  }
+
+  examine(entry: Entry): Fault | undefined {
+    return this.#entries.examine(entry);
+  }
+
+  async vouchesFor(revision: Revision | undefined): Promise<boolean> {
+    const { members } = await this.#divergence.check(revision || undefined);
+    const reference = [...members].filter(([id]) => this.#isEtcd(id));
+    return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
+  }
+
+  admit(message: ToCore): ToCore | undefined {
+    const { state, requests } = this.#parts;
+    switch (message.kind) {
+      case "migration-status":
+        return this.#run(this.#status(message.serial, message.comparesHashes));
+      case "migration-finish":
+        return this.#run(this.#finish(message.serial));
+      case "member-change": {
+        const fault = screenMemberRequest(state, message.request);
+        if (fault === undefined) return message;
+        requests.fail(message.serial, fault);
+        return undefined;
+      }
+      case "propose": {
+        if (fieldOf(message.entry) === EntryField.authStatus) return this.#run(this.#authStatus(message.serial));
+        const screened = screenEntry(state, message.entry, this.#entries);
+        if ("entry" in screened) return { ...message, entry: screened.entry };
+        requests.fail(message.serial, screened.fault);
+        return undefined;
+      }
+      default:
+        return message;
+    }
+  }
+
+  #run(work: Promise<void>): undefined {
+    work.catch(this.#ports.fatal);
+  }
+
+  /** Served as a linearizable read, because its entry ends etcd 3.4. */
+  async #authStatus(serial: number): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    const fault = await this.#catchUp();
+    if (fault !== undefined) return requests.fail(serial, fault);
+    const status = { enabled: state.auth.isEnabled, authRevision: BigInt(state.auth.revision) };
+    requests.reply(serial, [headers.now(), AuthStatusResponse.encode(status)]);
+  }
+
+  async #status(serial: number, comparesHashes: boolean): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    const comparison = comparesHashes ? await this.#divergence.check() : this.#divergence.last;
+    const members = await this.#survey(comparison);
+    const obstacle = findObstacle(members);
+    const status = MigrationStatusResponse.encode({
+      phase: Phase.MIGRATING,
+      clusterVersion: state.membership.clusterVersion ?? "",
+      members,
+      hashRevision: BigInt(comparison.revision),
+      canFinish: obstacle === undefined,
+      nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
+    });
+    requests.reply(serial, [headers.now(), status]);
+  }
+
+  async #finish(serial: number): Promise<void> {
+    const { state, requests, headers, ids, proposals } = this.#parts;
+    const fault = await this.#catchUp();
+    if (fault !== undefined) return requests.fail(serial, fault);
+    const members = await this.#survey(this.#divergence.last);
+    if (state.compatibility.isFinished) {
+      return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+    }
+    const reason = findObstacle(members)?.reason;
+    if (reason !== undefined) return requests.fail(serial, { code: "server/migration-not-ready", reason });
+    const surveyed = members.map(({ ID }) => ID as MemberId);
+    proposals.propose(serial, encodeMigrationFinish(surveyed, { proposer: ids.proposer, serial }), undefined);
+  }
+
+  #survey(comparison: DivergenceCheck["last"]) {
+    const { state, others, leadership } = this.#parts;
+    return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
+  }
+
+  /** Waits until all that is committed now is applied. @returns why that cannot be known. */
+  #catchUp(): Promise<Fault | undefined> {
+    const { gate } = this.#parts;
+    return new Promise((resolve) => {
+      const end = (fault?: Fault): void => {
+        limit.cancel();
+        resolve(fault);
+      };
+      const read: WaitingRead = { serve: () => end(), refuse: end };
+      const limit = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
+        gate.forget(read);
+        resolve({ code: "server/timed-out" });
+      });
+      gate.wait(read);
+    });
+  }
+
+  #look(): void {
+    this.#timer = this.#ports.clock.after(lookMs, () => this.#look());
+    this.#parts.dropUnreplayable();
+    // Not before it has caught up: a later entry may delete the key.
+    const key = this.#isCaughtUp && this.#hasEtcdMember() ? this.#entries.v2Key : undefined;
+    if (key === undefined) return;
+    const name = key.startsWith("/1/") ? `the key ${key.slice(2)}` : "users or roles";
+    this.#halt(`the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`);
+  }
+
+  #hasEtcdMember(): boolean {
+    return this.#parts.state.membership.known().some(({ id }) => this.#isEtcd(id));
+  }
+
+  #isEtcd(member: MemberId): boolean {
+    return this.#parts.state.compatibility.peer(member)?.kind === "etcd";
+  }
+
+  #halt(reason: string): void {
+    if (this.#isStopped) return;
+    this.stop();
+    this.#parts.state.compatibility.noteStop(reason);
+    this.#ports.fatal(new MigrationStop({ code: "migration/stopped", reason }));
+  }
+}

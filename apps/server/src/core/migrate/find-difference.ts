@@ -1,0 +1,161 @@
+import { type Identity, isGrantable } from "@quorate/auth";
+import type { LeaseId } from "@quorate/common";
+import { type EtcdDifference, etcdDifference } from "@quorate/datadir";
+import { keyRangeFromWire } from "@quorate/mvcc";
+import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
+import type { Fault } from "../../public-errors.js";
+import { faultOf, findDeleteRefusal, findLeaseRefusal, findTxnRefusal } from "../access/key-access.js";
+import { planTxn, type TxnPlan } from "../apply/txn-plan.js";
+import { findRevisionFault } from "../apply/txn-validate.js";
+import { txnCost } from "../state/quota.js";
+import type { MemberState } from "../state/replicated-state.js";
+
+/** A request that an older etcd would apply differently, and the error of the side that refuses it. */
+export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
+
+/** What a request is judged by, besides the state. */
+export type Circumstances = Readonly<{
+  /** Whether the older behaviour has to be reckoned with. */
+  isOlder(difference: EtcdDifference): boolean;
+  /** NOSPACE and CORRUPT were both active, and one of them still is. */
+  isAlarmHalfCleared: boolean;
+}>;
+
+type Case = Circumstances & Readonly<{ state: MemberState; identity: Identity | undefined }>;
+
+const noSpace: Fault = { code: "server/no-space" };
+
+/** Finds out whether etcd releases disagree about the effect of a request on the present state. */
+export function findDifference(
+  state: MemberState,
+  request: InternalRaftRequest,
+  circumstances: Circumstances,
+): FoundDifference | undefined {
+  const { username: user = "", authRevision = 0n } = request.header ?? {};
+  const identity = authRevision === 0n ? undefined : ({ user, revision: Number(authRevision) } as Identity);
+  const given = { ...circumstances, state, identity };
+  const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke } = request;
+  if (
+    state.alarms.isActive(AlarmType.CORRUPT) &&
+    (put ?? deleteRange ?? txn ?? compaction ?? leaseGrant ?? leaseRevoke)
+  ) {
+    return afterClearedAlarm(given, { code: "server/corrupt" });
+  }
+  if (txn !== undefined) return ofTxn(given, txn);
+  if ((put ?? leaseGrant) !== undefined) return isFull(state) ? afterClearedAlarm(given, noSpace) : undefined;
+  if (deleteRange !== undefined) return uncheckedWhenFull(given, findDeleteRefusal(state, identity, deleteRange));
+  if (leaseRevoke !== undefined) return ofRevoke(given, leaseRevoke.ID as LeaseId);
+  return ofAuthChange(given, request);
+}
+
+function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
+  const { state, identity } = given;
+  const writes = (): boolean => hasWrite(planTxn(txn, state.mvcc));
+  if (isFull(state) && txnCost(txn) > 0) {
+    const isOnlyNested = txnCost(mapOperations(txn, withoutNested)) === 0;
+    const nested = isOnlyNested ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
+    const difference = nested ?? afterClearedAlarm(given, noSpace);
+    return difference && writes() ? difference : undefined;
+  }
+  const fault = state.auth.isEnabled ? findTxnRefusal(state, identity, txn) : undefined;
+  if (fault !== undefined) {
+    const difference = uncheckedWhenFull(given, fault) ?? ofTxnPermissions(given, txn, fault);
+    return difference && writes() ? difference : undefined;
+  }
+  if (!given.isOlder(etcdDifference.txnRevision)) return undefined;
+  if (revisionFaultOf(state, [...txn.success, ...txn.failure]) === undefined) return undefined;
+  const plan = planTxn(txn, state.mvcc);
+  const taken = hasWrite(plan) ? revisionFaultOf(state, plan.succeeded ? txn.success : txn.failure) : undefined;
+  return found(given, etcdDifference.txnRevision, taken);
+}
+
+/** Leaves out what the older releases do not check, until the transaction is permitted. */
+function ofTxnPermissions(given: Case, txn: TxnRequest, fault: Fault): FoundDifference | undefined {
+  let checked = txn;
+  for (const [difference, strip] of [
+    [etcdDifference.nestedPermission, withoutNested],
+    [etcdDifference.txnPutPermission, withoutPutOptions],
+    [etcdDifference.txnReadPermission, withoutRange],
+  ] as const) {
+    if (!given.isOlder(difference)) continue;
+    checked = mapOperations(checked, strip);
+    if (findTxnRefusal(given.state, given.identity, checked) === undefined) return { difference, fault };
+  }
+  return undefined;
+}
+
+function ofRevoke(given: Case, lease: LeaseId): FoundDifference | undefined {
+  const { state, identity } = given;
+  const fault = findLeaseRefusal(state, identity, lease);
+  if (fault !== undefined) return uncheckedWhenFull(given, fault);
+  const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
+  if (!isOld || (state.lessor.keysOf(lease)?.length ?? 0) === 0) return undefined;
+  if (isFull(state) && given.isOlder(etcdDifference.noSpacePermission)) return undefined;
+  return found(given, etcdDifference.rootRevoke, { code: "auth/old-revision" });
+}
+
+function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifference | undefined {
+  const { auth } = given.state;
+  const { authRoleGrantPermission: grant } = request;
+  const change =
+    grant ??
+    request.authDisable ??
+    request.authUserAdd ??
+    request.authUserDelete ??
+    request.authUserChangePassword ??
+    request.authUserGrantRole ??
+    request.authUserRevokeRole ??
+    request.authRoleAdd ??
+    request.authRoleDelete ??
+    request.authRoleRevokePermission;
+  if (change === undefined) return undefined;
+  const fault = faultOf(auth.authorizeAdmin(given.identity));
+  if (fault !== undefined) return uncheckedWhenFull(given, fault);
+  if (grant?.perm === undefined || auth.role(grant.name) === undefined) return undefined;
+  if (isGrantable(keyRangeFromWire(grant.perm.key, grant.perm.rangeEnd))) return undefined;
+  return found(given, etcdDifference.invalidGrant, { code: "auth/invalid-range" });
+}
+
+/** The first range among these operations that names a compacted or future revision. */
+export function revisionFaultOf({ mvcc }: MemberState, operations: readonly RequestOp[]): Fault | undefined {
+  for (const { request } of operations) {
+    const fault = request?.kind === "requestRange" ? findRevisionFault(mvcc, request.value) : undefined;
+    if (fault !== undefined) return fault;
+  }
+  return undefined;
+}
+
+function uncheckedWhenFull(given: Case, fault: Fault | undefined): FoundDifference | undefined {
+  return isFull(given.state) ? found(given, etcdDifference.noSpacePermission, fault) : undefined;
+}
+
+function afterClearedAlarm(given: Case, fault: Fault): FoundDifference | undefined {
+  return given.isAlarmHalfCleared ? found(given, etcdDifference.clearedAlarm, fault) : undefined;
+}
+
+function found(given: Case, difference: EtcdDifference, fault: Fault | undefined): FoundDifference | undefined {
+  return fault !== undefined && given.isOlder(difference) ? { difference, fault } : undefined;
+}
+
+const isFull = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
+
+function hasWrite({ steps }: TxnPlan): boolean {
+  return steps.some(({ operation: { request }, nested }) =>
+    nested === undefined ? request?.kind === "requestPut" || request?.kind === "requestDeleteRange" : hasWrite(nested),
+  );
+}
+
+function mapOperations(txn: TxnRequest, map: (operation: RequestOp) => RequestOp[]): TxnRequest {
+  return { compare: txn.compare, success: txn.success.flatMap(map), failure: txn.failure.flatMap(map) };
+}
+
+const withoutNested = (operation: RequestOp): RequestOp[] =>
+  operation.request?.kind === "requestTxn" ? [] : [operation];
+
+const withoutRange = (operation: RequestOp): RequestOp[] =>
+  operation.request?.kind === "requestRange" ? [] : [operation];
+
+function withoutPutOptions({ request }: RequestOp): RequestOp[] {
+  if (request?.kind !== "requestPut") return [{ request }];
+  return [{ request: { kind: "requestPut", value: { ...request.value, prevKv: false, lease: 0n } } }];
+}

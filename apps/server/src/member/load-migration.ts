@@ -1,0 +1,22 @@
+import { readMigration, writeMigration } from "@quorate/datadir";
+import type { OpenMigration } from "../core/members/migration.js";
+import type { StoredMigration } from "../core/state/compatibility.js";
+import { MigrationStop } from "../core/state/migration-stop.js";
+
+/**
+ * Reads the record of a member that takes part in a migration from etcd, or once did.
+ * @throws MigrationStop when the member has stopped itself; DatadirError.
+ */
+export function loadMigration(databasePath: string): StoredMigration | undefined {
+  const record = readMigration(databasePath);
+  if (record?.stoppedBecause !== undefined) {
+    throw new MigrationStop({ code: "migration/stopped", reason: record.stoppedBecause });
+  }
+  return record && { record, save: (next) => writeMigration(databasePath, next) };
+}
+
+/** Loads the code that only a migrating member runs. */
+export async function importMigration(): Promise<OpenMigration> {
+  const { ActiveMigration } = await import("../core/migrate/active-migration.js");
+  return (parts, options, ports) => new ActiveMigration(parts, options, ports);
+}

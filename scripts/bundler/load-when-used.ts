@@ -23,8 +23,10 @@ export function loadWhenUsed(code: string, isRare: (module: string) => boolean):
 
 /** @returns undefined when something else is done with it than to ask for an export. */
 function replaceUses(code: string, name: string, use: string): string | undefined {
-  const own = new RegExp(`(?<![\\w$."])${name}(?![\\w$])`, "g");
-  const uses = new RegExp(`(?<![\\w$."])${name}\\.(?=[A-Za-z_])`, "g");
+  // After one dot the name is a property of something else; after three it is spread.
+  const start = `(?<![\\w$"]|(?<!\\.\\.)\\.)`;
+  const own = new RegExp(`${start}${name}(?![\\w$])`, "g");
+  const uses = new RegExp(`${start}${name}\\.(?=[A-Za-z_])`, "g");
   const declared = code.match(new RegExp(`^var ${name} = `, "gm"))?.length ?? 0;
   if ((code.match(own)?.length ?? 0) !== (code.match(uses)?.length ?? 0) + declared) return undefined;
   return code.replaceAll(uses, use);

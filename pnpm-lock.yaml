@@ -86,9 +86,15 @@ importers:
 
   apps/ctl:
     dependencies:
+      '@node-rs/bcrypt':
+        specifier: 2.0.0
+        version: 2.0.0
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../../packages/backup
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client
@@ -104,6 +110,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../../packages/proto
+      '@quorate/server':
+        specifier: workspace:*
+        version: link:../server
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport

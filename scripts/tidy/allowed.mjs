@@ -34,7 +34,7 @@ export const edges = {
   "packages/datadir": ["common", "proto", "bbolt", "wal", "raft", "mvcc"],
   "packages/testkit": ["common", "wal", "raft", "mvcc"],
   "apps/server": everyPackage.filter((name) => name !== "testkit"),
-  "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir"],
+  "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir", "backup", "server"],
   "apps/console": ["client"],
 };
 
@@ -78,6 +78,7 @@ export const floors = {
   "apps/server/src": [
     "main.ts",
     "index.ts",
+    "replay.ts",
     "embed",
     "compose.ts",
     "etcd-peers",

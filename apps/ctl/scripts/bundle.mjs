@@ -53,29 +53,39 @@ async function bundleProgram(name, { input, start, groups }) {
     // Compiled code stays where the package manager has put it.
     external: [/^better-sqlite3$/, /^@node-rs\//],
     preserveEntrySignatures: "allow-extension",
-    plugins: [globalProcess],
+    plugins: name === "quoratectl" ? [globalProcess] : [],
   };
   const names = `${name}-[hash].cjs`;
   const output = await bundle(options, {
     entryFileNames: names,
+    // The single executable resolves only `require`.
+    dynamicImportInCjs: name === "quoratectl",
     chunkFileNames: `${name}-[name]-[hash].cjs`,
-    codeSplitting: groups === undefined ? false : { includeDependenciesRecursively: false, groups },
+    codeSplitting: groups === undefined ? true : { includeDependenciesRecursively: false, groups },
   });
   const helpers = output.find((file) => file.name === "rolldown-runtime");
   for (const { fileName, code, isEntry, modules } of output) {
     const used = Object.keys(modules).filter((id) => modules[id].renderedLength > 0);
     checkTransport(used);
+    checkServer(used);
     bundled.push(...used);
     if (fileName === helpers?.fileName) continue;
     writeFileSync(
       `${directory}/${fileName}`,
-      finalText(withHelpers(code, helpers), (id) => id.startsWith("node:") || isEntry),
+      finalText(withHelpers(code, helpers), (id) => !id.startsWith(".") || isEntry),
     );
   }
   const main = output.find((file) => file.isEntry);
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
   const run = `useCodeCache(${cache});\nrequire("./${main.fileName}").run();\n`;
   writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${run}`);
+}
+
+/** `quorateutl` replays backups with the server's state machine, and takes nothing else of the server. */
+function checkServer(modules) {
+  const ofReplay = /\/server\/dist\/(replay\.js|core\/(apply|access|state|wire)\/)/;
+  const strange = modules.filter((id) => id.includes("/apps/server/") && !ofReplay.test(id));
+  if (strange.length > 0) throw new Error(`the bundle has more of the server than apply: ${strange.join(", ")}`);
 }
 
 /** A few lines are not worth a file of their own, which each start would have to find and read. */
@@ -95,6 +105,7 @@ await bundleProgram("quoratectl", {
     { name: "quoratectl", priority: 1 },
   ],
 });
+// What it imports on use, the S3 SDK and the state machine, gets files of its own.
 await bundleProgram("quorateutl", { input: "offline-main.js", start: "start-offline.cjs" });
 
 writeFileSync(`${directory}/LICENSES.txt`, licencesOf(bundled));

@@ -50,7 +50,7 @@ export { type MemberLog, readMemberLog } from "./member-log.js";
 export { checkTarget, unfinishedRestoreIn } from "./member-target.js";
 export { type MigrationRecord, migrationPath, readMigration, writeMigration } from "./migration-record.js";
 export { OwnDatabase, storageVersion } from "./own-database.js";
-export { type RestoreOptions, restoreSnapshot } from "./restore-snapshot.js";
+export { type RestoreOptions, restoreBuiltDatabase, restoreSnapshot } from "./restore-snapshot.js";
 export { checkIntegrity, readablePath } from "./snapshot-source.js";
 export { type Finding, verifyMember } from "./verify-member.js";
 export { writeEtcdFile } from "./write-etcd-file.js";

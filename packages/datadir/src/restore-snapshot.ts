@@ -2,9 +2,9 @@ import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } fro
 import { buildOwnDatabase } from "./build-own-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { checkDigest, openDatabaseFile } from "./database-file.js";
-import { checkStorageVersion, readMeta } from "./etcd-database.js";
+import { checkStorageVersion, type EtcdDatabase, readMeta } from "./etcd-database.js";
 import { makeMember } from "./make-member.js";
-import { writeLog } from "./member-directory.js";
+import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
 import { checkStructure, lacksCompanion, readablePath } from "./snapshot-source.js";
 
@@ -29,6 +29,9 @@ export type RestoreOptions = Readonly<{
   onProgress?: ((changes: number) => void) | undefined;
 }>;
 
+type Ports = { clock: Clock; logger: Logger };
+type Restored = { revision: Revision; compactedRevision: Revision | undefined };
+
 const firstTerm = 1 as Term;
 
 /**
@@ -37,43 +40,69 @@ const firstTerm = 1 as Term;
  * @returns the revision that the new member begins with, and its compaction.
  * @throws DatadirError, MvccError, WalError; there is no member then.
  */
-export async function restoreSnapshot(
-  options: RestoreOptions,
-  ports: { clock: Clock; logger: Logger },
-): Promise<{ revision: Revision; compactedRevision: Revision | undefined }> {
-  const { snapshot, members, member, cluster, bumpRevision, onProgress } = options;
-  return makeMember(options, ports, async ({ database, log, scratch }) => {
+export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Promise<Restored> {
+  const { snapshot } = options;
+  return makeMember(options, ports, async (paths) => {
     if (!options.skipsDigest) checkDigest(snapshot);
     const mayBeStale = lacksCompanion(snapshot);
-    const at = readablePath(snapshot, () => scratch);
+    const at = readablePath(snapshot, () => paths.scratch);
     if (options.skipsDigest) checkStructure(snapshot, at);
     const source = openDatabaseFile(at);
     try {
-      checkStorageVersion(readMeta(source), snapshot);
-      // Founding members are entries of the log. They count as applied, so that all members of the
-      // new cluster begin alike.
-      const applied = { index: members.length as LogIndex, term: firstTerm };
-      const made = buildOwnDatabase(
-        source,
-        { from: snapshot, to: database },
-        { applied, membership: { members, removed: [] }, bumpRevision, onProgress },
-      );
-      const mark = { ...applied, confState: confStateOf(members) };
-      const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
-      await writeLog(log, { member, cluster, mark, entries: [], hardState }, ports);
+      const made = await writeMember(source, paths, options, ports);
       if (mayBeStale) {
         ports.logger.warn(
           "restored a database without its -wal file; it may lack the last writes of a member that did not stop cleanly",
           {
             path: snapshot,
-            revision: made.revision - (bumpRevision ?? 0),
+            revision: made.revision - (options.bumpRevision ?? 0),
             advice: `if member/snap/db-wal still exists, copy it to ${snapshot}-wal and restore again`,
           },
         );
       }
-      return { revision: made.revision, compactedRevision: made.compactedRevision };
+      return made;
     } finally {
       source.close();
     }
   });
+}
+
+/**
+ * As `restoreSnapshot`, from a database that is built first. `snapshot` only names it in messages.
+ * @param work `build` gets a directory that is removed with the rest of an unfinished restore, and
+ * returns the database's path. `confirm` runs last and may still abandon the restore by throwing.
+ */
+export function restoreBuiltDatabase(
+  options: Omit<RestoreOptions, "skipsDigest">,
+  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void> }>,
+  ports: Ports,
+): Promise<Restored> {
+  return makeMember(options, ports, async (paths) => {
+    const source = openDatabaseFile(await work.build(paths.scratch));
+    const made = await writeMember(source, paths, options, ports).finally(() => source.close());
+    await work.confirm();
+    return made;
+  });
+}
+
+async function writeMember(
+  source: EtcdDatabase,
+  { database, log }: MemberPaths,
+  options: Omit<RestoreOptions, "skipsDigest">,
+  ports: Ports,
+): Promise<Restored> {
+  const { snapshot, members, member, cluster, bumpRevision, onProgress } = options;
+  checkStorageVersion(readMeta(source), snapshot);
+  // Founding members are entries of the log. They count as applied, so that all members of the
+  // new cluster begin alike.
+  const applied = { index: members.length as LogIndex, term: firstTerm };
+  const made = buildOwnDatabase(
+    source,
+    { from: snapshot, to: database },
+    { applied, membership: { members, removed: [] }, bumpRevision, onProgress },
+  );
+  const mark = { ...applied, confState: confStateOf(members) };
+  const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
+  await writeLog(log, { member, cluster, mark, entries: [], hardState }, ports);
+  return { revision: made.revision, compactedRevision: made.compactedRevision };
 }

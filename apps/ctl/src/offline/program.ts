@@ -1,6 +1,7 @@
 import { completionCommand } from "../commands/completion.js";
 import { helpCommand } from "../commands/help.js";
 import type { Command } from "../frame/command.js";
+import { backup } from "./backup/backup.js";
 import { defrag } from "./defrag.js";
 import { hashKv } from "./hash-kv.js";
 import { importCommand } from "./import.js";
@@ -27,6 +28,7 @@ export function offlineProgram(programName: string): Command {
       verify,
       log,
       importCommand,
+      backup,
       helpCommand(() => root),
     ].map((command) => ({ ...command, group: "Utility commands" as const })),
   };

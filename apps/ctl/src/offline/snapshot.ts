@@ -1,20 +1,6 @@
 import { statSync } from "node:fs";
-import { formatGoBytes, type Logger, lookUpAddresses, type MemberId } from "@quorate/common";
-import {
-  checkIntegrity,
-  checkTarget,
-  describeMismatch,
-  type Identity,
-  identityOf,
-  type MemberRecord,
-  missingLocal,
-  parseInitialCluster,
-  parseUrls,
-  restoreSnapshot,
-  sharedUrl,
-  statusOf,
-  whyDifferent,
-} from "@quorate/datadir";
+import { formatGoBytes } from "@quorate/common";
+import { checkIntegrity, checkTarget, restoreSnapshot, statusOf } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
 import { restoreSpec, statusSpec } from "../commands/offline-forms.js";
@@ -24,6 +10,7 @@ import { formNamed } from "../output/forms.js";
 import { Progress } from "../output/progress.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
+import { bumpOf, identify, recordOf, targetOf } from "./new-member.js";
 import { offlineValues } from "./offline-flags.js";
 import { readDatabase } from "./readable-file.js";
 import { whenFree } from "./wait-for-file.js";
@@ -77,24 +64,14 @@ function checkFile(path: string): void {
 /** Both kinds have several pages of at least this many bytes. */
 const smallestDatabase = 512;
 
-/** Revisions stay below 2^53. Half of that is left for those of the snapshot and the future. */
-const bumpMax = 2 ** 52;
-
 const restore = defineCommand({
   ...restoreSpec,
   async run(context) {
     const [path = ""] = context.args;
     const { flags, world } = context;
     if (context.args.length !== 1) throw badArguments("snapshot restore requires exactly one argument");
-    const bump = Number(flags["bump-revision"]);
-    if (bump > 0 !== flags["mark-compacted"]) {
-      throw badArguments("--mark-compacted required if --revision-bump > 0");
-    }
-    if (bump > bumpMax) throw badArguments(`--bump-revision must not exceed ${bumpMax}`);
-    const target = {
-      dataDir: flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"],
-      walDir: flags["wal-dir"] === "" ? undefined : flags["wal-dir"],
-    };
+    const bump = bumpOf(flags);
+    const target = targetOf(flags);
     const log = consoleLog(world);
     const progress = new Progress(world);
     const identity = await identify(flags, log);
@@ -147,40 +124,6 @@ const restore = defineCommand({
 });
 
 const hex = (id: bigint): string => id.toString(16);
-
-const recordOf = ({ id, name, peerUrls }: Identity["members"][number]): MemberRecord => ({
-  id: id as MemberId,
-  name,
-  peerURLs: peerUrls,
-  clientURLs: [],
-  isLearner: false,
-});
-
-/** Derives who the new member is, as its first start would. @throws CommandFailure */
-async function identify(
-  flags: Readonly<Record<"name" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls", string>>,
-  log: Logger,
-): Promise<Identity> {
-  const cluster = parseInitialCluster(flags["initial-cluster"]);
-  if (typeof cluster === "string") throw new CommandFailure(ExitCode.Error, cluster);
-  const advertised = parseUrls(flags["initial-advertise-peer-urls"].split(","));
-  if (advertised.kind === "invalid") throw new CommandFailure(ExitCode.Error, advertised.reason);
-  const { name } = flags;
-  const missing = missingLocal(cluster, name);
-  if (missing !== undefined) throw new CommandFailure(ExitCode.Error, missing);
-  const listed = cluster.get(name) ?? [];
-  const texts = (urls: typeof listed): string[] => urls.map(({ text }) => text);
-  const difference = await whyDifferent(texts(advertised.urls), texts(listed), async (host) => {
-    if (host === "localhost") return host; // left as it is, as etcd does
-    const addresses = await lookUpAddresses(host);
-    const url = [...advertised.urls, ...listed].find((one) => one.host === host)?.text;
-    log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });
-    return addresses;
-  });
-  const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? sharedUrl(cluster);
-  if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);
-  return identityOf(cluster, flags["initial-cluster-token"], name) as Identity;
-}
 
 export const snapshot = defineCommand({
   name: "snapshot",

@@ -53,6 +53,7 @@ export function applyLeaseWork(state: MemberState, work: LeaseWork, context: App
   if (Number(work.term) === context.term) {
     const seen = Number(work.seenIndex) as LogIndex;
     for (const ID of work.expired) {
+      if (context.revisionMax !== undefined && txn.revision > context.revisionMax) break;
       const id = ID as LeaseId;
       if (state.lessor.isStale(id, seen)) continue;
       const { keys } = revoke(state, id, context);

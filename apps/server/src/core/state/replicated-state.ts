@@ -49,6 +49,8 @@ export type ApplyContext = Readonly<{
    * leases and of permission checks.
    */
   trace?: SpanContext | undefined;
+  /** Only for the restore of a backup: an entry that makes several revisions stops at this one. */
+  revisionMax?: number | undefined;
 }>;
 
 /**

@@ -1,0 +1,10 @@
+import { defineCommand } from "../../frame/command.js";
+import { list } from "./list.js";
+import { restore } from "./restore.js";
+import { verify } from "./verify.js";
+
+export const backup = defineCommand({
+  name: "backup",
+  short: "Lists, verifies and restores the archive of a continuous backup",
+  commands: [list, restore, verify],
+});

@@ -1,0 +1,80 @@
+import { describeMark, readHead, type RestoreRange, selectTimelines, type Timeline } from "@quorate/backup";
+import { formatGoBytes } from "@quorate/common";
+import { defineCommand } from "../../frame/command.js";
+import { archiveFlags, markJson, timeText, withArchive } from "./open-archive.js";
+
+export const list = defineCommand({
+  name: "list",
+  usage: "<url>",
+  short: "Lists the timelines of an archive and the ranges that can be restored",
+  long: `Lists what can be restored from s3://bucket/prefix or file:///path. It reads only the names of the objects, so it needs no key.
+
+Each history is a timeline of its own: a new cluster, a restored one, or one started with --force-new-cluster.`,
+  flags: archiveFlags,
+  run: (context) =>
+    withArchive(context, async ({ archive, catalog, timelineId }) => {
+      const timelines = selectTimelines(catalog, timelineId);
+      const latest = catalog.findLast(({ ranges }) => ranges.length > 0);
+      const sample = latest?.ranges.at(-1)?.bases.at(-1);
+      if (archive.key !== undefined && sample !== undefined) await readHead(archive, sample.name);
+      const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
+      return {
+        simple: (page) => {
+          for (const line of lines) page.line(line);
+        },
+        json: () => ({
+          timelines: timelines.map((timeline) => ({
+            id: timeline.id,
+            cluster: timeline.cluster,
+            latest: timeline === latest,
+            bytes: timeline.bytes,
+            ranges: timeline.ranges.map(({ from, to, bases, segments }) => ({
+              from: markJson(from),
+              to: markJson(to),
+              bases: bases.map(({ name, at, bytes }) => ({ name, ...markJson(at), bytes })),
+              segments: segments.length,
+            })),
+            gaps: timeline.ranges.slice(1).map(({ from }, n) => ({
+              after: markJson((timeline.ranges[n] as RestoreRange).to),
+              before: markJson(from),
+            })),
+          })),
+        }),
+        table: () => ({
+          header: ["timeline", "cluster", "from revision", "from time", "to revision", "to time", "bases", "segments"],
+          rows: timelines.flatMap(({ id, cluster, ranges }) =>
+            ranges.map(({ from, to, bases, segments }) =>
+              [
+                id,
+                cluster,
+                from.revision,
+                timeText(from),
+                to.revision,
+                timeText(to),
+                bases.length,
+                segments.length,
+              ].map(String),
+            ),
+          ),
+        }),
+      };
+    }),
+});
+
+function linesOf({ id, cluster, ranges, unreachable, bytes }: Timeline, isLatest: boolean): string[] {
+  const lines = [
+    `timeline ${id} of cluster ${cluster}, ${formatGoBytes(bytes)}${isLatest ? " (latest: restored by default)" : ""}`,
+  ];
+  ranges.forEach(({ from, to, bases, segments }, n) => {
+    if (n > 0) lines.push("  gap: nothing between these ranges can be restored");
+    lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segments.length} segment(s)`);
+    for (const base of bases) lines.push(`    base at ${describeMark(base.at)}, ${formatGoBytes(base.bytes)}`);
+  });
+  const end = unreachable.at(-1)?.at;
+  if (end !== undefined && end.index > (ranges.at(-1)?.to.index ?? -1)) {
+    lines.push(
+      `  gap: the log goes on to ${describeMark(end)}, but no base leads there; "backup verify" tells whether an object is missing`,
+    );
+  }
+  return lines;
+}

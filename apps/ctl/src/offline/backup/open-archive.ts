@@ -1,0 +1,81 @@
+import { setImmediate } from "node:timers/promises";
+import { type Archive, type Mark, openObjectStore, parseKey, readCatalog, type Timeline } from "@quorate/backup";
+import { CommandFailure } from "../../command-failure.js";
+import { badArguments } from "../../commands/message-forms.js";
+import { ExitCode } from "../../exit-codes.js";
+import type { CommandContext } from "../../frame/command.js";
+import type { FlagTable } from "../../frame/flag-table.js";
+import { formNamed } from "../../output/forms.js";
+import { withFileFailures } from "../file-failure.js";
+import { offlineValues, requireArguments } from "../offline-flags.js";
+
+/** The flags of every command that reads an archive. */
+export const archiveFlags = {
+  "key-file": { kind: "string", help: "file with the key of an encrypted archive" },
+  "s3-addressing": {
+    kind: "string",
+    default: "auto",
+    help: "where the bucket is named: path, virtual (in the host name) or auto",
+  },
+  "s3-endpoint": { kind: "string", help: "URL of an S3-compatible server (default: AWS, or AWS_ENDPOINT_URL)" },
+  "s3-region": { kind: "string", help: "region of the bucket (default: from the AWS configuration)" },
+  timeline: { kind: "string", help: "use only this timeline; see backup list" },
+} as const satisfies FlagTable;
+
+export type OpenArchive = Readonly<{
+  archive: Archive;
+  catalog: readonly Timeline[];
+  timelineId: string | undefined;
+  /** Throws if a signal has arrived, also during synchronous work just before. */
+  confirm(): Promise<void>;
+}>;
+
+const given = (value: string): string | undefined => (value === "" ? undefined : value);
+
+/** Runs work on the archive that the argument names. SIGINT and SIGTERM abort it. @throws CommandFailure */
+export async function withArchive<T>(
+  context: CommandContext<typeof archiveFlags>,
+  work: (opened: OpenArchive) => Promise<T>,
+): Promise<T> {
+  requireArguments(context, 1);
+  formNamed(offlineValues(context)["write-out"]);
+  const { flags, world, args } = context;
+  const addressing = flags["s3-addressing"];
+  if (!["auto", "path", "virtual"].includes(addressing))
+    throw badArguments("--s3-addressing must be auto, path or virtual");
+  const interrupt = new AbortController();
+  const { signal } = interrupt;
+  const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
+  const confirm = async (): Promise<void> => {
+    // Signals are delivered between two turns of the event loop.
+    await setImmediate();
+    await setImmediate();
+    signal.throwIfAborted();
+  };
+  try {
+    return await withFileFailures(async () => {
+      const key = context.isGiven("key-file") ? parseKey(world.readFile(flags["key-file"])) : undefined;
+      const store = openObjectStore(args[0] ?? "", {
+        endpoint: given(flags["s3-endpoint"]),
+        region: given(flags["s3-region"]),
+        usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
+      });
+      const archive = { store, key, signal };
+      try {
+        return await work({ archive, catalog: await readCatalog(archive), timelineId: given(flags.timeline), confirm });
+      } catch (error) {
+        throw signal.aborted ? signal.reason : error;
+      } finally {
+        store.close?.();
+      }
+    });
+  } finally {
+    release();
+  }
+}
+
+/** The server's state machine is loaded only by the commands that replay. */
+export const loadReplica = async () => (await import("@quorate/server/replay")).openReplica;
+
+export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();
+export const markJson = (mark: Mark) => ({ revision: mark.revision, time: timeText(mark), index: mark.index });

@@ -1,0 +1,41 @@
+import type { ReplayProgress } from "@quorate/backup";
+import { formatGoBytes } from "@quorate/common";
+import { Progress } from "../../output/progress.js";
+import { isLively } from "../../output/terminal-text.js";
+import type { World } from "../../world.js";
+
+const lineEveryMs = 2000;
+
+/** Shows progress on standard error: one changing line on a terminal, otherwise a line for each step and every two seconds. */
+export class StepProgress {
+  readonly #world: World;
+  readonly #terminal: Progress;
+  readonly #steps = new Set<string>();
+  #lastMs = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#terminal = new Progress(world);
+  }
+
+  readonly replayed = (progress: ReplayProgress): void =>
+    this.show(
+      progress.kind,
+      progress.kind === "base"
+        ? `reading a base: ${formatGoBytes(progress.bytes)}`
+        : `replaying the log: revision ${progress.revision}`,
+    );
+
+  show(step: string, text: string): void {
+    const world = this.#world;
+    if (isLively(world.stderr, world)) return this.#terminal.show(() => text);
+    if (this.#steps.has(step) && world.clock.nowMs() - this.#lastMs < lineEveryMs) return;
+    this.#steps.add(step);
+    this.#lastMs = world.clock.nowMs();
+    world.stderr.write(`${text}\n`);
+  }
+
+  end(): void {
+    this.#terminal.end();
+  }
+}

@@ -1,0 +1,151 @@
+import { describeMark, type Mark, type Plan, planRestore, restoredFromKey, restorePoint } from "@quorate/backup";
+import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir";
+import { changeBuckets } from "@quorate/mvcc";
+import { badArguments } from "../../commands/message-forms.js";
+import { restoreSpec } from "../../commands/offline-forms.js";
+import { type CommandContext, defineCommand } from "../../frame/command.js";
+import type { Forms } from "../../output/forms.js";
+import { clockOf, consoleLog } from "../console-log.js";
+import { bumpOf, identify, recordOf, targetOf } from "../new-member.js";
+import { archiveFlags, loadReplica, markJson, type OpenArchive, withArchive } from "./open-archive.js";
+import { StepProgress } from "./replay-progress.js";
+import { writeSnapshotFile } from "./snapshot-file.js";
+import { pointOf, targetFlags } from "./target.js";
+
+const flags = {
+  ...restoreSpec.flags,
+  "skip-hash-check": { kind: "bool", help: "ignored: the checksums of an archive are always checked" },
+  ...archiveFlags,
+  ...targetFlags,
+  output: { kind: "string", help: "write a snapshot file in etcd's format instead of a data directory" },
+} as const;
+
+type Context = CommandContext<typeof flags>;
+
+export const restore = defineCommand({
+  name: "restore",
+  usage: "<url>",
+  short: "Restores the latest point of an archive, a revision or a time",
+  long: `Creates the data directory for a member of a new cluster, or a snapshot file, from s3://bucket/prefix or file:///path.
+
+Restore each member with its own --name, the same --initial-cluster, and the point that the first restore prints. Members restored to different
+states refuse to form a cluster.
+
+The directory must be empty or absent. Nothing is overwritten. After an interruption, run the same command again.`,
+  flags,
+  async run(context) {
+    const target = pointOf(context);
+    const memberFlag = Object.keys(restoreSpec.flags).find((name) => context.isGiven(name));
+    if (context.isGiven("output") && context.flags.output === "") throw badArguments("--output needs a file name");
+    if (context.isGiven("output") && memberFlag !== undefined) {
+      throw badArguments(
+        `--output writes a snapshot, not a member: pass --${memberFlag} to "snapshot restore" afterwards`,
+      );
+    }
+    bumpOf(context.flags);
+    return withArchive(context, async (opened) => {
+      const plan = await planRestore(opened.archive, opened.catalog, target, opened.timelineId);
+      const { timeline, range } = plan;
+      if (opened.catalog.length > 1 && opened.timelineId === undefined) {
+        context.warn(
+          `The archive has ${opened.catalog.length} timelines; restoring ${timeline.id}. See "backup list" and --timeline.`,
+        );
+      }
+      if (
+        target.kind === "latest" &&
+        opened.timelineId === undefined &&
+        opened.catalog.some(({ endMs }) => endMs > timeline.endMs)
+      ) {
+        context.warn("Warning: a later timeline has no complete base and cannot be restored.");
+      }
+      if (target.kind === "latest" && timeline.unreachable.some(({ at }) => at.index > range.to.index)) {
+        context.warn(
+          `Warning: the log goes on after a gap that no base has closed; restoring ${describeMark(range.to)}.`,
+        );
+      }
+      return restorePlan(context, opened, plan);
+    });
+  },
+});
+
+async function restorePlan(context: Context, { archive, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
+  const { flags, world } = context;
+  const progress = new StepProgress(world);
+  const clock = clockOf(world);
+  const isMember = flags.output === "";
+  const directories = targetOf(flags);
+  let reached = plan.range.to;
+  const build = async (directory: string): Promise<string> => {
+    const point = await restorePoint(
+      archive,
+      { plan, directory },
+      {
+        openReplica: await loadReplica(),
+        onProgress: progress.replayed,
+        onSkipped: (error) => context.warn(`Warning: ${error.message}; using an older base.`),
+      },
+    );
+    reached = point.reached;
+    // This admits the new cluster to the same archive, whatever its ID.
+    if (isMember)
+      changeBuckets(point.path, [
+        { bucket: "cluster", key: restoredFromKey, value: Buffer.from(plan.timeline.cluster) },
+      ]);
+    await confirm();
+    progress.show("write", isMember ? "writing the data directory" : "writing the snapshot");
+    return point.path;
+  };
+  try {
+    if (!isMember) {
+      await writeSnapshotFile(flags.output, { build, confirm }, { world, clock });
+      return report(plan, reached, { path: flags.output, revision: reached.revision, hasPeers: false });
+    }
+    const logger = consoleLog(world);
+    const { member, cluster, members } = await identify(flags, logger);
+    checkTarget(directories);
+    const options = {
+      ...directories,
+      snapshot: `the backup of timeline ${plan.timeline.id}`,
+      member,
+      cluster,
+      members: members.map(recordOf),
+      bumpRevision: bumpOf(flags) || undefined,
+      onProgress: (changes: number) => progress.show("write", `writing the data directory: ${changes} changes`),
+    };
+    const { revision } = await restoreBuiltDatabase(options, { build, confirm }, { clock, logger });
+    return report(plan, reached, { path: directories.dataDir, revision, hasPeers: members.length > 1 });
+  } finally {
+    progress.end();
+  }
+}
+
+function report(
+  { timeline, target }: Plan,
+  reached: Mark,
+  made: { path: string; revision: number; hasPeers: boolean },
+): Forms {
+  // A revision may lie inside an entry, and only an index tells apart states of one revision.
+  const point = `--timeline=${timeline.id} ${target.kind === "revision" ? `--to-revision=${target.value}` : `--to-index=${reached.index}`}`;
+  const json = { timeline: timeline.id, ...markJson(reached), startRevision: made.revision, path: made.path, point };
+  return {
+    simple: (page) => {
+      page.line(`Restored ${describeMark(reached)} of timeline ${timeline.id} to ${made.path}`);
+      if (made.revision !== reached.revision)
+        page.line(`The revision is bumped to ${made.revision} and marked compacted`);
+      page.line(
+        made.hasPeers ? `Restore the other members with: ${point}` : `To restore the same point again: ${point}`,
+      );
+    },
+    json: () => json,
+    fields: (page) =>
+      page
+        .field("Timeline", timeline.id)
+        .field("Revision", reached.revision)
+        .field("Time", json.time)
+        .field("Index", reached.index),
+    table: () => ({
+      header: ["timeline", "revision", "time", "index"],
+      rows: [[timeline.id, reached.revision, json.time, reached.index].map(String)],
+    }),
+  };
+}

@@ -1,0 +1,50 @@
+import { createHash } from "node:crypto";
+import { appendFileSync, createReadStream, lstatSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Clock, silentLogger } from "@quorate/common";
+import { OwnDatabase, writeEtcdFile } from "@quorate/datadir";
+import { lockDirectory } from "@quorate/wal";
+import type { World } from "../../world.js";
+
+/**
+ * Writes a snapshot in etcd's format. All work happens in a directory beside it, which the next
+ * attempt removes if this one is killed, and the file gets its name only when it is complete.
+ */
+export async function writeSnapshotFile(
+  path: string,
+  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void> }>,
+  { world, clock }: Readonly<{ world: World; clock: Clock }>,
+): Promise<void> {
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
+    throw new Error(`${path} exists, and nothing is overwritten`);
+  const stage = `${path}.restore.part`;
+  if (lstatSync(stage, { throwIfNoEntry: false }) === undefined) mkdirSync(stage, { mode: 0o700 });
+  // The first attempt to lock is made before the call returns, so this never waits.
+  const giveUp = new AbortController();
+  const locking = lockDirectory(stage, { clock, logger: silentLogger }, { signal: giveUp.signal });
+  giveUp.abort();
+  const lock = await locking.catch((cause: unknown) => {
+    throw new Error(`cannot lock ${stage}: is another restore writing to ${path}?`, { cause });
+  });
+  try {
+    const scratch = join(stage, "files");
+    rmSync(scratch, { recursive: true, force: true });
+    mkdirSync(scratch, { mode: 0o700 });
+    const database = new OwnDatabase(await work.build(scratch));
+    const file = join(scratch, "snapshot");
+    try {
+      writeFileSync(file, "", { mode: 0o600 });
+      writeEtcdFile(database, file);
+    } finally {
+      database.close();
+    }
+    const digest = createHash("sha256");
+    for await (const bytes of createReadStream(file, { highWaterMark: 1 << 20 })) digest.update(bytes);
+    appendFileSync(file, digest.digest(), { flush: true });
+    await work.confirm();
+    world.renameFile(file, path);
+  } finally {
+    lock.release();
+    rmSync(stage, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,72 @@
+// The options that describe a member of a new cluster, for every command that restores one.
+import { type Logger, lookUpAddresses, type MemberId } from "@quorate/common";
+import {
+  describeMismatch,
+  type Identity,
+  identityOf,
+  type MemberRecord,
+  missingLocal,
+  parseInitialCluster,
+  parseUrls,
+  sharedUrl,
+  whyDifferent,
+} from "@quorate/datadir";
+import { CommandFailure } from "../command-failure.js";
+import { badArguments } from "../commands/message-forms.js";
+import type { restoreSpec } from "../commands/offline-forms.js";
+import { ExitCode } from "../exit-codes.js";
+import type { FlagValues } from "../frame/flag-table.js";
+
+export type MemberFlags = FlagValues<typeof restoreSpec.flags>;
+
+/** Revisions stay below 2^53. Half of that is left for those of the snapshot and the future. */
+const bumpMax = 2 ** 52;
+
+/** @throws CommandFailure */
+export function bumpOf(flags: MemberFlags): number {
+  const bump = Number(flags["bump-revision"]);
+  if (bump > 0 !== flags["mark-compacted"]) {
+    throw badArguments("--mark-compacted required if --revision-bump > 0");
+  }
+  if (bump > bumpMax) throw badArguments(`--bump-revision must not exceed ${bumpMax}`);
+  return bump;
+}
+
+export const targetOf = (flags: MemberFlags) => ({
+  dataDir: flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"],
+  walDir: flags["wal-dir"] === "" ? undefined : flags["wal-dir"],
+});
+
+export const recordOf = ({ id, name, peerUrls }: Identity["members"][number]): MemberRecord => ({
+  id: id as MemberId,
+  name,
+  peerURLs: peerUrls,
+  clientURLs: [],
+  isLearner: false,
+});
+
+/** Derives who the new member is, as its first start would. @throws CommandFailure */
+export async function identify(
+  flags: Readonly<Record<"name" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls", string>>,
+  log: Logger,
+): Promise<Identity> {
+  const cluster = parseInitialCluster(flags["initial-cluster"]);
+  if (typeof cluster === "string") throw new CommandFailure(ExitCode.Error, cluster);
+  const advertised = parseUrls(flags["initial-advertise-peer-urls"].split(","));
+  if (advertised.kind === "invalid") throw new CommandFailure(ExitCode.Error, advertised.reason);
+  const { name } = flags;
+  const missing = missingLocal(cluster, name);
+  if (missing !== undefined) throw new CommandFailure(ExitCode.Error, missing);
+  const listed = cluster.get(name) ?? [];
+  const texts = (urls: typeof listed): string[] => urls.map(({ text }) => text);
+  const difference = await whyDifferent(texts(advertised.urls), texts(listed), async (host) => {
+    if (host === "localhost") return host; // left as it is, as etcd does
+    const addresses = await lookUpAddresses(host);
+    const url = [...advertised.urls, ...listed].find((one) => one.host === host)?.text;
+    log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });
+    return addresses;
+  });
+  const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? sharedUrl(cluster);
+  if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);
+  return identityOf(cluster, flags["initial-cluster-token"], name) as Identity;
+}

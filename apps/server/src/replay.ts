@@ -1,0 +1,100 @@
+// The entry point of `quorateutl backup`: the state machine alone, without Raft, network or threads.
+import { createHash } from "node:crypto";
+import { AuthStore, SimpleTokens } from "@quorate/auth";
+import type { OpenReplica } from "@quorate/backup";
+import { type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
+import { Lessor } from "@quorate/lease";
+import { openMvcc } from "@quorate/mvcc";
+import { applyRequest } from "./core/apply/apply-request.js";
+import { AlarmTable } from "./core/state/alarm-table.js";
+import { Compatibility } from "./core/state/compatibility.js";
+import { Membership } from "./core/state/membership.js";
+import { loadLessor, type MemberState } from "./core/state/replicated-state.js";
+import { loadAuth } from "./core/state/stored-auth.js";
+import { signerOf, viewEntry } from "./core/wire/entry-codec.js";
+import { HeaderWriter } from "./core/wire/message-builder.js";
+
+const mebibyte = 1 << 20;
+/** The side tables that a restore keeps. */
+const restoredTables = ["alarm", "auth", "authRoles", "authUsers", "lease"];
+
+/** Opens a copy of a member's database and applies log entries to it as the member did. */
+export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
+  const clock = new RealClock();
+  const mvcc = openMvcc(
+    {
+      path,
+      storeThread: false,
+      cacheBytes: 32 * mebibyte,
+      headBytesMax: 16 * mebibyte,
+      flushBytes: 8 * mebibyte,
+      compactionBatchLimit: 10_000,
+      compactionSleepMs: 0,
+    },
+    // A failure of the store also rejects whatever waits for it.
+    { clock, fatal: () => {} },
+  );
+  const [cluster, member] = [0n as ClusterId, 0n as MemberId];
+  const membership = new Membership(cluster, mvcc);
+  const state: MemberState = {
+    cluster,
+    member,
+    mvcc,
+    lessor: new Lessor({ minTtlSeconds: minLeaseTtlSeconds }),
+    auth: new AuthStore({ tokens: new SimpleTokens({}, { clock }) }),
+    alarms: new AlarmTable(mvcc),
+    membership,
+    compatibility: new Compatibility(membership, mvcc),
+    headers: new HeaderWriter(cluster, member),
+  };
+  loadLessor(state.lessor, mvcc);
+  state.auth.restore(loadAuth(mvcc));
+  return {
+    get revision() {
+      return mvcc.revision;
+    },
+    get index() {
+      return mvcc.applied.index;
+    },
+    get isFull() {
+      return mvcc.isHeadFull();
+    },
+    apply({ index, term, kind, data }, revisionMax) {
+      // A restored cluster has new members, so changes of the membership do not matter.
+      if (kind !== "normal" || data.length === 0) return mvcc.markApplied({ index, term });
+      const view = viewEntry(data);
+      const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
+      const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax };
+      if (applyRequest(state, data, view, context).kind === "refused") mvcc.markApplied({ index, term });
+    },
+    async settle() {
+      // The store would wait for free space without end.
+      let timer = clock.after(0, () => {});
+      const diskFull = new Promise<never>((_, reject) => {
+        const look = (): void => {
+          if (mvcc.isDiskFull()) reject(new Error(`${path}: no space left on device`));
+          else timer = clock.after(200, look);
+        };
+        look();
+      });
+      await Promise.race([diskFull, mvcc.flush().then(() => mvcc.whenCompacted())]).finally(() => timer.cancel());
+    },
+    async hashKv(revision) {
+      if (revision < (mvcc.compactedRevision ?? 0)) return undefined;
+      // By its number, the revision of a compaction would give the hash that was taken before it.
+      const { hash, compactRevision } = await mvcc.hashKv(
+        revision === mvcc.revision ? undefined : (revision as Revision),
+      );
+      return { revision, compactRevision, hash };
+    },
+    tablesDigest() {
+      const digest = createHash("sha256");
+      for (const name of restoredTables) {
+        const table = [...mvcc.bucket(name)].sort(([a], [b]) => (a < b ? -1 : 1));
+        for (const [key, value] of table) digest.update(`${name}/${key}/${value.length}/`).update(value);
+      }
+      return digest.digest("hex");
+    },
+    close: () => mvcc.close(),
+  };
+};

@@ -306,4 +306,12 @@ export const chinese: Readonly<Record<string, string>> = {
   "{percent} % of the quota": "配额的 {percent} %",
   "Further member failures tolerated: {spare}.": "再有 {spare} 个成员失效，集群仍可工作。",
   "{used} in use": "使用中 {used}",
+  "Migration from etcd": "从 etcd 迁移",
+  Program: "程序",
+  "Key history hash": "键历史哈希",
+  "Next step:": "下一步：",
+  "not reached": "无法连接",
+  equal: "一致",
+  different: "不一致",
+  "not compared": "未比较",
 };

@@ -52,6 +52,20 @@ export type ChangeNote = Readonly<{
 
 export type TracesWanted = Readonly<{ limit: number; order: "SLOWEST" | "NEWEST"; failed?: boolean }>;
 
+export type MigrationMember = Readonly<{
+  ID: string;
+  name?: string;
+  kind?: "ETCD" | "QUORATE";
+  version?: string;
+  hash?: "EQUAL" | "DIFFERENT";
+}>;
+
+type MigrationStatus = Readonly<{
+  phase?: "MIGRATING" | "FINISHED";
+  members?: readonly MigrationMember[];
+  next_step?: string;
+}>;
+
 const diagnosisMs = 10_000;
 
 /** What Quorate tells beside etcd's API. Members of another kind do not have it. */
@@ -89,6 +103,16 @@ export class Insight {
       return answer.changes ?? [];
     } catch (error) {
       if (error instanceof Refusal) return [];
+      throw error;
+    }
+  }
+
+  /** With the hashes of the last periodic comparison. Empty for a member without this service. */
+  async migration(stop: AbortSignal): Promise<MigrationStatus> {
+    try {
+      return await this.#connection.ask("/quorate/v1/migration/status", {}, { signal: stop, timeoutMs: diagnosisMs });
+    } catch (error) {
+      if (error instanceof Refusal && error.code === unimplemented) return {};
       throw error;
     }
   }

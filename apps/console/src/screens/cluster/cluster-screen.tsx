@@ -11,6 +11,7 @@ import { AnswerTimes } from "./answer-times.js";
 import { AddMember } from "./add-member.js";
 import { Diagnosis } from "./diagnosis.js";
 import { hexId, type MemberAction, MemberActionDialog } from "./member-actions.js";
+import { Migration } from "./migration.js";
 import { percentOf } from "./percent.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
@@ -35,6 +36,7 @@ export function ClusterScreen() {
       </ScreenHead>
       {members.length === 0 ? <p class="faint">{say("Loading member status…")}</p> : <Verdict members={members} />}
       {insight.isOffered.value && session.rights.value.isRoot ? <Diagnosis /> : undefined}
+      {insight.isOffered.value && session.rights.value.isRoot ? <Migration /> : undefined}
       <AlarmList mayChange={mayChange} />
       <div class="members">
         {members.map((one) => (

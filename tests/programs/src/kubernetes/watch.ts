@@ -11,6 +11,8 @@ const pauseMs = 100;
  */
 export class Watch implements Disposable {
   readonly events: WatchEvent[] = [];
+  /** How often the stream has ended. */
+  ends = 0;
   readonly #client: ApiClient;
   readonly #path: string;
   #resourceVersion: string;
@@ -46,7 +48,10 @@ export class Watch implements Disposable {
     if (this.#isClosed) return;
     this.#close = this.#client.stream(`${this.#path}&resourceVersion=${this.#resourceVersion}`, {
       line: (line) => this.#take(line),
-      end: () => setTimeout(() => this.#open(), pauseMs),
+      end: () => {
+        this.ends++;
+        setTimeout(() => this.#open(), pauseMs);
+      },
     });
   }
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@quorate/tests-crash";
 import { ChaosCluster } from "./chaos-cluster.js";
-import { CheckedLoad } from "./checked-load.js";
+import { CheckedLoad, type LoadOptions } from "./checked-load.js";
 import { type Fault, faults } from "./faults.js";
 
 export type ChaosOptions = {
@@ -51,9 +51,9 @@ export class ChaosLoop {
   readonly #problems: string[] = [];
   #rounds = 0;
 
-  constructor(cluster: ChaosCluster, { seed, print }: Pick<ChaosOptions, "seed" | "print">) {
+  constructor(cluster: ChaosCluster, { seed, print, ...load }: Pick<ChaosOptions, "seed" | "print"> & LoadOptions) {
     this.random = new SeededRandom(seed);
-    this.load = new CheckedLoad(cluster, this.random, seed);
+    this.load = new CheckedLoad(cluster, this.random, seed, load);
     this.#cluster = cluster;
     this.#print = print;
   }

@@ -1,12 +1,18 @@
-import { CrashModel, type MemberClient, observe, SeededRandom, Worker } from "@quorate/tests-crash";
+import { CrashModel, type MemberClient, NoAnswer, observe, SeededRandom, Worker } from "@quorate/tests-crash";
 import type { ChaosCluster, ChaosMember } from "./chaos-cluster.js";
 import { Reader } from "./reader.js";
 
-const workersPerMember = 4;
 const keysPerWorker = 20;
 
 /** Clients that are running. `stop` lets each finish its request and closes the connections. */
 export type RunningLoad = { stop(): Promise<void> };
+
+export type LoadOptions = Readonly<{
+  /** Writers per member in each half of the load. Default 4. */
+  workersPerMember?: number;
+  /** How often the check asks until it gets a response. Default 1. Without pre-vote, a member that returns forces an election. */
+  attempts?: number;
+}>;
 
 /** Writers and readers, and the model that checks a cluster against every response they got. */
 export class CheckedLoad {
@@ -15,8 +21,11 @@ export class CheckedLoad {
   readonly #random: SeededRandom;
   readonly #workers: readonly Worker[];
   readonly #readers: readonly Reader[];
+  readonly #attempts: number;
 
-  constructor(cluster: ChaosCluster, random: SeededRandom, seed: number) {
+  constructor(cluster: ChaosCluster, random: SeededRandom, seed: number, options: LoadOptions = {}) {
+    const { workersPerMember = 4, attempts = 1 } = options;
+    this.#attempts = attempts;
     const size = cluster.members.length;
     this.#cluster = cluster;
     this.#random = random;
@@ -49,11 +58,11 @@ export class CheckedLoad {
   async check(): Promise<string[]> {
     const client = this.#cluster.clientOf(this.#random.pick(this.#cluster.members));
     try {
-      const seen = await observe(client, this.model.compactRevision);
+      const seen = await this.#ask(() => observe(client, this.model.compactRevision));
       const problems = this.model.check(seen);
       for (const reader of this.#readers) problems.push(...reader.check(seen));
       for (const worker of this.#workers) worker.settle(seen.leases);
-      return problems.concat(await this.#compareMembers(seen.revision));
+      return problems.concat(await this.#ask(() => this.#compareMembers(seen.revision)));
     } finally {
       client.close();
     }
@@ -77,6 +86,16 @@ export class CheckedLoad {
         for (const client of clients) client.close();
       },
     };
+  }
+
+  async #ask<T>(ask: () => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!(error instanceof NoAnswer) || attempt >= this.#attempts) throw error;
+      }
+    }
   }
 
   #anyKey(): string {

@@ -4,7 +4,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 /** "reset": connections break and new ones are refused. "silent": nothing arrives any more, and nobody is told. */
 export type Cut = "reset" | "silent";
 
-type Pair = { readonly source: string | undefined; readonly near: Socket; readonly far: Socket };
+type Pair = { readonly source: () => string | undefined; readonly near: Socket; readonly far: Socket };
 
 /** Who runs a process: its name, or undefined when it does not run. */
 export type Sources = () => ReadonlyMap<string, number>;
@@ -41,7 +41,7 @@ export class PeerProxy {
   /** Cuts what `source` sends here and what it is answered. */
   cut(source: string, how: Cut): void {
     this.#cuts.set(source, how);
-    for (const pair of this.#pairs) if (pair.source === source) apply(pair, how);
+    for (const pair of this.#pairs) if (pair.source() === source) apply(pair, how);
   }
 
   /** Lets everything through again. What was silent breaks now, as after a long outage. */
@@ -56,7 +56,14 @@ export class PeerProxy {
   }
 
   #join(near: Socket): void {
-    const source = sourceOf(near.remotePort ?? 0, this.#sources());
+    // Finding the source is costly, and etcd dials an absent member twenty times a second.
+    const port = near.remotePort ?? 0;
+    let name: string | undefined;
+    const source = (): string | undefined => {
+      name ??= sourceOf(port, this.#sources());
+      return name;
+    };
+    const cutOf = (): Cut | undefined => (this.#cuts.size === 0 ? undefined : this.#cuts.get(source() ?? ""));
     const far = connect({ port: this.#targetPort, host: "127.0.0.1", noDelay: true });
     const pair: Pair = { source, near, far };
     this.#pairs.add(pair);
@@ -69,7 +76,7 @@ export class PeerProxy {
       });
       // A pair that was silenced stays so.
       other.on("drain", () => {
-        if (!this.#cuts.has(source ?? "")) one.resume();
+        if (cutOf() === undefined) one.resume();
       });
       one.on("end", () => other.end());
       one.on("error", () => breakPair(pair));
@@ -78,7 +85,7 @@ export class PeerProxy {
         this.#pairs.delete(pair);
       });
     }
-    const cut = this.#cuts.get(source ?? "");
+    const cut = cutOf();
     if (cut === undefined) near.resume();
     else apply(pair, cut);
   }

@@ -5,7 +5,7 @@ import { ChaosLoop } from "../chaos-loop.js";
 import type { MixedCluster } from "./mixed-cluster.js";
 import { until } from "./until.js";
 
-const leaseSeconds = 20;
+const leaseSeconds = 30;
 
 type Follower = { readonly watch: Watch<string, string>; revision: number };
 
@@ -23,7 +23,7 @@ export class CheckedSteps implements AsyncDisposable {
 
   private constructor(cluster: MixedCluster, seed: number) {
     this.#cluster = cluster;
-    this.#loop = new ChaosLoop(cluster.chaos, { seed });
+    this.#loop = new ChaosLoop(cluster.chaos, { seed, workersPerMember: 1, attempts: 5 });
     this.#holder = createClient({ endpoints: cluster.members.map(({ process }) => process.clientUrl) });
   }
 

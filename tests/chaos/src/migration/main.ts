@@ -1,5 +1,6 @@
 // Usage: main.js [--peer PATH] [--jobs N] [SCENARIO...]
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -23,16 +24,17 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(2).filter((word) => word !== "--"),
-  options: { peer: { type: "string" }, jobs: { type: "string", default: "2" } },
+  options: { peer: { type: "string" }, jobs: { type: "string", default: "2" }, inner: { type: "string" } },
   allowPositionals: true,
 });
 const given = values.peer ?? "etcd";
 const peer = given.includes("/") ? resolve(process.env.INIT_CWD ?? "", given) : given;
 const seed = Number(process.env.SEED ?? 1);
 const waiting = positionals.length > 0 ? positionals : Object.keys(scenarios);
+const scenarioMs = 500_000;
 const counts = { passed: 0, failed: 0, skipped: 0 };
 
-async function run(name: string): Promise<void> {
+async function run(name: string): Promise<boolean> {
   const began = performance.now();
   const directory = mkdtempSync(join(tmpdir(), `quorate-migration-${name}-`));
   try {
@@ -46,19 +48,31 @@ async function run(name: string): Promise<void> {
       await scenario.run(cluster, seed);
     }
     rmSync(directory, { recursive: true });
-    counts.passed++;
     console.log(`ok ${name} (${Math.round((performance.now() - began) / 1000)} s)`);
+    return true;
   } catch (error) {
-    counts.failed++;
     console.log(`FAILED ${name}, SEED=${seed}, logs in ${directory}: ${inspect(error)}`);
+    return false;
   }
 }
+
+// Each scenario has a process of its own, because the process also carries the members' peer traffic.
+if (values.inner !== undefined) process.exit((await run(values.inner)) ? 0 : 1);
 
 const version = /^etcd Version: (\S+)/.exec(spawnSync(peer, ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 if (version !== undefined) {
   console.log(`migration: etcd ${version}, SEED=${seed}`);
   const work = async (): Promise<void> => {
-    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) await run(name);
+    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
+      const words = [import.meta.filename, `--peer=${peer}`, `--inner=${name}`];
+      const child = spawn(process.execPath, words, { stdio: "inherit", timeout: scenarioMs });
+      const stop = () => child.kill();
+      process.once("exit", stop);
+      const [code] = await once(child, "exit");
+      process.off("exit", stop);
+      if (child.killed) console.log(`FAILED ${name}: not finished after ${scenarioMs / 1000} s`);
+      counts[code === 0 ? "passed" : "failed"]++;
+    }
   };
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs) || 1) }, work));
 } else if (values.peer === undefined) {
@@ -69,5 +83,4 @@ if (version !== undefined) {
   counts.failed = 1;
 }
 console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-// A failed scenario can leave clients that still retry.
 process.exit(counts.failed === 0 ? 0 : 1);

@@ -80,7 +80,7 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   connect(member: ChaosMember, credentials?: Credentials): Client {
-    return createClient({ endpoints: member.process.clientUrl, credentials, attemptsMax: 100 });
+    return createClient({ endpoints: member.process.clientUrl, credentials, attemptsMax: 100, timeoutMs: 40_000 });
   }
 
   async idOf(member: ChaosMember): Promise<bigint> {

@@ -216,6 +216,8 @@ export interface StoreCopy {
 export interface Backup extends StoreCopy {
   /** The last entry whose effect is in the copy: not older than what was applied when the backup was asked for. */
   readonly applied: EntryId;
+  /** The revision after that entry. */
+  readonly revision: Revision;
   /** A side table as the copy has it. */
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
 }

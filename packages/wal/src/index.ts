@@ -1,4 +1,5 @@
 export { type DirectoryLock, type LockOptions, lockDirectory } from "./directory-lock.js";
+export { type ScannedBatch, scanEntries, type ScanPlace } from "./entry-scanner.js";
 export { defaultSegmentBytesMax, openWal } from "./open-wal.js";
 export { type LogReading, readLog } from "./read-log.js";
 export { RealDisk, RealDiskFile } from "./real-disk.js";

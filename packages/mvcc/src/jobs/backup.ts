@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import type { Clock, Revision } from "@quorate/common";
 import { CopyThread, ownCopy } from "../body/copy-thread.js";
 import {
   backupPath,
@@ -154,6 +154,10 @@ class DatabaseBackup implements Backup {
 
   get applied(): EntryId {
     return this.#facts.applied;
+  }
+
+  get revision(): Revision {
+    return this.#facts.revision;
   }
 
   bucket(name: string): ReadonlyMap<string, Uint8Array> {

@@ -6,6 +6,7 @@ export {
   type BaseCopy,
   type Batch,
   restoredFromKey,
+  type WriterCheckpoint,
   type WriterOptions,
   type Written,
 } from "./archive/writer.js";

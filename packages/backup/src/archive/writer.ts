@@ -42,6 +42,8 @@ export type WriterOptions = Readonly<{
   knownTimeline?: string | undefined;
   /** Begins a timeline even if one could be continued. */
   startsTimeline?: boolean | undefined;
+  /** The recent `checkpoint` of another writer of this history. If its objects exist, the archive is not listed. */
+  resume?: WriterCheckpoint | undefined;
 }>;
 
 /** Consecutive applied entries. The marks are ascending, and the last is that of the last entry. */
@@ -56,6 +58,9 @@ export type Written = Readonly<{ name: string; bytes: number }>;
 
 type Tail = Readonly<{ name: string; at: Mark; link: Link | undefined }>;
 type Position = TimelineName & Readonly<{ tail?: Tail; base?: (Mark & Written) | undefined; logStart?: number }>;
+
+/** Where a writer stands, as plain JSON. */
+export type WriterCheckpoint = Position & Readonly<{ tail: Tail; needsBase: boolean }>;
 
 /** Adds one cluster's history to an archive. Writers may overlap: none replaces another's object. */
 export class ArchiveWriter {
@@ -88,7 +93,16 @@ export class ArchiveWriter {
     ports: { clock: Pick<Clock, "wallMs"> },
     signal?: AbortSignal,
   ): Promise<ArchiveWriter> {
-    return new ArchiveWriter(options, ports.clock, await findPosition({ ...options, signal }, options));
+    const archive = { ...options, signal };
+    const position = (await resumable(archive, options.resume)) ?? (await findPosition(archive, options));
+    return new ArchiveWriter(options, ports.clock, position);
+  }
+
+  /** Undefined until the timeline has a segment. */
+  get checkpoint(): WriterCheckpoint | undefined {
+    const { cluster, timeline } = this.#name;
+    const [tail, base, logStart] = [this.#tail, this.#base, this.#logStart];
+    return tail && { cluster, timeline, tail, base, logStart, needsBase: this.needsBase };
   }
 
   get timeline(): string {
@@ -192,6 +206,19 @@ const newTimeline = (cluster: bigint): TimelineName => ({
 
 /** The end of a timeline's log, and the spans of entries that it has. */
 type LogOutline = { last: SegmentName; spans: [first: number, last: number][] };
+
+async function resumable(archive: Archive, checkpoint: WriterCheckpoint | undefined): Promise<Position | undefined> {
+  if (checkpoint === undefined) return undefined;
+  const { tail, base } = checkpoint;
+  try {
+    await Promise.all([tail, base ?? tail].map(({ name }) => readHead(archive, name)));
+    return checkpoint;
+  } catch (error) {
+    // The listing finds out what is missing or damaged, and reports a wrong key.
+    if (error instanceof ArchiveError) return undefined;
+    throw error;
+  }
+}
 
 async function findPosition(archive: Archive, options: WriterOptions): Promise<Position | undefined> {
   const cluster = options.cluster.toString(16);

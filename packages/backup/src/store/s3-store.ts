@@ -1,3 +1,4 @@
+import { subtle } from "node:crypto";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { describeS3Failure } from "./s3-failure.js";
@@ -130,7 +131,7 @@ async function connect(options: S3Options): Promise<S3> {
   const quiet = (): void => {};
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
   const configured = (): Promise<string> => new S3({ logger }).config.region();
-  return new S3({
+  const s3 = new S3({
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(credentials === undefined ? {} : { credentials: { ...credentials } }),
     region:
@@ -144,6 +145,19 @@ async function connect(options: S3Options): Promise<S3> {
     requestHandler: { connectionTimeout: connectTimeoutMs, socketTimeout: idleTimeoutMs },
     logger,
   });
+  // The signer would hash a part on the calling thread, for tens of milliseconds. It takes this header instead.
+  s3.middlewareStack.add(
+    (next) => async (call) => {
+      const { body, headers } = call.request as { body?: unknown; headers: Record<string, string> };
+      if (body instanceof Uint8Array) {
+        const digest = await subtle.digest("SHA-256", body as Uint8Array<ArrayBuffer>);
+        headers["x-amz-content-sha256"] = Buffer.from(digest).toString("hex");
+      }
+      return next(call);
+    },
+    { step: "build" },
+  );
+  return s3;
 }
 
 /** Cuts a stream into parts. They share one buffer: a part is valid until the next is requested. */

@@ -100,6 +100,7 @@ export const floors = {
     "gateway",
     "http",
     "listen",
+    "backup",
     "member",
     "front/concurrency",
     "front",

@@ -5,6 +5,7 @@ import { compaction } from "./commands/compaction.js";
 import { completionCommand } from "./commands/completion.js";
 import { elect } from "./commands/concurrency/elect.js";
 import { lock } from "./commands/concurrency/lock.js";
+import { backup } from "./commands/backup.js";
 import { defrag } from "./commands/defrag.js";
 import { del } from "./commands/del.js";
 import { diagnose } from "./commands/diagnose.js";
@@ -67,6 +68,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       check,
       completionCommand(programName, () => root),
       downgrade,
+      backup,
       diagnose,
       migration,
       trace,

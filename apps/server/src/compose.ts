@@ -48,6 +48,7 @@ import type { MemberSettings } from "./member/member-options.js";
 import { type Member, startMember } from "./member/member.js";
 import { openTokens } from "./member/open-tokens.js";
 import { exemplarsOf } from "./metrics/call-metrics.js";
+import { collectBackup } from "./metrics/collect-backup.js";
 import { collectMember } from "./metrics/collect-member.js";
 import { collectClientLoad, sumOfLoads } from "./metrics/collect-traffic.js";
 import { collectLoad } from "./metrics/collect-load.js";
@@ -149,6 +150,8 @@ class ServingMember implements RunningMember {
   /** @returns why it cannot start, or undefined when it runs. */
   async start(): Promise<StartFailure | undefined> {
     const { config, metrics, life } = this.#context;
+    const createBackup = config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup);
+    if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;
     const prepared = await this.#context.prepare();
@@ -172,6 +175,7 @@ class ServingMember implements RunningMember {
       fatal: this.#context.crash,
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
+      createBackup,
       confirmForce: prepared.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       hasRoom: () => prepared.room.hasRoom(),
@@ -198,6 +202,7 @@ class ServingMember implements RunningMember {
     collectClientLoad(metrics, () => sumOfLoads([this.#clients.load(), this.#threads.load()]));
     collectMember(metrics, { member, quotaBytes: shownQuota(config) });
     collectLoad(metrics, member);
+    if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list()));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
     life.listening(member.id);

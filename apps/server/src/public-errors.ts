@@ -98,6 +98,14 @@ export const publicErrors = {
   "server/client-version": { status: Code.InvalidArgument, message: "etcdserver: invalid client api version" },
   "server/watch-canceled": { status: Code.Canceled, message: "etcdserver: watch canceled" },
   "server/unknown-trace": { status: Code.NotFound, message: "quorate: no member remembers this request" },
+  "server/no-backup": {
+    status: Code.FailedPrecondition,
+    message: "quorate: continuous backup is off: the member was started without --backup-url",
+  },
+  "server/no-uploader": {
+    status: Code.FailedPrecondition,
+    message: "quorate: no member uploads backups: there is no leader, or it was started without --backup-url",
+  },
   "server/unknown-snapshot-format": {
     status: Code.InvalidArgument,
     message: "etcdserver: quorate-snapshot-format is etcd or sqlite",

@@ -35,6 +35,8 @@ export type ServerFault =
   | { code: "server/unknown-alarm-action"; action: number }
   | { code: "server/unknown-snapshot-format" }
   | { code: "server/unknown-trace" }
+  | { code: "server/no-backup" }
+  | { code: "server/no-uploader" }
   | { code: "server/malformed-request"; reason: string }
   | { code: "server/member-not-found" }
   /** It was in the cluster once. */

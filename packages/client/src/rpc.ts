@@ -100,6 +100,8 @@ export const rpcs = {
     proto.MigrationFinishRequest,
     proto.MigrationFinishResponse,
   ]),
+  backupStatus: rpc("quoratepb.Insight/BackupStatus", "read", () => [proto.BackupRequest, proto.BackupResponse]),
+  backupNow: rpc("quoratepb.Insight/BackupNow", "read", () => [proto.BackupRequest, proto.BackupResponse]),
   healthCheck: rpc("grpc.health.v1.Health/Check", "read", () => [proto.HealthCheckRequest, proto.HealthCheckResponse]),
   authenticate: rpc("etcdserverpb.Auth/Authenticate", "read", () => [
     proto.AuthenticateRequest,

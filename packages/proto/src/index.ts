@@ -157,6 +157,9 @@ export {
   KeyValue,
 } from "./gen/mvccpb.js";
 export {
+  BackupCondition,
+  BackupRequest,
+  BackupResponse,
   ChangeNote,
   ChangesRequest,
   ChangesResponse,

@@ -108,7 +108,14 @@ describe("services", () => {
 
   it("of our own have paths that etcd's cannot have", () => {
     const paths = services.get("quoratepb.Insight")!.methods.flatMap(({ http }) => http.map(({ path }) => path));
-    expect(paths).toEqual(["/quorate/v1/traces", "/quorate/v1/trace", "/quorate/v1/changes", "/quorate/v1/diagnosis"]);
+    expect(paths).toEqual([
+      "/quorate/v1/traces",
+      "/quorate/v1/trace",
+      "/quorate/v1/changes",
+      "/quorate/v1/diagnosis",
+      "/quorate/v1/backup/status",
+      "/quorate/v1/backup/now",
+    ]);
   });
 
   it("describe the health service as gRPC does", () => {

@@ -6,6 +6,7 @@ import { Access } from "./access/access.js";
 import { Admission } from "./access/admission.js";
 import { Applier } from "./apply/applier.js";
 import { AnswerHeaders } from "./contract/answer-headers.js";
+import type { MemberBackup } from "./contract/backup-port.js";
 import type { CoreLink, FromCore, ToCore } from "./contract/core-link.js";
 import { type CoreOptions, type CorePorts, electionTimeoutMs } from "./contract/core-options.js";
 import { Inbox } from "./contract/inbox.js";
@@ -22,6 +23,7 @@ import { ReadGate } from "./lead/read-gate.js";
 import { RestartVotes } from "./lead/restart-votes.js";
 import { StalledLeader } from "./lead/stalled-leader.js";
 import { type CoreLoad, coreLoad } from "./insight/core-load.js";
+import { attachBackup } from "./insight/attach-backup.js";
 import { ChangeAnswers } from "./insight/change-answers.js";
 import { ChangeNotes } from "./insight/change-notes.js";
 import { Insight } from "./insight/insight.js";
@@ -124,6 +126,8 @@ export class MemberCore implements CoreLink {
   readonly migration: Migration;
   /** Remembers requests that are worth a look. */
   readonly traces: RequestTraces;
+  /** Undefined without `--backup-url`. */
+  readonly backup: MemberBackup | undefined;
   readonly #others: OtherMembers;
   readonly #conditions: MemberConditions;
   readonly #leaveSlowDisk: LeaveSlowDisk;
@@ -254,8 +258,10 @@ export class MemberCore implements CoreLink {
 
     const requestTraces = new RequestTraces({ state, log, ids, stages, others, questions }, options.limits, ports);
     const traces = new TraceAnswers({ traces: requestTraces, others, questions });
+    const witness = new ChangeWitness({ raft, gate }, ports);
+    const backup = attachBackup({ state, log, leadership, witness, others, questions }, ports);
     const conditions = new MemberConditions(
-      { state, progress, leadership, stall, stages, questions, others, hub },
+      { state, progress, leadership, stall, stages, questions, others, hub, backup },
       options,
       ports,
     );
@@ -263,9 +269,12 @@ export class MemberCore implements CoreLink {
     const stalledLeader = new StalledLeader({ raft, stall, leadership, conditions }, options.raft, ports);
     const notes = new ChangeNotes();
     const keepNotes = new KeepNotes(notes, ports);
-    const witness = new ChangeWitness({ raft, gate }, ports);
     const changes = new ChangeAnswers({ state, notes, keepNotes, witness, others, questions }, ports);
-    const insight = new Insight({ state, requests, headers, leadership, traces, changes, conditions }, options, ports);
+    const insight = new Insight(
+      { state, requests, headers, leadership, traces, changes, conditions, backup },
+      options,
+      ports,
+    );
 
     const milestones = new Milestones(
       {
@@ -287,6 +296,7 @@ export class MemberCore implements CoreLink {
         publishMember,
         clusterVersion,
         logCompaction,
+        backup,
       },
       options.raft,
     );
@@ -374,6 +384,7 @@ export class MemberCore implements CoreLink {
     this.corruptionCheck = corruptionCheck;
     this.migration = migration;
     this.traces = requestTraces;
+    this.backup = backup;
     this.#others = others;
     this.#conditions = conditions;
     this.#leaveSlowDisk = leaveSlowDisk;
@@ -462,6 +473,7 @@ export class MemberCore implements CoreLink {
     this.#leaveSlowDisk.start();
     this.#keepNotes.start();
     this.#witness.start();
+    this.backup?.start();
     this.corruptionCheck.start();
     this.migration.start();
   }
@@ -508,6 +520,7 @@ export class MemberCore implements CoreLink {
       case "trace":
       case "changes":
       case "diagnose":
+      case "backup":
         return this.#insight.take(message);
       case "migration-status":
       case "migration-finish":
@@ -538,6 +551,7 @@ export class MemberCore implements CoreLink {
    * Takes no longer than a request may.
    */
   async handOver(): Promise<void> {
+    this.backup?.prepareStop();
     if (!this.#isStopped) await this.#leadership.handOver();
   }
 
@@ -549,6 +563,7 @@ export class MemberCore implements CoreLink {
     await this.handOver();
     this.#leaseExpiry.checkpointAll();
     await this.#whenAllApplied();
+    if (this.backup !== undefined) await this.backup.stop();
     await this.#installSnapshot.settled();
     await this.#logCompaction.drain();
     this.#isStopped = true;

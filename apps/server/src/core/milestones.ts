@@ -1,4 +1,5 @@
 import type { Entry, RaftNode, SoftState } from "@quorate/raft";
+import type { MemberBackup } from "./contract/backup-port.js";
 import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
@@ -37,6 +38,7 @@ type MilestoneParts = Readonly<{
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
   logCompaction: LogCompaction;
+  backup: MemberBackup | undefined;
 }>;
 
 /**
@@ -87,6 +89,7 @@ export class Milestones {
     const { inbox, firstElection, logCompaction } = this.#parts;
     inbox.push({ kind: "applied", index: entry.index });
     firstElection.applied();
+    this.#parts.backup?.applied();
     logCompaction.applied(entry.index);
     this.#goOn();
   }

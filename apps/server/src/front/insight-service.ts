@@ -1,4 +1,4 @@
-import { ChangesRequest, DiagnoseRequest, TraceRequest, TracesRequest } from "@quorate/proto";
+import { BackupRequest, ChangesRequest, DiagnoseRequest, TraceRequest, TracesRequest } from "@quorate/proto";
 import type { GrpcServices } from "@quorate/transport";
 import { insightPath } from "./call-recorder.js";
 import { callerOf } from "./caller.js";
@@ -25,4 +25,13 @@ export function registerInsight(services: GrpcServices, front: Front): void {
     if (decodeRequest(call, DiagnoseRequest, message) === undefined) return;
     front.link.send({ kind: "diagnose", serial: front.expect(call), caller: callerOf(front, call) });
   });
+  for (const [method, isNow] of [
+    ["BackupStatus", false],
+    ["BackupNow", true],
+  ] as const) {
+    services.unary(`${insightPath}${method}`, (call, message) => {
+      if (decodeRequest(call, BackupRequest, message) === undefined) return;
+      front.link.send({ kind: "backup", serial: front.expect(call), caller: callerOf(front, call), isNow });
+    });
+  }
 }

@@ -2,6 +2,7 @@ import type { TokenProvider } from "@quorate/auth";
 import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
+import type { BackupSource, MemberBackup } from "../core/contract/backup-port.js";
 import type { CallerOptions, CoreObserver, CoreOptions, PasswordWork } from "../core/contract/core-options.js";
 import type { MemberState } from "../core/state/replicated-state.js";
 import type { Turn } from "../ports/turn.js";
@@ -40,6 +41,13 @@ export type ConfirmForce = (
   found: Readonly<{ cluster: ClusterId; others: readonly MemberRecord[] }>,
 ) => Promise<boolean>;
 
+/** Creates a member's continuous backup. */
+export type CreateBackup = (
+  source: BackupSource,
+  member: Readonly<{ walDirectory: string; minLeaseTtlSeconds: number; startsTimeline: boolean }>,
+  ports: Readonly<{ clock: Clock; logger: Logger }>,
+) => MemberBackup;
+
 /** The world of a member. */
 export type MemberPorts = Readonly<{
   clock: Clock;
@@ -59,6 +67,8 @@ export type MemberPorts = Readonly<{
   network?: PeerNetwork | undefined;
   /** Makes that way when it is known who this member is. */
   connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState) => PeerNetwork) | undefined;
+  /** Absent: no continuous backup. */
+  createBackup?: CreateBackup | undefined;
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
   /** Needed when the log has no thread of its own. */

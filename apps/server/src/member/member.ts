@@ -3,6 +3,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
+import type { BackupSource } from "../core/contract/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
 import { pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
@@ -87,10 +88,17 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   // A write that has failed for lack of space counts, whatever the file system reports.
   const hasRoom = (): boolean =>
     (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
+  const { createBackup } = ports;
+  const archived = {
+    walDirectory: settings.walDirectory,
+    minLeaseTtlSeconds: minLeaseTtlSeconds(settings),
+    startsTimeline: settings.bootstrap.forcesNewCluster === true,
+  };
+  const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
   const core = new MemberCore(
     { ...recovered, state, hub, ids, openMigration },
     settings,
-    { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
+    { ...ports, network, hasRoom, backup, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),
   );
   const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
@@ -141,10 +149,14 @@ async function recoverState(
   return { recovered, state: stateOf(settings, recovered, ports) };
 }
 
+function minLeaseTtlSeconds({ raft }: MemberSettings): number {
+  return Math.ceil((raft.heartbeatMs * Math.floor((3 * raft.electionTicks) / 2)) / 1000);
+}
+
 function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: MemberPorts): MemberState {
   const { mvcc, identity } = recovered;
   const { heartbeatMs, electionTicks } = settings.raft;
-  const minTtlSeconds = Math.ceil((heartbeatMs * Math.floor((3 * electionTicks) / 2)) / 1000);
+  const minTtlSeconds = minLeaseTtlSeconds(settings);
   const gapMaxMs = pauseMs(heartbeatMs * electionTicks);
   const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
   const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);

@@ -139,6 +139,7 @@ export class Access {
       case "diagnose":
       case "migration-status":
       case "migration-finish":
+      case "backup":
       case "member-change":
       case "set-password":
         return faultOf(auth.authorizeAdmin(identity));

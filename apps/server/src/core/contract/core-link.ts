@@ -102,6 +102,8 @@ export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: 
     /** The state of a migration from etcd, and its end. */
     | { kind: "migration-status"; comparesHashes: boolean }
     | { kind: "migration-finish" }
+    /** The state of continuous backup, after starting a base snapshot if `isNow`. */
+    | { kind: "backup"; isNow: boolean }
     /**
      * Changes the members; answered when the change is applied here, with the encoded answer, or
      * refused. Waits as long as its caller does.

@@ -3,6 +3,7 @@ import type { Committed } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
 import type { NoteFile } from "../../ports/note-file.js";
 import type { Turn } from "../../ports/turn.js";
+import type { BackupSource, MemberBackup } from "./backup-port.js";
 
 /** How much history is kept without anybody asking for a compaction. */
 export type AutoCompactionOptions =
@@ -152,6 +153,8 @@ export type CorePorts = Readonly<{
   hasRoom?: (() => boolean) | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
+  /** Creates continuous backup. Absent: the member has none. */
+  backup?: ((source: BackupSource) => MemberBackup) | undefined;
   observe: CoreObserver;
   fatal: (error: Error) => void;
 }>;

@@ -10,6 +10,7 @@ import {
 import { findBetterLeader, slowSyncUs } from "./better-leader.js";
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent, isAway } from "./find-absent.js";
+import { findBackupTroubles } from "./find-backup-troubles.js";
 import { finding } from "./finding.js";
 
 /** What a diagnosis is made from. */
@@ -41,6 +42,7 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...findSilent(members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
     ...findLinks(evidence),
+    ...findBackupTroubles(members),
     ...findSlowLeader(members),
     ...findSlowRequests(evidence.slowRequests),
   ];

@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/common";
 import {
   AlarmType,
+  BackupResponse,
   ChangesResponse,
   DiagnoseResponse,
   TraceResponse,
@@ -10,6 +11,7 @@ import {
   type TraceSummary,
 } from "@quorate/proto";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { MemberBackup } from "../contract/backup-port.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -20,7 +22,7 @@ import type { ChangeAnswers } from "./change-answers.js";
 import type { MemberConditions } from "./member-condition.js";
 import type { Told, TraceAnswers } from "./trace-answers.js";
 
-type InsightRequest = Extract<ToCore, { kind: "traces" | "trace" | "changes" | "diagnose" }>;
+type InsightRequest = Extract<ToCore, { kind: "traces" | "trace" | "changes" | "diagnose" | "backup" }>;
 
 type InsightParts = Readonly<{
   state: MemberState;
@@ -30,6 +32,7 @@ type InsightParts = Readonly<{
   traces: TraceAnswers;
   changes: ChangeAnswers;
   conditions: MemberConditions;
+  backup: MemberBackup | undefined;
 }>;
 
 /** Requests that took this long are mentioned in a diagnosis, for so many minutes. */
@@ -59,7 +62,18 @@ export class Insight {
         return this.#answer(request.serial, ChangesResponse, changes.tell(request.request));
       case "diagnose":
         return this.#answer(request.serial, DiagnoseResponse, this.#diagnose());
+      case "backup":
+        return this.#answer(request.serial, BackupResponse, this.#backup(request));
     }
+  }
+
+  async #backup({ isNow }: { isNow: boolean }): Promise<Told<BackupResponse>> {
+    const { backup, conditions } = this.#parts;
+    if (isNow && backup === undefined) return { fault: { code: "server/no-backup" } };
+    if (isNow && (await backup?.requestBase()) !== true) return { fault: { code: "server/no-uploader" } };
+    const members = [...(await conditions.all())];
+    if (members.every((member) => member.backup === undefined)) return { fault: { code: "server/no-backup" } };
+    return { answer: BackupResponse.create({ members }) };
   }
 
   async #diagnose(): Promise<Told<DiagnoseResponse>> {

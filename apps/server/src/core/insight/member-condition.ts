@@ -1,6 +1,7 @@
 import type { Clock, PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
+import type { MemberBackup } from "../contract/backup-port.js";
 import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -24,6 +25,7 @@ type ConditionParts = Readonly<{
   questions: PeerQuestions;
   others: OtherMembers;
   hub: { stats(): WatchStats };
+  backup?: MemberBackup | undefined;
 }>;
 type ConditionPorts = Readonly<{
   clock: Clock;
@@ -91,6 +93,7 @@ export class MemberConditions {
       diskWaitUs: microseconds(stall.waitMs),
       diskWaitMaxUs: microseconds(stall.longestWaitMs),
       busyMaxUs: microseconds(Math.max(0, ...busy)),
+      backup: this.#parts.backup?.condition(),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);
         return PeerCondition.create({

@@ -14,6 +14,7 @@ export const PeerQuestion = {
   changes: 10,
   migration: 11,
   leaderLease: 12,
+  backup: 13,
 } as const;
 
 type Answerer = (body: Uint8Array, from: MemberId) => Promise<Uint8Array>;

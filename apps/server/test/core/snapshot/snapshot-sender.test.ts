@@ -1,4 +1,11 @@
-import { type LogIndex, type MemberId, silentLogger, type SnapshotSource, type Term } from "@quorate/common";
+import {
+  type LogIndex,
+  type MemberId,
+  silentLogger,
+  type SnapshotSource,
+  type Revision,
+  type Term,
+} from "@quorate/common";
 import type { Backup } from "@quorate/mvcc";
 import { emptyConfState, type Envelope, MemoryLog, type RaftInput } from "@quorate/raft";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
@@ -31,6 +38,7 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean } = {}) {
     return {
       sizeBytes,
       applied: store.applied,
+      revision: 1 as Revision,
       bucket: () => new Map(),
       async *chunks(bytes: number, fromByte = 0) {
         const piece = new Uint8Array(bytes);

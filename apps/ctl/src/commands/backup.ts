@@ -1,0 +1,116 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { rpcs } from "@quorate/client";
+import { formatGoDuration } from "@quorate/common";
+import { type BackupCondition, BackupResponse, type MemberCondition } from "@quorate/proto";
+import { defineCommand } from "../frame/command.js";
+import type { Forms } from "../output/forms.js";
+import { messageJson } from "../output/json.js";
+import { harmless } from "../output/terminal-text.js";
+
+const pollMs = 200;
+
+const status = defineCommand({
+  name: "status",
+  short: "Shows the state of continuous backup",
+  long: `Shows the uploading member, the last archived revision, the lag, the newest base snapshot and any error.
+It fails if no member uploads, if a member reports an error, or if the lag exceeds --backup-max-lag.`,
+  async run(context) {
+    const session = await context.connect();
+    const answer = await session.call(rpcs.backupStatus, {}, { timeoutMs: context.timeoutMs });
+    const problem = problemOf(answer);
+    if (problem === undefined) return formsOf(answer);
+    context.print(formsOf(answer));
+    throw new Error(problem);
+  },
+});
+
+const now = defineCommand({
+  name: "now",
+  short: "Uploads a base snapshot and waits until it is in the archive",
+  async run(context) {
+    const options = { timeoutMs: context.timeoutMs };
+    const session = await context.connect();
+    let answer = await session.call(rpcs.backupNow, {}, options);
+    const first = uploaderOf(answer);
+    for (;;) {
+      const uploader = uploaderOf(answer);
+      if (
+        uploader?.backup === undefined ||
+        uploader.memberId !== first?.memberId ||
+        uploader.raftTerm !== first.raftTerm
+      ) {
+        throw new Error("the uploading member has changed before the base snapshot was complete; try again");
+      }
+      const { basePending, error } = uploader.backup;
+      if (!basePending) return formsOf(answer);
+      if (error !== "") throw new Error(`the backup fails: ${harmless(error)}`);
+      await delay(pollMs);
+      answer = await session.call(rpcs.backupStatus, {}, options);
+    }
+  },
+});
+
+export const backup = defineCommand({
+  name: "backup",
+  short: "Continuous backup related commands",
+  group: "Cluster maintenance commands",
+  commands: [status, now],
+});
+
+function uploaderOf({ members }: BackupResponse): MemberCondition | undefined {
+  const uploaders = members.filter(({ backup }) => backup?.uploader === true);
+  return uploaders.find(({ leader }) => leader) ?? uploaders[0];
+}
+
+function problemOf(answer: BackupResponse): string | undefined {
+  const failing = answer.members.find(({ backup }) => (backup?.error ?? "") !== "");
+  if (failing !== undefined) return `the backup fails at member ${harmless(failing.memberName)}`;
+  const backup = uploaderOf(answer)?.backup;
+  if (backup === undefined) return "no member uploads: there is no leader, or it has no --backup-url";
+  return backup.lagUs > backup.maxLagUs ? "the backup lags by more than --backup-max-lag" : undefined;
+}
+
+const timeOf = (us: bigint): string => new Date(Number(us / 1000n)).toISOString();
+const spanOf = (us: bigint): string => formatGoDuration(Number(us / 1000n));
+
+function factsOf(name: string, backup: BackupCondition): [string, string][] {
+  const { archivedRevision, baseRevision, gapAfterRevision, gapBeforeRevision } = backup;
+  const base = `revision ${baseRevision} at ${timeOf(backup.baseTimeUs)}, ${backup.baseBytes} bytes`;
+  const facts: [string, string][] = [
+    ["URL", backup.url],
+    ["Encrypted", backup.encrypted ? "yes" : "no"],
+    ["Uploader", name],
+    ["Timeline", backup.timeline || "none"],
+    [
+      "Archived",
+      archivedRevision === 0n ? "unknown" : `revision ${archivedRevision} at ${timeOf(backup.archivedTimeUs)}`,
+    ],
+    ["Lag", `${spanOf(backup.lagUs)} (limit ${spanOf(backup.maxLagUs)})`],
+    ["Base", `${baseRevision === 0n ? "none" : base}${backup.basePending ? "; a new one is pending" : ""}`],
+  ];
+  const end = gapBeforeRevision === 0n ? "the next base" : `revision ${gapBeforeRevision}`;
+  if (gapAfterRevision !== 0n) facts.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
+  return facts;
+}
+
+function stateOf({ silent, backup }: MemberCondition): string {
+  if (silent) return "unreachable";
+  if (backup === undefined) return "no --backup-url";
+  return `${backup.uploader ? "uploading" : "standby"}${backup.error === "" ? "" : `, failing: ${backup.error}`}`;
+}
+
+function formsOf(answer: BackupResponse): Forms {
+  const uploader = uploaderOf(answer);
+  const rows = [
+    ...(uploader?.backup === undefined ? [] : factsOf(uploader.memberName, uploader.backup)),
+    ...answer.members.map((member) => [`Member ${member.memberName}`, stateOf(member)]),
+  ].map((row) => row.map(harmless));
+  return {
+    simple: (page) => {
+      for (const [name, value] of rows) page.line(`${`${name}:`.padEnd(11)} ${value}`);
+    },
+    json: () => messageJson(BackupResponse.name, answer),
+    protobuf: () => BackupResponse.encode(answer),
+    table: () => ({ header: ["name", "value"], rows }),
+  };
+}

@@ -1,0 +1,102 @@
+import type { Clock, Disk } from "@quorate/common";
+import { decodeEntry, type Entry } from "@quorate/raft";
+import { type ScanPlace, scanEntries } from "@quorate/wal";
+import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
+
+export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[] }>;
+
+const batchBytes = 4_194_304;
+/**
+ * Entries from before the member's start have no points, so they must fit into one segment. A
+ * longer backlog becomes a gap.
+ */
+const readBytesMax = 33_554_432;
+/** The event loop gets a turn after this much of the WAL. */
+const sliceBytes = 524_288;
+/** How far a new log looks back for an entry with data. */
+const lookBackEntries = 256;
+
+/** Reads applied entries from memory, or else from the WAL. It never delays the deletion of a WAL file. */
+export class AppliedLog {
+  readonly #journal: Journal;
+  readonly #directory: string;
+  readonly #ports: Readonly<{ clock: Clock; disk: Disk }>;
+  /** The batch in which the last read ended, with its last entry. */
+  #cursor: Readonly<{ index: number; place: ScanPlace }> | undefined;
+
+  constructor(journal: Journal, walDirectory: string, ports: Readonly<{ clock: Clock; disk: Disk }>) {
+    this.#journal = journal;
+    this.#directory = walDirectory;
+    this.#ports = ports;
+  }
+
+  async entryAt(index: number, signal: AbortSignal): Promise<Entry | undefined> {
+    const [end] = this.#journal.pointsAfter(index - 1, 0);
+    return end && (this.#journal.at(index) ?? (await this.#readWal(index, index, end, signal))?.[0]);
+  }
+
+  /** The next entries after `index`, which must be before the last. Undefined: they are gone. */
+  async after(index: number, signal: AbortSignal): Promise<EntryBatch | undefined> {
+    const journal = this.#journal;
+    const marks = journal.pointsAfter(index, batchBytes);
+    const end = marks.at(-1) as Point;
+    const recent: Entry[] = [];
+    for (
+      let entry = journal.at(end.index);
+      entry !== undefined && entry.index > index;
+      entry = journal.at(entry.index - 1)
+    ) {
+      recent.push(entry);
+    }
+    const oldest = recent.at(-1);
+    if (oldest?.index === index + 1) return { entries: recent.reverse(), marks };
+    // The newest entries may be applied before this member's WAL has them.
+    const until = oldest ?? end;
+    const older = await this.#readWal(index + 1, until.index, until, signal);
+    return older && { entries: older.concat(recent.reverse().slice(1)), marks };
+  }
+
+  /** The last entries, back to one with data, by which the next uploader recognizes this history. */
+  latest(): EntryBatch {
+    const { last } = this.#journal;
+    const entries: Entry[] = [];
+    for (let entry = this.#journal.at(last.index); entry !== undefined; entry = this.#journal.at(entry.index - 1)) {
+      if (entries.unshift(entry) === lookBackEntries || (entry.kind === "normal" && entry.data.length > 0)) break;
+    }
+    return { entries, marks: [last] };
+  }
+
+  /**
+   * The WAL also holds entries that were replaced later. Once it reaches `end`, which is applied,
+   * the entries before it are the committed ones, by Raft's log matching property.
+   */
+  async #readWal(
+    from: number,
+    to: number,
+    end: Pick<Point, "index" | "term">,
+    signal: AbortSignal,
+  ): Promise<Entry[] | undefined> {
+    const place = this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.place : undefined;
+    const entries: Entry[] = [];
+    let [bytes, sliced] = [0, 0];
+    for (const batch of scanEntries({ directory: this.#directory, from, place }, this.#ports)) {
+      for (const { index, data } of batch.entries) {
+        entries.length = Math.min(entries.length, Math.max(0, index - from));
+        if (index <= to && index === from + entries.length) {
+          entries.push(decodeEntry(data));
+          bytes += data.length + entryOverheadBytes;
+        }
+        if (index !== end.index || decodeEntry(data).term !== end.term) continue;
+        this.#cursor = { index, place: batch.place };
+        return entries.length === to - from + 1 ? entries : undefined;
+      }
+      if (bytes > readBytesMax) return undefined;
+      sliced += batch.bytes;
+      if (sliced < sliceBytes) continue;
+      sliced = 0;
+      await new Promise<void>((resolve) => this.#ports.clock.after(0, resolve));
+      signal.throwIfAborted();
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,25 @@
+import { LeaseWork } from "@quorate/proto";
+import type { Entry } from "@quorate/raft";
+import { EntryField, viewEntry } from "../core/wire/entry-codec.js";
+
+const withoutEffect: ReadonlySet<number> = new Set([
+  EntryField.authenticate,
+  EntryField.authStatus,
+  EntryField.userGet,
+  EntryField.userList,
+  EntryField.roleGet,
+  EntryField.roleList,
+  EntryField.clusterMemberAttrSet,
+]);
+
+/**
+ * Whether an entry is worth an upload. Elections, logins and lease checkpoints are not: they wait
+ * for the next change. A lease that is restored without its last checkpoint only lives longer.
+ */
+export function isChange({ kind, data }: Entry): boolean {
+  if (kind !== "normal") return true;
+  if (data.length === 0) return false;
+  const { field, start, end } = viewEntry(data);
+  if (field === EntryField.leaseWork) return LeaseWork.decode(data.subarray(start, end)).expired.length > 0;
+  return !withoutEffect.has(field);
+}

@@ -1,0 +1,83 @@
+import { type Clock, formatGoDuration, type Timer } from "@quorate/common";
+
+/** @param progressed restarts the time limit. */
+type Work = (signal: AbortSignal, progressed: () => void) => Promise<void>;
+
+type JobOptions = Readonly<{
+  /** An attempt is aborted after this long without progress. */
+  timeoutMs: number;
+  /** The delay after a failure doubles from the first value to the second. */
+  retryMs: readonly [first: number, max: number];
+  /** Told of each failure, and with undefined of the first success after one. */
+  report(error: string | undefined, isRepeated: boolean): void;
+}>;
+
+/** Runs one attempt at a time, with a time limit, and delays the next one after a failure. */
+export class RetriedJob {
+  /** Why the last attempt failed. */
+  error: string | undefined;
+  /** Resolves when the current attempt has ended. */
+  running: Promise<void> | undefined;
+  readonly #options: JobOptions;
+  readonly #clock: Clock;
+  #abort: AbortController | undefined;
+  #delayMs = 0;
+  #dueMs = 0;
+  #isStopped = false;
+
+  constructor(options: JobOptions, ports: { clock: Clock }) {
+    this.#options = options;
+    this.#clock = ports.clock;
+  }
+
+  /** Does nothing while an attempt runs or its delay lasts. */
+  attempt(work: Work): void {
+    if (this.running !== undefined || this.#isStopped || this.#clock.monotonicMs() < this.#dueMs) return;
+    this.running = this.#run(work).finally(() => {
+      this.running = undefined;
+    });
+  }
+
+  /** Lets the next attempt start at once. */
+  skipDelay(): void {
+    this.#delayMs = 0;
+    this.#dueMs = 0;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#abort?.abort();
+  }
+
+  async #run(work: Work): Promise<void> {
+    const { timeoutMs, retryMs, report } = this.#options;
+    const abort = new AbortController();
+    this.#abort = abort;
+    let timer: Timer | undefined;
+    const progressed = (): void => {
+      timer?.cancel();
+      if (abort.signal.aborted) return;
+      timer = this.#clock.after(timeoutMs, () => {
+        abort.abort(new Error(`the backup target has not responded for ${formatGoDuration(timeoutMs)}`));
+      });
+    };
+    const before = this.error;
+    try {
+      progressed();
+      await work(abort.signal, progressed);
+      this.error = undefined;
+      this.skipDelay();
+      if (before !== undefined) report(undefined, false);
+    } catch (error) {
+      // No failure of a backup ends the member: it serves on, and reports it.
+      if (this.#isStopped) return;
+      this.error = (error as Error).message;
+      this.#delayMs = Math.min(Math.max(retryMs[0], this.#delayMs * 2), retryMs[1]);
+      this.#dueMs = this.#clock.monotonicMs() + this.#delayMs;
+      report(this.error, this.error.replace(/\S*\/\S*/g, "") === before?.replace(/\S*\/\S*/g, ""));
+    } finally {
+      abort.abort();
+      timer?.cancel();
+    }
+  }
+}

@@ -1,0 +1,288 @@
+import { ArchiveWriter, type RecordedHash, restoredFromKey } from "@quorate/backup";
+import type { BackupCondition } from "@quorate/proto";
+import type { EntryBatch } from "./applied-log.js";
+import { type BackupContext, hasObject, learn, reporter } from "./backup-context.js";
+import { isChange } from "./is-change.js";
+import { RetriedJob } from "./retried-job.js";
+
+/** A change waits for this share of the allowed lag. The rest is for an election and the upload. */
+const waitShare = 0.2;
+/** This many bytes are uploaded without waiting, even if they change nothing. */
+const flushBytes = 2_097_152;
+const chunkBytes = 1_048_576;
+/** An older checkpoint may be far behind the archive, so the archive is listed instead. */
+const checkpointAgeMaxMs = 30_000;
+const checkEveryMs = 30_000;
+const pruneEveryMs = 3_600_000;
+/** A stop records a hash of a database up to this size, which takes a fraction of a second. */
+const quickHashBytesMax = 33_554_432;
+
+/** One member's time as the uploader: the log, bases and retention, each as a job of its own. */
+export class Uploader {
+  readonly #context: BackupContext;
+  readonly #logJob: RetriedJob;
+  readonly #baseJob: RetriedJob;
+  readonly #pruneJob: RetriedJob;
+  #writer: ArchiveWriter | undefined;
+  #basesRequested = 0;
+  #basesServed = 0;
+  #checkDueMs = 0;
+  #pruneDueMs = 0;
+  #isDraining = false;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+    const { options, ports, journal } = context;
+    const job = (step: string, timeoutMs: number, retryMs: [number, number]): RetriedJob =>
+      new RetriedJob({ timeoutMs, retryMs, report: reporter(context, step) }, ports);
+    this.#logJob = job("log", 30_000, [100, 2000]);
+    this.#baseJob = job("base", 120_000, [2000, 300_000]);
+    this.#pruneJob = job("retention", 1_800_000, [5000, 300_000]);
+    journal.hold(options.heldBytesMax);
+  }
+
+  /** Starts what is due. */
+  tick(): void {
+    const writer = this.#writer;
+    if (writer === undefined) return this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
+    this.#remember(writer);
+    if (this.#isLogDue(writer)) this.#logJob.attempt((signal) => this.#append(writer, signal));
+    // A copy of the database is costly, so none is made for a target that is known to fail.
+    if (writer.last === undefined || this.#logJob.error !== undefined) return;
+    if (this.#isBaseDue(writer))
+      this.#baseJob.attempt((signal, progressed) => this.#writeBase(writer, signal, progressed));
+    else if (!this.#isDraining && this.#nowMs() >= this.#checkDueMs) {
+      this.#pruneJob.attempt((signal) => this.#maintain(writer, signal));
+    }
+  }
+
+  requestBase(): void {
+    this.#basesRequested++;
+    if (this.#baseJob.running === undefined) this.#baseJob.error = undefined;
+    this.#baseJob.skipDelay();
+  }
+
+  condition(): Partial<BackupCondition> {
+    const { journal, known } = this.#context;
+    const writer = this.#writer;
+    const { last, base } = writer ?? {};
+    const waiting = journal.firstChangeAfter(known.restorable);
+    const us = (ms = 0): bigint => BigInt(Math.round(ms * 1000));
+    return {
+      uploader: true,
+      error: this.#logJob.error ?? this.#baseJob.error ?? this.#pruneJob.error ?? "",
+      timeline: writer?.timeline ?? "",
+      lagUs: us(waiting && this.#nowMs() - waiting.monotonicMs),
+      archivedRevision: BigInt(Math.max(last?.revision ?? 0, base?.revision ?? 0)),
+      archivedTimeUs: us(last?.timeMs),
+      baseRevision: BigInt(base?.revision ?? 0),
+      baseTimeUs: us(base?.timeMs),
+      baseBytes: BigInt(base?.bytes ?? 0),
+      basePending: writer === undefined || this.#isBaseDue(writer),
+      gapAfterRevision: BigInt(known.gap?.afterRevision ?? 0),
+      gapBeforeRevision: BigInt(known.gap?.beforeRevision ?? 0),
+    };
+  }
+
+  /** Uploads what is applied, until that is done, fails, or `stop` is called. @returns whether it is done. */
+  async drain(): Promise<boolean> {
+    this.#isDraining = true;
+    this.#logJob.skipDelay();
+    this.#baseJob.skipDelay();
+    for (;;) {
+      const writer = this.#writer;
+      if (writer !== undefined && !writer.needsBase && !this.#isLogDue(writer)) return true;
+      this.tick();
+      const running = this.#logJob.running ?? this.#baseJob.running;
+      if (running === undefined) return false;
+      await running;
+    }
+  }
+
+  stop(): void {
+    for (const job of [this.#logJob, this.#baseJob, this.#pruneJob]) job.stop();
+    this.#context.journal.hold(0);
+  }
+
+  async #open(signal: AbortSignal, progressed: () => void): Promise<void> {
+    const { source, options, ports, journal, log, known } = this.#context;
+    const { state, leadership } = source;
+    const isFresh = this.#nowMs() - known.checkpointMs < checkpointAgeMaxMs;
+    const { store } = ports;
+    const open = (startsTimeline: boolean): Promise<ArchiveWriter> =>
+      ArchiveWriter.open(
+        {
+          store: {
+            put: store.put.bind(store),
+            get: store.get.bind(store),
+            delete: store.delete.bind(store),
+            // Listing a large archive takes longer than the job's time limit.
+            async *list(prefix, abort) {
+              let count = 0;
+              for await (const object of store.list(prefix, abort)) {
+                if (++count % 256 === 0) progressed();
+                yield object;
+              }
+            },
+          },
+          key: options.key,
+          cluster: state.cluster,
+          restoredFrom: state.mvcc.bucket("cluster").get(restoredFromKey),
+          minLeaseTtlSeconds: options.minLeaseTtlSeconds,
+          entryAt: (index) => log.entryAt(index, signal),
+          knownTimeline: known.checkpoint?.timeline,
+          resume: isFresh && !startsTimeline ? known.checkpoint : undefined,
+          startsTimeline,
+        },
+        ports,
+        signal,
+      );
+    // A leader that lags, or has been deposed, would not find the archive's end in its log.
+    const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && leadership.isLeader;
+    if (!isFresh && !(await isCurrent())) throw new Error("the leader has no quorum");
+    const writer = await open(known.startsTimeline);
+    if (writer.isNew && !(await isCurrent())) throw new Error("the leader has no quorum");
+    if (writer.isNew) known.restorable = 0;
+    this.#writer = writer;
+    this.#remember(writer);
+    this.#checkDueMs = this.#nowMs() + checkEveryMs;
+    journal.release(writer.last?.index ?? 0);
+    ports.logger.info("uploading backups", {
+      url: options.url,
+      timeline: writer.timeline,
+      "new-timeline": writer.isNew,
+    });
+  }
+
+  #isLogDue(writer: ArchiveWriter): boolean {
+    const { journal, options } = this.#context;
+    const { last } = writer;
+    if (last === undefined || (lacksLink(writer) && journal.last.index > last.index)) return true;
+    const waiting = journal.firstChangeAfter(last.index);
+    if (this.#isDraining) return waiting !== undefined;
+    if (journal.bytesAfter(last.index) >= flushBytes && journal.last.index > last.index) return true;
+    if (waiting === undefined) return false;
+    return (
+      this.#basesRequested > this.#basesServed || this.#nowMs() - waiting.monotonicMs >= options.lagMaxMs * waitShare
+    );
+  }
+
+  async #append(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+    const { journal, log, totals, known, source, ports } = this.#context;
+    const { last } = writer;
+    const next = last && (await log.after(last.index, signal));
+    if (next !== undefined && !lacksLink(writer) && this.#isQuiet(next)) return;
+    const batch = next ?? log.latest();
+    if (batch.entries.length === 0) throw new Error("no entry has been applied since the member started");
+    const isHashed = this.#isDraining && source.state.mvcc.size().totalBytes <= quickHashBytesMax;
+    const hash = isHashed ? await this.#hash() : undefined;
+    const { bytes } = await writer.append({ ...batch, hashes: hash && [hash] }, signal);
+    totals.segments++;
+    totals.bytes += bytes;
+    journal.release(writer.last?.index ?? 0);
+    if (this.#logJob.error !== undefined) this.#baseJob.skipDelay();
+    if (last !== undefined && (batch.entries[0]?.index ?? 0) > last.index + 1) {
+      totals.gaps++;
+      known.gap = { afterRevision: last.revision, beforeRevision: 0 };
+      ports.logger.warn(
+        "the backup has a gap, because the WAL no longer has the entries; a new base snapshot will close it",
+        {
+          "after-revision": last.revision,
+        },
+      );
+    }
+    this.#remember(writer);
+  }
+
+  /** After a start it is not known whether the earlier entries hold a change, until they are read. */
+  #isQuiet({ entries }: EntryBatch): boolean {
+    const { journal } = this.#context;
+    const [first, last] = [entries[0]?.index ?? 0, entries.at(-1)?.index ?? 0];
+    if (last < journal.last.changed || journal.bytesAfter(first - 1) >= flushBytes || entries.some(isChange))
+      return false;
+    journal.quietThrough = last;
+    return true;
+  }
+
+  #isBaseDue({ base, needsBase, last }: ArchiveWriter): boolean {
+    if (base === undefined || needsBase) return true;
+    if (this.#isDraining) return false;
+    if (this.#basesRequested > this.#basesServed) return true;
+    const { options, ports } = this.#context;
+    return (last?.index ?? 0) > base.index && ports.clock.wallMs() - base.timeMs >= options.baseEveryMs;
+  }
+
+  async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void): Promise<void> {
+    const { source, ports, totals, known } = this.#context;
+    const requested = this.#basesRequested;
+    // Hashing and copying take as long as the database is large, and do not depend on the target.
+    const stayAlive = (): void => {
+      progressed();
+      timer = ports.clock.after(10_000, stayAlive);
+    };
+    let timer = ports.clock.after(10_000, stayAlive);
+    const { hash, copy } = await this.#hash()
+      .then(async (hash) => ({ hash, copy: await source.state.mvcc.backup(signal) }))
+      .finally(() => timer.cancel());
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      for await (const chunk of copy.chunks(chunkBytes)) {
+        progressed();
+        yield chunk;
+      }
+    }
+    try {
+      const { revision, applied } = copy;
+      const timeMs = ports.clock.wallMs();
+      const { name, bytes } = await writer.writeBase(
+        { index: applied.index, revision, timeMs, hash, chunks: chunks() },
+        signal,
+      );
+      totals.bases++;
+      totals.bytes += bytes;
+      if (known.gap?.beforeRevision === 0 && !writer.needsBase) known.gap.beforeRevision = revision;
+      ports.logger.info("uploaded a base snapshot", { object: name, revision, bytes });
+    } finally {
+      copy.close();
+    }
+    this.#basesServed = requested;
+    this.#checkDueMs = 0;
+    this.#pruneDueMs = 0;
+    this.#remember(writer);
+  }
+
+  /** Applies the retention limits, and notices an archive that somebody has emptied. */
+  async #maintain(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+    const { ports, options, known } = this.#context;
+    const { base } = writer;
+    this.#checkDueMs = this.#nowMs() + checkEveryMs;
+    if (base !== undefined && !(await hasObject(ports.store, base.name, signal)) && base === writer.base) {
+      ports.logger.warn("the base snapshot has disappeared from the backup target", { object: base.name });
+      this.#writer = undefined;
+      known.checkpointMs = Number.NEGATIVE_INFINITY;
+      return;
+    }
+    if (this.#nowMs() < this.#pruneDueMs && this.#pruneJob.error === undefined) return;
+    this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
+    const { removed } = await writer.prune(options.retention, signal);
+    if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });
+  }
+
+  async #hash(): Promise<RecordedHash | undefined> {
+    // A compaction can interrupt it. The backup is complete without it.
+    const found = await this.#context.source.state.mvcc.hashKv(undefined).catch(() => undefined);
+    return found && { revision: found.hashRevision, compactRevision: found.compactRevision, hash: found.hash };
+  }
+
+  #remember(writer: ArchiveWriter): void {
+    const { checkpoint } = writer;
+    if (checkpoint === undefined || writer !== this.#writer) return;
+    learn(this.#context, checkpoint, this.#nowMs());
+  }
+
+  #nowMs(): number {
+    return this.#context.ports.clock.monotonicMs();
+  }
+}
+
+/** A timeline without a request in its log could not be recognized after a restart. */
+const lacksLink = (writer: ArchiveWriter): boolean => writer.checkpoint?.tail.link === undefined;

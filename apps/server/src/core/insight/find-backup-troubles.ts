@@ -1,0 +1,48 @@
+import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { duration } from "./explain-request.js";
+import { finding } from "./finding.js";
+
+/** A backup that is this far behind, beyond what is allowed, is critical. */
+const criticalLagUs = 300_000_000n;
+const sameSettings = "Start all members with the same --backup-url and --backup-key-file.";
+
+/** What is wrong with continuous backup, if any member has it. */
+export function findBackupTroubles(members: readonly MemberCondition[]): Finding[] {
+  const answering = members.filter(({ silent }) => !silent);
+  if (answering.every(({ backup }) => backup === undefined)) return [];
+  return answering.flatMap(judge);
+}
+
+function judge({ backup, memberId, memberName: member, leader, learner }: MemberCondition): Finding[] {
+  const found = (severity: number, kind: string, sentence: string, advice: string): Finding[] => [
+    finding({ severity, kind, sentence, advice, about: [memberId] }, { member }),
+  ];
+  if (backup === undefined) {
+    if (learner) return [];
+    const sentence = `Member ${member} has no --backup-url: nothing is backed up while it is the leader${leader ? ", which it is now" : ""}.`;
+    return found(leader ? Severity.CRITICAL : Severity.WARNING, "backup-not-configured", sentence, sameSettings);
+  }
+  const { error, lagUs, maxLagUs, gapAfterRevision, gapBeforeRevision } = backup;
+  const advice = "Check the backup target and its credentials. Writes are not affected. See: backup status.";
+  if (!backup.uploader) {
+    if (error === "") return [];
+    return found(
+      Severity.WARNING,
+      "backup-standby",
+      `Member ${member} could not take over the backup: ${error}.`,
+      advice,
+    );
+  }
+  const severity = lagUs > maxLagUs + criticalLagUs ? Severity.CRITICAL : Severity.WARNING;
+  const behind = `is ${duration(Number(lagUs) / 1000)} behind`;
+  if (error !== "")
+    return found(severity, "backup-failing", `The backup at member ${member} fails and ${behind}: ${error}.`, advice);
+  if (lagUs > maxLagUs) {
+    const cause = backup.basePending ? ", and a base snapshot is pending" : "";
+    return found(severity, "backup-lag", `The backup at member ${member} ${behind}${cause}.`, advice);
+  }
+  if (gapAfterRevision === 0n) return [];
+  const end = gapBeforeRevision === 0n ? "the next base snapshot" : `revision ${gapBeforeRevision}`;
+  const sentence = `The backup has a gap between revision ${gapAfterRevision} and ${end}: the target was unavailable for longer than the WAL reaches back.`;
+  return found(Severity.NOTE, "backup-gap", sentence, "Raise --max-wals to bridge longer outages.");
+}

@@ -1,0 +1,47 @@
+import type { BackupCondition } from "@quorate/proto";
+import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { MemberBackup } from "../core/contract/backup-port.js";
+
+type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;
+
+const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
+  quorate_backup_uploader: ["Whether this member uploads the backup (1) or not (0).", (now) => now.uploader],
+  quorate_backup_failing: [
+    "Whether this member's last attempt to use the backup target failed (1) or not (0).",
+    (now) => now.error !== "",
+  ],
+  quorate_backup_lag_seconds: [
+    "Age of the oldest applied change that cannot be restored from the archive yet. 0 except on the uploader.",
+    (now) => Number(now.lagUs) / 1e6,
+  ],
+  quorate_backup_max_lag_seconds: ["The value of --backup-max-lag.", (now) => Number(now.maxLagUs) / 1e6],
+  quorate_backup_archived_revision: [
+    "Last revision in the archive. 0 except on the uploader.",
+    (now) => now.archivedRevision,
+  ],
+  quorate_backup_base_timestamp_seconds: [
+    "Time of the newest base snapshot. 0 except on the uploader.",
+    (now) => Number(now.baseTimeUs) / 1e6,
+  ],
+  quorate_backup_uploaded_bytes_total: ["Bytes uploaded to the backup target.", (_, totals) => totals.bytes],
+  quorate_backup_segments_total: ["Log segments uploaded.", (_, totals) => totals.segments],
+  quorate_backup_bases_total: ["Base snapshots uploaded.", (_, totals) => totals.bases],
+  quorate_backup_failures_total: ["Failed attempts to use the backup target.", (_, totals) => totals.failures],
+  quorate_backup_gaps_total: ["Gaps that this member has recorded in the archive.", (_, totals) => totals.gaps],
+};
+
+/** The metrics of continuous backup. A member without it has none of them. */
+export function collectBackup(metrics: Metrics, backup: MemberBackup): void {
+  const cells = Object.entries(families).map(([name, [help, read]]) => {
+    const type = name.endsWith("_total") ? "counter" : "gauge";
+    return { cell: (metrics.own(name, { type, help, labels: [] }) as Family<GaugeCell | CounterCell>).with(), read };
+  });
+  metrics.onCollect(() => {
+    const condition = backup.condition();
+    for (const { cell, read } of cells) {
+      const value = Number(read(condition, backup.totals));
+      if ("set" in cell) cell.set(value);
+      else cell.add(value - cell.value);
+    }
+  });
+}

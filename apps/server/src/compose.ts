@@ -63,6 +63,9 @@ import type { RunningMember, StartContext, StartMember } from "./process/daemon.
 import type { Prepared } from "./process/prepare-start.js";
 
 import { FrontThreads } from "./threads/front-threads.js";
+import { collectMemory } from "./metrics/collect-memory.js";
+import type { MemoryGuard } from "./ports/memory-guard.js";
+import { checkBlockFile, guardMemory, memoryOptionsOf } from "./process/member-memory.js";
 
 /** The world of a member that a process does not pass on by itself. */
 export type ComposePorts = Readonly<{
@@ -119,6 +122,7 @@ class ServingMember implements RunningMember {
   #member: Member | undefined;
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
+  #guard: MemoryGuard | undefined;
   #network: GrpcPeerNetwork | undefined;
   #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
   #mixed: MixedNetwork | undefined;
@@ -152,7 +156,7 @@ class ServingMember implements RunningMember {
     const { config, metrics, life } = this.#context;
     const createBackup = config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
-    const failure = (await this.#makeCertificates()) ?? (await this.#openPorts());
+    const failure = checkBlockFile(config) ?? (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;
     const prepared = await this.#context.prepare();
     if (prepared.kind === "failure") return prepared;
@@ -179,6 +183,7 @@ class ServingMember implements RunningMember {
       confirmForce: prepared.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       hasRoom: () => prepared.room.hasRoom(),
+      memoryGauge: { pressure: () => this.#guard?.pressure ?? "none", unsentBytes: () => this.#clients.unsentBytes() },
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
       flush,
       // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
@@ -190,6 +195,7 @@ class ServingMember implements RunningMember {
     });
     this.#member = member;
     this.#mixed?.open(member);
+    this.#watchMemory(member);
     if (config.store.staysInMemory) {
       const failure = await this.#keepInMemory(prepared.directories.database);
       if (failure !== undefined) return failure;
@@ -215,6 +221,13 @@ class ServingMember implements RunningMember {
       .catch(this.#context.crash);
     this.#awaitQuorum(member);
     return undefined;
+  }
+
+  #watchMemory(member: Member): void {
+    const { config, logger, metrics } = this.#context;
+    if (this.#ports.sharesProcess !== true) this.#guard = guardMemory(config, member, { ...this.#ports, logger });
+    const transport = () => ({ requestBytes: this.#clients.requestBytes(), unsentBytes: this.#clients.unsentBytes() });
+    collectMemory(metrics, { budget: config.memory, member, guard: this.#guard, transport });
   }
 
   async #refuseToServe({ message }: Error): Promise<void> {
@@ -339,6 +352,7 @@ class ServingMember implements RunningMember {
     this.#quorumTimer?.cancel();
     this.#view.stopWaiting();
     this.#spareMemory?.stop();
+    this.#guard?.stop();
     await this.#stopClients({ graceMs: 0 });
     await this.#member?.stop();
     this.#resident?.stop();
@@ -477,7 +491,8 @@ function memberSettings(
   heapBytesMax: number | undefined,
 ): MemberSettings {
   const { name, raft, store, limits, bootstrap, maintenance } = config;
-  const roomFor = (bytes: number) => (heapBytesMax === undefined ? undefined : Math.floor(heapBytesMax / bytes));
+  const roomFor = (bytes: number) =>
+    Math.floor(Math.min(heapBytesMax ?? Number.POSITIVE_INFINITY, config.memory.heapBytes) / bytes);
   const peerURLs = bootstrap.advertisedPeerUrls.map(({ text }) => text);
   return {
     name,
@@ -502,6 +517,7 @@ function memberSettings(
     quotaShown: shownQuota(config),
     raft,
     store,
+    memory: memoryOptionsOf(config, directories.member),
     limits: { ...limits, watchersMax: roomFor(heapBytesPerWatcher), leasesMax: roomFor(heapBytesPerLease) },
     bootstrap,
     auth: config.auth,

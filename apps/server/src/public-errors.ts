@@ -71,6 +71,11 @@ export const publicErrors = {
     status: Code.ResourceExhausted,
     message: "grpc: trying to send message larger than max",
   },
+  "server/answer-exceeds-memory": {
+    status: Code.ResourceExhausted,
+    message:
+      "etcdserver: response is too large for the member's memory limit; request fewer keys or raise --memory-limit",
+  },
   "server/too-many-requests": { status: Code.Unknown, message: "etcdserver: too many requests" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },
   "server/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },

@@ -14,6 +14,7 @@ export type ServerFault =
   | { code: "server/corrupt" }
   | { code: "server/request-too-large" }
   | { code: "server/answer-too-large" }
+  | { code: "server/answer-exceeds-memory" }
   | { code: "server/too-many-requests" }
   | { code: "server/no-leader" }
   | { code: "server/not-leader" }

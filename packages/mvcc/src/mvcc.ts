@@ -18,6 +18,12 @@ export type MvccOptions = Readonly<{
    * one, a quarter for records that are read often, and the rest for keys that were written lately. 128 MiB.
    */
   cacheBytes?: number;
+  /** Bounds of single caches, in place of their shares of `cacheBytes`. 0 switches one off. */
+  caches?: Partial<CacheBounds>;
+  /** The temporary file for blocks: beside the database and at most 2 GiB by default. `bytesMax: 0` switches it off. */
+  blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
+  /** Size of V8's young generation in the store thread. 24 MiB. */
+  threadYoungBytes?: number;
   /** Page size of a new file: 4096 (the default), 8192, 16384. */
   pageBytes?: number;
   /** WAL size from which a checkpoint is started. 96 MiB. */
@@ -32,6 +38,12 @@ export type MvccOptions = Readonly<{
   /** Pause between two slices of a compaction, in milliseconds. 10. */
   compactionSleepMs?: number;
 }>;
+
+/** Bytes in the caches of a store. */
+type CacheUse = Readonly<{ blockBytes: number; blockIndexBytes: number; recentBytes: number }>;
+
+/** Bytes that each cache may take, SQLite's page caches included. */
+type CacheBounds = CacheUse & Readonly<{ writerPageBytes: number; readerPageBytes: number }>;
 
 /** What the store needs of the world. */
 export type MvccPorts = Readonly<{
@@ -307,6 +319,9 @@ export interface Mvcc {
   defragment(): Promise<void>;
   /** Frees what is kept of the file's pages and for writing: for quiet times. Reads and writes fetch what they need again. */
   releasePages(): void;
+  /** Empties all caches that can be emptied, for a process that is short of memory. */
+  evictCaches(): void;
+  cacheUse(): CacheUse;
   /** Flushes, syncs and closes. What needs the file afterwards is refused with "mvcc/closed". */
   close(): Promise<void>;
 }

@@ -1,3 +1,4 @@
+import { basename, dirname, join } from "node:path";
 import { withDefaultPorts } from "@quorate/common";
 import { Backups } from "./jobs/backup.js";
 import { failureFault } from "./body/failures.js";
@@ -55,7 +56,15 @@ function cacheBytesOf(options: MvccOptions): number {
 
 function writerOf(options: MvccOptions): WriterSettings {
   const { path, pageBytes = 4096 } = options;
-  return { path, pageBytes, cacheBytes: Math.floor(cacheBytesOf(options) / 4) };
+  const cacheBytes = options.caches?.writerPageBytes ?? Math.floor(cacheBytesOf(options) / 4);
+  return { path, pageBytes, cacheBytes, threadYoungBytes: options.threadYoungBytes };
+}
+
+function openBlockFile({ path, blockFile, caches }: MvccOptions, ports: MvccPorts): BlockFile | undefined {
+  const { directory = dirname(path), bytesMax = blockFileBytesMax } = blockFile ?? {};
+  if (bytesMax === 0) return undefined;
+  const place = join(directory, `${basename(path)}.blocks`);
+  return new BlockFile({ path: place, bytesMax, indexBytesMax: caches?.blockIndexBytes }, ports);
 }
 
 function openStore(
@@ -63,7 +72,7 @@ function openStore(
   ports: MvccPorts,
   shared: { telemetry: MvccTelemetry; backups: Backups; fatal: (cause: Error) => void; isSynced: boolean; body?: Body },
 ): Store {
-  const { path } = options;
+  const { path, caches } = options;
   const cacheBytes = cacheBytesOf(options);
   const writer = writerOf(options);
   const isAlone = options.storeThread === false;
@@ -71,17 +80,18 @@ function openStore(
   const clock = isAlone ? undefined : ports.clock;
   let reader: BodyReader;
   try {
-    reader = new BodyReader(openForReading({ path, cacheBytes: Math.floor(cacheBytes / 8) }), clock);
+    reader = new BodyReader(
+      openForReading({ path, cacheBytes: caches?.readerPageBytes ?? Math.floor(cacheBytes / 8) }),
+      clock,
+    );
   } catch (error) {
     void body.close();
     throw error;
   }
-  const blockFile = isAlone
-    ? undefined
-    : new BlockFile({ path: `${path}.blocks`, bytesMax: blockFileBytesMax }, { clock: ports.clock });
+  const blockFile = isAlone ? undefined : openBlockFile(options, ports);
   const settings = {
-    blockBytesMax: Math.floor(cacheBytes / 4),
-    recentBytesMax: Math.floor(cacheBytes * 0.375),
+    blockBytesMax: caches?.blockBytes ?? Math.floor(cacheBytes / 4),
+    recentBytesMax: caches?.recentBytes ?? Math.floor(cacheBytes * 0.375),
     headBytesMax: options.headBytesMax ?? 64 * mebibyte,
     flushBytes: options.flushBytes ?? 16 * mebibyte,
     flushDelayMs: options.flushDelayMs ?? 2000,

@@ -169,6 +169,14 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.defragment();
   }
 
+  evictCaches(): void {
+    this.#store.evictCaches();
+  }
+
+  cacheUse(): ReturnType<Mvcc["cacheUse"]> {
+    return this.#store.cacheUse();
+  }
+
   releasePages(): void {
     this.#store.releasePages();
   }

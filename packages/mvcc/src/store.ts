@@ -392,6 +392,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     );
   }
 
+  evictCaches(): void {
+    this.#blocks.clear();
+    this.recent.trim(0);
+    this.releasePages();
+  }
+
+  cacheUse(): ReturnType<Mvcc["cacheUse"]> {
+    const blockBytes = this.#blocks.bytes + this.#blocks.largeBytes;
+    return { blockBytes, blockIndexBytes: this.#parts.blockFile?.indexBytes ?? 0, recentBytes: this.recent.bytes };
+  }
+
   releasePages(): void {
     if (this.#failure !== undefined) return;
     this.head.releaseMemory();

@@ -35,12 +35,6 @@ export type ClientSidePorts = Readonly<{
 }>;
 
 /**
- * Answers that may wait for their readers: one range may be large, and beyond this whoever has
- * stalled longest is dropped.
- */
-const answerBytesMax = 1_073_741_824;
-
-/**
  * What stands between the sockets of clients and a front: listeners with TLS, the methods of gRPC,
  * the JSON gateway, and what is counted and logged of calls. It listens before there is a front, so
  * that a port in use ends the start early.
@@ -90,6 +84,22 @@ export class ClientSide {
     };
   }
 
+  /** Bytes of responses that wait for their clients. */
+  unsentBytes(): number {
+    let bytes = 0;
+    for (const { listener } of this.#listeners) bytes += listener.unsentBytes();
+    return bytes;
+  }
+
+  /** Bytes of requests that are being received or handled. */
+  requestBytes(): number {
+    const stats = this.#listeners.map(({ listener }) => listener.stats());
+    return stats.reduce(
+      (sum, { heldBytes, handledBytes, inputBytes }) => sum + heldBytes + handledBytes + inputBytes,
+      0,
+    );
+  }
+
   /** Serves those who wait, and everybody who comes. */
   open(): void {
     for (const { listener } of this.#listeners) listener.open();
@@ -112,7 +122,10 @@ export class ClientSide {
   }
 
   #optionsFor(plan: ListenerPlan): ListenerOptions {
-    const { http, tls, limits, keepAlive } = this.#config;
+    const { http, tls, limits, keepAlive, memory } = this.#config;
+    // Ranges and watches stop at their own bounds. Beyond this, the client that has stalled longest is dropped.
+    const queuedBytes = Math.floor(1.25 * memory.responseBytes) + memory.watchBytes;
+    const heldBytes = Math.max(memory.requestBytes, 2 * messageBytesMaxOf(this.#config));
     return {
       ...(plan.takesTls && tls !== undefined ? { tls: tlsOptionsOf(tls, plan, this.#ports) } : {}),
       services: this.#services,
@@ -125,8 +138,10 @@ export class ClientSide {
       room: this.#ports.room,
       limits: {
         maxConcurrentStreams: limits.concurrentStreamsMax,
-        queuedBytesPerConnection: answerBytesMax,
-        queuedBytesTotal: answerBytesMax,
+        queuedBytesPerConnection: queuedBytes,
+        queuedBytesTotal: queuedBytes,
+        admittedBytes: memory.admittedBytes,
+        heldBytesTotal: heldBytes,
         maxReceiveBytes: messageBytesMaxOf(this.#config),
         keepAliveMinPingMs: keepAlive.clientMinMs,
         keepAliveIntervalMs: keepAlive.intervalMs,
@@ -154,7 +169,10 @@ export class ClientSide {
     const options = { services: this.#services, maxReceiveBytes: messageBytesMax, onHandled: this.#onHandled };
     const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
     const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
-    return new Gateway({ ...this.#config.http, messageBytesMax }, { caller, needsCallers, turn: this.#ports.turn });
+    return new Gateway(
+      { ...this.#config.http, messageBytesMax, heldBytesMax: this.#config.memory.requestBytes },
+      { caller, needsCallers, turn: this.#ports.turn },
+    );
   }
 }
 

@@ -13,14 +13,15 @@ import { startFields } from "./start-fields.js";
 import { bcryptCosts, parseRetention } from "./start-checks.js";
 import { openSslSuite, parseTlsVersion, usualSuites } from "./tls-settings.js";
 import { planTokens, type TokenPlan } from "./token-plan.js";
+import { divideMemory } from "./memory-budget.js";
 
 const progressMinMs = 100;
 /** Shorter times between members are raised to this. */
 export const peerTimeoutMinMs = 5000;
 const requestTimeoutBaseMs = 5000;
 
-/** Puts checked settings into the form in which the member takes them. */
-export function buildConfig(settings: Settings, log: LogSettings): Config {
+/** Puts checked settings into the form in which the member takes them. `availableBytes` caps the memory limit. */
+export function buildConfig(settings: Settings, log: LogSettings, availableBytes = Number.MAX_SAFE_INTEGER): Config {
   const gates = gateStates(settings["feature-gates"]);
   const isGateOn = (name: FeatureGate): boolean => gates.some((gate) => gate.name === name && gate.isOn);
   return deepFreeze({
@@ -50,6 +51,10 @@ export function buildConfig(settings: Settings, log: LogSettings): Config {
     store: storeConfig(settings),
     limits: limitsConfig(settings),
     frontThreads: settings["front-threads"],
+    memory: divideMemory(Math.min(settings["memory-limit"] || availableBytes, availableBytes), {
+      frontThreads: settings["front-threads"],
+    }),
+    blockFile: { directory: settings["block-file-dir"] || undefined, bytesMax: settings["block-file-size"] },
     keepAlive: {
       clientMinMs: settings["grpc-keepalive-min-time"],
       intervalMs: settings["grpc-keepalive-interval"],

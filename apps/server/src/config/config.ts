@@ -14,6 +14,7 @@ import type { BackupSettings } from "./backup-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
 import type { TokenPlan } from "./token-plan.js";
+import type { MemoryBudget } from "./memory-budget.js";
 
 /** A socket that a member opens for clients. URLs with one address share one. */
 export type ListenerPlan = Readonly<{
@@ -124,6 +125,9 @@ export type Config = Readonly<{
   limits: Limits & Readonly<{ concurrentStreamsMax: number; slowRequestMs: number }>;
   /** Threads that serve clients; 0: the main thread does. */
   frontThreads: number;
+  memory: MemoryBudget;
+  /** The temporary file of the block cache. Without a directory it lies beside the database. */
+  blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
   keepAlive: Readonly<{ clientMinMs: number; intervalMs: number; timeoutMs: number }>;
   tls: TlsSettings | undefined;
   peerTls: PeerTlsSettings | undefined;

@@ -24,6 +24,8 @@ export type ConfigInput = Readonly<{
   runtime: Runtime;
   /** The address of the interface of the default route, advertised in place of 0.0.0.0; undefined when there is none. */
   defaultHost?: string | undefined;
+  /** The memory that the cgroup and the machine allow. Absent: no limit. */
+  memoryBytes?: number | undefined;
 }>;
 
 /** The program is to end: these lines to be logged, texts to be written, and the status. */
@@ -140,7 +142,11 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   lines.push(...others.map((other): LogLine => wrongToo(other)));
   if (error === undefined && parsedLog.kind === "log") {
     const completed = complete(settings, input.defaultHost);
-    return { kind: "run", config: buildConfig(completed.settings, log), lines: [...lines, ...completed.lines] };
+    return {
+      kind: "run",
+      config: buildConfig(completed.settings, log, input.memoryBytes),
+      lines: [...lines, ...completed.lines],
+    };
   }
   if (broken.length > 0 || start.errors.length === 0) return refused(error ?? "", lines, log);
   return end({

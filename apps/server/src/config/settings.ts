@@ -1,5 +1,6 @@
 import { featureGates } from "./feature-gates.js";
 import { choice, duration, flag, integer, origins, type Setting, text, urls, words } from "./setting.js";
+import { byteSize } from "./byte-size.js";
 
 const peerUrl = "http://localhost:2380";
 const clientUrl = "http://localhost:2379";
@@ -27,6 +28,12 @@ const member = {
   ),
   "listen-client-http-urls": urls([], "List of URLs to listen on for http only client traffic."),
   "listen-metrics-urls": urls([], "List of URLs to listen on for the metrics and health endpoints."),
+  "memory-limit": byteSize(
+    0,
+    "Memory budget of the member, such as 256MiB or 1G (0 defaults to the limit of its cgroup, or the machine's memory).",
+  ),
+  "block-file-size": byteSize(2 * 1024 ** 3, "Maximum size of the temporary file that caches ranges (0 disables it)."),
+  "block-file-dir": text("", "Directory of the temporary file that caches ranges. Defaults to that of the database."),
   "memory-mlock": flag(false, "Lock the database in RAM."),
   "quota-backend-bytes": integer(0, "int64", "Sets the maximum size (in bytes) of the database (0 defaults to 2 GiB)."),
   "backend-bbolt-freelist-type": text("", "Type of etcd's backend freelist (array or map). Ignored."),

@@ -6,6 +6,7 @@ import type { LogLine } from "./log-line.js";
 import { type SettingName, settingNames, type Settings } from "./settings.js";
 import { isQuoted } from "./stray-characters.js";
 import { parseTlsVersion } from "./tls-settings.js";
+import { memoryLimitMin } from "./memory-budget.js";
 
 const electionMaxMs = 50_000;
 const exportMinMs = 1000;
@@ -156,6 +157,13 @@ const rules: readonly Rule[] = [
     return count > frontThreadsMax ? `--front-threads is ${count}, and at most ${frontThreadsMax}` : undefined;
   },
   findBackupProblem,
+  (settings) => {
+    const [limit, threads] = [settings["memory-limit"], settings["front-threads"]];
+    const needed = memoryLimitMin(threads);
+    if (limit === 0 || limit >= needed) return undefined;
+    const member = threads === 0 ? "a member" : `a member with --front-threads=${threads}`;
+    return `--memory-limit is ${limit} bytes, but ${member} needs at least ${needed / 2 ** 20}MiB`;
+  },
 ];
 
 function emptyHost(urls: readonly MemberUrl[]): string | undefined {

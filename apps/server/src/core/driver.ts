@@ -75,7 +75,7 @@ type DriverParts = Readonly<{
   peers: Peers;
   applier: Applier;
   installSnapshot: InstallSnapshot;
-  logCompaction: Pick<LogCompaction, "isOverLimit">;
+  logCompaction: Pick<LogCompaction, "isOverLimit" | "isFull">;
   milestones: Milestones;
 }>;
 
@@ -132,13 +132,16 @@ export class Driver {
   }
 
   /**
-   * Entries stay in memory until they are applied. A follower whose database is stalled drops further
-   * ones, as the network may; the leader sends them again, or a snapshot.
+   * Entries stay in memory until they are applied. A member whose apply is too far behind drops
+   * further ones, as the network may. The leader sends appends again, or a snapshot; a forwarded
+   * proposal times out. Nothing is dropped unless apply has work, or the log could never drain.
    */
   #isOverflowing(input: RaftInput): boolean {
-    const { stall, logCompaction } = this.#parts;
-    if (stall.cause !== "database" || input.kind !== "message") return false;
-    return input.message.kind === "append" && input.message.entries.length > 0 && logCompaction.isOverLimit;
+    const { stall, progress, logCompaction } = this.#parts;
+    if (input.kind !== "message" || (progress.backlog === 0 && stall.cause !== "database")) return false;
+    const { message } = input;
+    if (message.kind === "propose") return logCompaction.isFull;
+    return message.kind === "append" && message.entries.length > 0 && logCompaction.isOverLimit;
   }
 
   /**

@@ -179,7 +179,11 @@ export class MemberCore implements CoreLink {
       ports,
     );
 
-    const proposals = new Proposals({ ids, inbox, requests, leadership, spans }, options.limits, ports);
+    const proposals = new Proposals(
+      { ids, inbox, requests, leadership, spans },
+      { ...options.limits, heldBytes: options.memory?.requestBytes },
+      ports,
+    );
     const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core: this }, options, ports);
     const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
 
@@ -187,7 +191,7 @@ export class MemberCore implements CoreLink {
     const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
     const logCompaction = new LogCompaction(
       { state, wal, log, raft, markedIndex, snapshotSender },
-      options.raft,
+      { ...options.raft, memory: options.memory },
       ports,
     );
 
@@ -248,12 +252,12 @@ export class MemberCore implements CoreLink {
     );
     const leaseRequests = new LeaseRequests({ state, progress, requests, headers, leaseForwarding, access });
 
-    const watches = new WatchStreams({ hub, state, headers, access, emit }, options.limits, ports);
-    const reads = new Reads(
-      { state, gate, requests, headers, access, stages, spans: readSpans },
-      options.limits,
+    const watches = new WatchStreams(
+      { hub, state, headers, access, emit },
+      { ...options.limits, watchBytes: options.memory?.watchBytes },
       ports,
     );
+    const reads = new Reads({ state, gate, requests, headers, access, stages, spans: readSpans }, options, ports);
     const maintenance = new MaintenanceJobs({ state, progress, requests, headers, leadership, report }, options, ports);
 
     const requestTraces = new RequestTraces({ state, log, ids, stages, others, questions }, options.limits, ports);
@@ -460,6 +464,11 @@ export class MemberCore implements CoreLink {
   /** What waits in this member, and how the others are as it sees them, for metrics. */
   load(): CoreLoad {
     return coreLoad({ status: this.#raft.status(), progress: this.#progress, others: this.#others }, this.#ports);
+  }
+
+  /** Bytes that the core's queues hold, for metrics. */
+  memoryUse(): { logBytes: number; rangeBytes: number; watchBytes: number } {
+    return { logBytes: this.#log.bytes, rangeBytes: this.#reads.rangeBytes, watchBytes: this.#watches.inFlightBytes };
   }
 
   /** Begins to tick. */

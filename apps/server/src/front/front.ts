@@ -47,6 +47,7 @@ const firstState: FrontState = {
   applyBacklog: 0,
   hasRoom: true,
   takesLeases: true,
+  hasMemory: true,
 };
 
 /**

@@ -129,6 +129,7 @@ function ask(front: Front, call: UnaryCall, question: ToCore): void {
  */
 export function findQuotaFault(front: Front, cost: number): ServerFault | undefined {
   const { databaseBytes, quotaBytes, hasRoom } = front.state;
+  if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
   // The disk of this member is not the whole cluster's business, as the quota is: no alarm.
   if (cost > 0 && !hasRoom) return { code: "server/no-space" };
   if (cost === 0 || quotaBytes === undefined || databaseBytes + cost < quotaBytes) return undefined;

@@ -30,7 +30,9 @@ function grant(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, LeaseGrantRequest, message);
   if (request === undefined) return;
   if (!front.state.takesLeases) {
-    front.refusedLeases.add("Node's heap has no room for more: --max-old-space-size sets how large it may be");
+    front.refusedLeases.add(
+      "no memory for more leases: the maximum follows from --memory-limit and Node's --max-old-space-size",
+    );
     return front.fail(call, { code: "server/too-many-leases" });
   }
   const fault = findQuotaFault(front, leaseGrantCost);

@@ -14,6 +14,8 @@ export type GatewayOptions = Readonly<{
   hostWhitelist: readonly string[];
   /** Largest message that a method takes, in bytes of protobuf. */
   messageBytesMax: number;
+  /** Bytes of all request bodies that are being received. */
+  heldBytesMax?: number | undefined;
 }>;
 
 /**
@@ -22,7 +24,7 @@ export type GatewayOptions = Readonly<{
  */
 const jsonPerMessage = 8;
 /** Request bodies that may wait for their ends, as many as for gRPC. */
-const heldBytesMax = 536_870_912;
+const heldBytesDefault = 536_870_912;
 
 /** What the headers of a request say, and those that are to be on its answer. */
 type Headers = Readonly<{ read: Origin; common: HeaderPairs }>;
@@ -50,7 +52,10 @@ export class Gateway implements HttpCalls {
     this.#turn = ports.turn;
     const bytesMax = options.messageBytesMax * jsonPerMessage;
     this.webSocketBytesMax = bytesMax;
-    this.#budget = new BodyBudget({ bytesMax, totalMax: heldBytesMax });
+    this.#budget = new BodyBudget({
+      bytesMax,
+      totalMax: Math.max(options.heldBytesMax ?? heldBytesDefault, 2 * bytesMax),
+    });
   }
 
   /**

@@ -3,7 +3,13 @@ import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Rand
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { BackupSource, MemberBackup } from "../core/contract/backup-port.js";
-import type { CallerOptions, CoreObserver, CoreOptions, PasswordWork } from "../core/contract/core-options.js";
+import type {
+  CallerOptions,
+  CoreObserver,
+  CoreOptions,
+  MemoryGauge,
+  PasswordWork,
+} from "../core/contract/core-options.js";
 import type { MemberState } from "../core/state/replicated-state.js";
 import type { Turn } from "../ports/turn.js";
 import type { NoteFile } from "../ports/note-file.js";
@@ -75,6 +81,8 @@ export type MemberPorts = Readonly<{
   disk?: Disk | undefined;
   /** Delays or fails the writes of a store that has no thread of its own, in a simulation. */
   scheduleWrite?: MvccPorts["scheduleWrite"];
+  /** Absent: memory is never short. */
+  memoryGauge?: MemoryGauge | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */

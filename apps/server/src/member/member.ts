@@ -82,7 +82,9 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const { member, cluster } = recovered.identity;
   const startMs = ports.clock.wallMs();
   const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
-  const hub = new WatchHub<Watch>(recovered.mvcc, { bytesMax: historyBytesMax });
+  const hub = new WatchHub<Watch>(recovered.mvcc, {
+    bytesMax: Math.min(historyBytesMax, (settings.memory?.watchBytes ?? Number.POSITIVE_INFINITY) / 4),
+  });
   const router = new FrontRouter(ids);
   const network = ports.network ?? ports.connect?.({ member, cluster }, state);
   // A write that has failed for lack of space counts, whatever the file system reports.
@@ -177,5 +179,6 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     headers: new HeaderWriter(identity.cluster, identity.member),
     authSpans: authTracer && new AuthSpans(authTracer),
     leaseSpans,
+    txnBytesMax: settings.memory?.txnBytes,
   };
 }

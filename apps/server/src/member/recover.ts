@@ -26,6 +26,7 @@ import { forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
+import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
 
 /** A member's parts as its disk left them. */
 export type RecoveredMember = Readonly<{
@@ -83,7 +84,7 @@ function openLog(settings: MemberSettings, ports: MemberPorts, { isWhole }: { is
       directory: settings.walDirectory,
       metadata: Metadata.encode({ NodeID: member, ClusterID: cluster }),
       segmentsKept: settings.raft.logFilesKept,
-      segmentBytesMax: settings.raft.segmentBytesMax,
+      segmentBytesMax: settings.raft.segmentBytesMax ?? settings.memory?.segmentBytes,
       pendingBytesMax: uncommittedBytesMax(settings) * recordFactor,
       thread: settings.hasLogThread,
       unsafeNoSync: settings.store.unsafeNoSync,
@@ -105,11 +106,12 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     adoptReceived(settings.databasePath, mark, ports);
     checkSuspect(settings.databasePath, ports);
     const origin = loadOrigin(settings.databasePath, recovered, mark);
-    const { headBytesMax } = settings.store;
+    const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
     const mvcc = openMvcc(
       {
         path: settings.databasePath,
         storeThread: settings.hasStoreThread,
+        ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
         ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 4 }),
         compactionBatchLimit: settings.store.compactionBatchLimit,
@@ -179,6 +181,7 @@ function assemble(
       readConfirmations: "few",
       isCommitForetold: true,
       uncommittedBytesMax: uncommittedBytesMax(settings),
+      ...raftMemoryOf(settings),
       ...(settings.raft.messageBytesMax === undefined ? {} : { messageBytesMax: settings.raft.messageBytesMax }),
     },
     { random: ports.random, log },

@@ -1,9 +1,9 @@
-import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapSpaceStatistics } from "node:v8";
 import type { Clock, Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
 import { releaseProgram } from "./program-pages.js";
 import { loadSystemCalls } from "./system-calls.js";
+import { collectGarbage } from "./process-memory.js";
 
 const everyMs = 5000;
 /** So often memory is given back after it has grown: V8 keeps some of it until eight seconds after its last collection. */
@@ -107,7 +107,7 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
     residentBytes: () => readMemoryUsage().rss,
     activeMs: () => performance.eventLoopUtilization().active,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
-    collect: collectGarbage,
+    collect: collectSmallHeap,
     giveBack: async () => {
       releaseCaches();
       const calls = loadSystemCalls();
@@ -119,11 +119,7 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
   };
 }
 
-function collectGarbage(): void {
+function collectSmallHeap(): void {
   const old = getHeapSpaceStatistics().find((space) => space.space_name === "old_space");
-  if (old === undefined || old.space_used_size > oldBytesMax) return;
-  // Contexts that are made after the flag was set have the function.
-  setFlagsFromString("--expose-gc");
-  runInNewContext("gc()");
-  setFlagsFromString("--no-expose-gc");
+  if (old !== undefined && old.space_used_size <= oldBytesMax) collectGarbage();
 }

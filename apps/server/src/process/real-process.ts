@@ -13,6 +13,7 @@ import type { ProcessWorld } from "./daemon.js";
 import { defaultHostOf } from "./default-host.js";
 import { endAtOnce } from "./end-at-once.js";
 import { systemdNotify } from "./systemd-notify.js";
+import { availableMemoryBytes } from "../ports/available-memory.js";
 
 /** The process that runs this program. */
 export function realProcess(): ProcessWorld {
@@ -50,7 +51,15 @@ export function realProcess(): ProcessWorld {
 /** Files, clock and network: what is the same for a daemon and for an embedded member. */
 export function realMachine(): Pick<
   ProcessWorld,
-  "readFile" | "runtime" | "defaultHost" | "clock" | "askPeer" | "resolve" | "resolveService" | "openRegistry"
+  | "readFile"
+  | "runtime"
+  | "defaultHost"
+  | "memoryBytes"
+  | "clock"
+  | "askPeer"
+  | "resolve"
+  | "resolveService"
+  | "openRegistry"
 > {
   return {
     readFile: (path) => readFileSync(path),
@@ -61,6 +70,7 @@ export function realMachine(): Pick<
       processors: availableParallelism(),
     },
     defaultHost: findDefaultHost(),
+    memoryBytes: availableMemoryBytes(),
     clock: new RealClock(),
     askPeer,
     resolve: lookUpAddresses,

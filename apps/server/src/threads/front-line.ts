@@ -107,6 +107,7 @@ function isUrgent(told: FrontState, state: FrontState): boolean {
     state.isLearner !== told.isLearner ||
     state.needsCallers !== told.needsCallers ||
     state.hasRoom !== told.hasRoom ||
+    state.hasMemory !== told.hasMemory ||
     state.takesLeases !== told.takesLeases ||
     state.databaseBytes < told.databaseBytes ||
     state.applyBacklog < told.applyBacklog

@@ -121,16 +121,20 @@ class FrontThread {
     );
     const services = new FrontServices(front, ports);
     this.#clients?.join(front, (all) => services.register(all));
-    this.#reads = new OwnReads(store, {
-      ...ports,
-      ids,
-      ask: (message) => this.#addQuestion(message),
-      wake: () => this.#askSoon(),
-      answer: (message) => front.receive(message),
-      isOpenToAll: () => !front.state.needsCallers,
-      isTraced: (serial) => front.isTraced(serial),
-      ranged: observeCore(this.#metrics.etcd).ranged,
-    });
+    this.#reads = new OwnReads(
+      store,
+      {
+        ...ports,
+        ids,
+        ask: (message) => this.#addQuestion(message),
+        wake: () => this.#askSoon(),
+        answer: (message) => front.receive(message),
+        isOpenToAll: () => !front.state.needsCallers,
+        isTraced: (serial) => front.isTraced(serial),
+        ranged: observeCore(this.#metrics.etcd).ranged,
+      },
+      config.memory.replicaCacheBytes,
+    );
     this.#front = front;
     this.#services = services;
   }

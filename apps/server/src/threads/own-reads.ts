@@ -25,8 +25,6 @@ export type OwnReadsPorts = Readonly<{
   ranged(seconds: number, isDone: boolean): void;
 }>;
 
-/** Memory for what is read often, in bytes. */
-const cacheBytes = 67_108_864;
 /** A range that is probably larger is left to the core, which reads it in slices: this thread has others to answer. */
 const rangeBytesMax = 4_194_304;
 /** So many keys have to be read in one turn: to take news costs as much as the core has work with fewer. */
@@ -51,6 +49,7 @@ type Line = {
  * ones when that is enough. Whatever is unusual goes to the core as it came. The mirror is there while much is read.
  */
 export class OwnReads {
+  readonly #cacheBytes: number;
   readonly #place: MirrorPlace;
   readonly #ports: OwnReadsPorts;
   readonly #demand: ReadDemand;
@@ -64,7 +63,8 @@ export class OwnReads {
   #pausedUntilMs = 0;
   #answered = 0;
 
-  constructor(place: MirrorPlace, ports: OwnReadsPorts) {
+  constructor(place: MirrorPlace, ports: OwnReadsPorts, cacheBytes = 67_108_864) {
+    this.#cacheBytes = cacheBytes;
     this.#place = place;
     this.#ports = ports;
     this.#demand = new ReadDemand(ports.clock, () => this.close());
@@ -136,7 +136,7 @@ export class OwnReads {
   #openMirror(): boolean {
     const { clock } = this.#ports;
     if (this.#mirror === undefined && clock.monotonicMs() >= this.#pausedUntilMs) {
-      this.#mirror = new Mirror(this.#place, { cacheBytes }, { clock });
+      this.#mirror = new Mirror(this.#place, { cacheBytes: this.#cacheBytes }, { clock });
     }
     return this.#mirror !== undefined;
   }

@@ -6,7 +6,7 @@ import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5 } as const;
 
 /** What is said of a member's state. */
-const State = { leader: 1, learner: 2, needsCallers: 4, quota: 8, room: 16, leases: 32 } as const;
+const State = { leader: 1, learner: 2, needsCallers: 4, quota: 8, room: 16, leases: 32, memory: 64 } as const;
 
 /** Packs what the core says to a front. */
 export class AnswerPacker {
@@ -52,6 +52,7 @@ export class AnswerPacker {
         (state.needsCallers ? State.needsCallers : 0) |
         (quotaBytes === undefined ? 0 : State.quota) |
         (state.hasRoom ? State.room : 0) |
+        (state.hasMemory ? State.memory : 0) |
         (state.takesLeases ? State.leases : 0),
     );
     if (leader !== undefined) packer.identity(leader);
@@ -93,6 +94,7 @@ function readState(unpacker: ByteUnpacker): FrontState {
     applyBacklog: unpacker.number(),
     isLearner: (says & State.learner) !== 0,
     needsCallers: (says & State.needsCallers) !== 0,
+    hasMemory: (says & State.memory) !== 0,
     hasRoom: (says & State.room) !== 0,
     takesLeases: (says & State.leases) !== 0,
   };

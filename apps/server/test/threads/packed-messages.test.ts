@@ -88,6 +88,7 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       applyBacklog: fc.nat(),
       hasRoom: fc.boolean(),
       takesLeases: fc.boolean(),
+      hasMemory: fc.boolean(),
     }),
   }),
 );

@@ -48,7 +48,12 @@ export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
 export const givenLimit = "LIMIT ? + 0";
 
 /** Settings of the writing connection. */
-export type WriterSettings = Readonly<{ path: string; pageBytes: number; cacheBytes: number }>;
+export type WriterSettings = Readonly<{
+  path: string;
+  pageBytes: number;
+  cacheBytes: number;
+  threadYoungBytes?: number | undefined;
+}>;
 
 /** Opens or creates the database for writing. @throws MvccError with the path when the file can not be used. */
 export function openForWriting(settings: WriterSettings): Connection {

@@ -39,7 +39,7 @@ const workerUrl = new URL(
 );
 
 /** What the thread may use for young objects stays resident. */
-const maxYoungGenerationSizeMb = 24;
+const youngBytesDefault = 24 * 1024 * 1024;
 
 /**
  * Opens the database in this thread, so that whatever is wrong with it is thrown to the caller. All
@@ -92,7 +92,9 @@ class StoreThread implements Omit<Body, "opened"> {
   #isExitExpected = false;
 
   constructor(start: ThreadStart, listener: ThreadListener) {
-    const resourceLimits = { maxYoungGenerationSizeMb };
+    const resourceLimits = {
+      maxYoungGenerationSizeMb: (start.settings.threadYoungBytes ?? youngBytesDefault) / 2 ** 20,
+    };
     this.#listener = listener;
     this.#worker = new Worker(workerUrl, { workerData: start, name: "mvcc-store", resourceLimits });
     this.#worker.on("message", (message: FromThread) => this.#receive(message));

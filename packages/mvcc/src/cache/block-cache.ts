@@ -87,6 +87,17 @@ export class BlockCache {
     return this.#bytes;
   }
 
+  get largeBytes(): number {
+    return this.#largeBytes;
+  }
+
+  /** Drops everything that is in memory. Blocks in the file stay. */
+  clear(): void {
+    for (const place of this.#places) this.#forget(place);
+    this.#large.clear();
+    this.#largeBytes = 0;
+  }
+
   /** The block of a fence of which about `rows` rows are wanted; undefined while it is not worth one. It is used at once. */
   forPart(at: number, rows: number): Block | undefined {
     const place = this.#places[at] as Place;

@@ -17,8 +17,8 @@ const batchBytes = 1024 * 1024;
 /** Bytes that wait or are on their way to the disk at most. What comes meanwhile is not kept. */
 const writingBytesMax = 8 * 1024 * 1024;
 const padding = new Uint8Array(unitBytes);
-/** What indexes of blocks in the file take of the memory at most: enough for four million keys. */
-const indexBytesMax = 32 * 1024 * 1024;
+/** What indexes of blocks in the file take of the memory at most, by default: enough for four million keys. */
+const indexBytesDefault = 32 * 1024 * 1024;
 
 /** Where a block is in the file. */
 export type Slot = {
@@ -42,6 +42,7 @@ export type Slot = {
 export class BlockFile {
   readonly #path: string;
   readonly #bytesMax: number;
+  readonly #indexBytesMax: number;
   readonly #clock: Clock;
   #file: ScratchFile | undefined;
   #end = 0;
@@ -60,10 +61,18 @@ export class BlockFile {
   #isClosed = false;
 
   /** @param options `path`: a name that the file has for a moment only. */
-  constructor(options: { path: string; bytesMax: number }, ports: { clock: Clock }) {
+  constructor(
+    options: { path: string; bytesMax: number; indexBytesMax?: number | undefined },
+    ports: { clock: Clock },
+  ) {
+    this.#indexBytesMax = options.indexBytesMax ?? indexBytesDefault;
     this.#path = options.path;
     this.#bytesMax = options.bytesMax;
     this.#clock = ports.clock;
+  }
+
+  get indexBytes(): number {
+    return this.#indexBytes;
   }
 
   /** True when blocks can be kept now. Asked for the first time it says no, and looks at the disk. */
@@ -81,7 +90,7 @@ export class BlockFile {
     if (position === undefined) return undefined;
     this.#file ??= new ScratchFile(this.#path);
     const file = this.#file;
-    const index = this.#indexBytes < indexBytesMax ? new KeyIndex(block) : undefined;
+    const index = this.#indexBytes < this.#indexBytesMax ? new KeyIndex(block) : undefined;
     this.#indexBytes += index?.weight ?? 0;
     const slot: Slot = { file, position, units, startsLength: starts.length, size, index, block, isDropped: false };
     this.#waiting.push(slot);

@@ -198,8 +198,12 @@ export class RecentKeys {
   }
 
   /** Lets go of records that are too many. */
-  trim(): void {
-    this.#records.trim();
+  trim(bytesMax?: number): void {
+    this.#records.trim(bytesMax);
+  }
+
+  get bytes(): number {
+    return this.#count * entryBytes + this.#records.bytes;
   }
 
   #seqOf(at: number): number {

@@ -13,6 +13,10 @@ export class RecentRecords {
     this.#bytesMax = bytesMax;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** The number of a piece of memory. Records come in the order in which they were made, so it is mostly the last one. */
   numberOf(chunk: Uint8Array): number {
     if (this.#chunks[this.#chunks.length - 1] !== chunk) {
@@ -28,8 +32,8 @@ export class RecentRecords {
   }
 
   /** Lets go of what is too much. */
-  trim(): void {
-    while (this.#bytes > this.#bytesMax) {
+  trim(bytesMax = this.#bytesMax): void {
+    while (this.#bytes > bytesMax) {
       this.#bytes -= (this.#chunks.shift() as Uint8Array).length;
       this.#first++;
     }

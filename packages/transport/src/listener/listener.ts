@@ -75,6 +75,8 @@ export interface Listener {
   /** Stops: no new connections, GOAWAY, running calls have `graceMs` to end, then all is cut. */
   stop(options: { readonly graceMs: number }): Promise<void>;
   stats(): ListenerStats;
+  /** Memory that unsent responses occupy. Cheap enough to be asked for each request. */
+  unsentBytes(): number;
   /** Carries what was counted since the last call over to the meter. To be called before metrics are read. */
   report(): void;
 }
@@ -316,6 +318,10 @@ class PortListener implements Listener {
 
   report(): void {
     this.metrics.run(this.counts);
+  }
+
+  unsentBytes(): number {
+    return this.engine.queued.bytes;
   }
 
   stats(): ListenerStats {

@@ -5,7 +5,7 @@ import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } f
 import { clampedRevision, requestedLease } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { LeaseAttachments } from "./lease-attachments.js";
-import { answerBytesMax, executePlan } from "./txn-execute.js";
+import { answerBytesMax, executePlan, tooLargeFault } from "./txn-execute.js";
 import { planTxn } from "./txn-plan.js";
 import { findPlanFault, findPutFault } from "./txn-validate.js";
 
@@ -41,15 +41,16 @@ export function applyDeleteRange(state: MemberState, request: DeleteRangeRequest
   const txn = beginTransaction(state, context);
   const range = keyRangeFromWire(request.key, request.rangeEnd);
   const wantPrevious = request.prevKv && context.isAwaited;
-  const result = txn.deleteRange(range, { wantPrevious, previousBytesMax: answerBytesMax });
+  const previousBytesMax = state.txnBytesMax ?? answerBytesMax;
+  const result = txn.deleteRange(range, { wantPrevious, previousBytesMax });
   const committed = txn.commit();
   const attachments = new LeaseAttachments();
   attachments.deleted(result.leases);
   attachments.carryOut(state.lessor);
   let bytes = 0;
   for (const record of result.previous) bytes += record.length;
-  if (bytes >= answerBytesMax) {
-    return { kind: "done", reply: nothing, committed, unanswerable: { code: "server/answer-too-large" } };
+  if (bytes >= previousBytesMax) {
+    return { kind: "done", reply: nothing, committed, unanswerable: tooLargeFault(state) };
   }
   builder.raw(headerAt(state, committed.revision, context.term)).number(2, result.deleted);
   for (const record of result.previous) builder.bytes(3, record);
@@ -69,7 +70,7 @@ export function applyTxn(state: MemberState, request: TxnRequest, context: Apply
   const committed = txn.commit();
   executed.attachments.carryOut(state.lessor);
   if (executed.body === undefined) {
-    return { kind: "done", reply: nothing, committed, unanswerable: { code: "server/answer-too-large" } };
+    return { kind: "done", reply: nothing, committed, unanswerable: tooLargeFault(state) };
   }
   builder.raw(headerAt(state, committed.revision, context.term)).raw(executed.body);
   return { kind: "done", reply: builder.take(), committed };

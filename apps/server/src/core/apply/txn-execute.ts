@@ -29,6 +29,11 @@ export type Executed =
  */
 export const answerBytesMax = 536_870_912;
 
+/** The error for a response above its bound, which is lower than `answerBytesMax` under a small memory limit. */
+export function tooLargeFault({ txnBytesMax = answerBytesMax }: Pick<MemberState, "txnBytesMax">): Fault {
+  return { code: txnBytesMax < answerBytesMax ? "server/answer-exceeds-memory" : "server/answer-too-large" };
+}
+
 /** Where the operations of a plan read and write. A plan that only reads has no transaction. */
 type Execution = {
   readonly begin: Revision;
@@ -75,7 +80,10 @@ export function executePlan(
   state: MemberState,
   txn: WriteTransaction,
   plan: TxnPlan,
-  { isAwaited, bytesMax = answerBytesMax }: Pick<ApplyContext, "isAwaited"> & { bytesMax?: number },
+  {
+    isAwaited,
+    bytesMax = state.txnBytesMax ?? answerBytesMax,
+  }: Pick<ApplyContext, "isAwaited"> & { bytesMax?: number },
 ): Executed {
   const begin = state.mvcc.revision;
   const attachments = new LeaseAttachments();

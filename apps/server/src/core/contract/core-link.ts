@@ -135,6 +135,8 @@ export type FrontState = Readonly<{
   hasRoom: boolean;
   /** Whether this member has memory for more leases. */
   takesLeases: boolean;
+  /** False while this member is so close to its memory limit that it refuses writes. */
+  hasMemory: boolean;
 }>;
 
 /** True when the two tell a front the same. The quota never changes. */
@@ -146,6 +148,7 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
     one.databaseBytes === other.databaseBytes &&
     one.applyBacklog === other.applyBacklog &&
     one.hasRoom === other.hasRoom &&
+    one.hasMemory === other.hasMemory &&
     one.takesLeases === other.takesLeases
   );
 }

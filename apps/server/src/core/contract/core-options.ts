@@ -4,6 +4,7 @@ import type { Entry } from "@quorate/raft";
 import type { NoteFile } from "../../ports/note-file.js";
 import type { Turn } from "../../ports/turn.js";
 import type { BackupSource, MemberBackup } from "./backup-port.js";
+import type { MemoryPressure } from "../../ports/memory-guard.js";
 
 /** How much history is kept without anybody asking for a compaction. */
 export type AutoCompactionOptions =
@@ -91,6 +92,39 @@ export type Limits = Readonly<{
   leasesMax?: number | undefined;
 }>;
 
+/** A member's shares of its memory budget, in bytes. `config/memory-budget.ts` explains each. */
+export type MemoryOptions = Readonly<
+  Record<
+    | "blockCacheBytes"
+    | "blockIndexBytes"
+    | "recentKeysBytes"
+    | "writerPageCacheBytes"
+    | "readerPageCacheBytes"
+    | "writeBufferBytes"
+    | "checkpointBytes"
+    | "logTailBytes"
+    | "logBytes"
+    | "pinnedLogBytes"
+    | "uncommittedBytes"
+    | "inflightBytes"
+    | "segmentBytes"
+    | "requestBytes"
+    | "rangeBytes"
+    | "txnBytes"
+    | "responseBytes"
+    | "watchBytes"
+    | "workerYoungBytes",
+    number
+  > & { blockFile: Readonly<{ directory: string | undefined; bytesMax: number }> }
+>;
+
+/** What the core needs to know of memory that it does not hold itself. */
+export interface MemoryGauge {
+  pressure(): MemoryPressure;
+  /** Bytes of responses that wait for their clients. */
+  unsentBytes(): number;
+}
+
 /** What a change of the members may do. */
 export type ReconfigOptions = Readonly<{
   /** Refuse changes after which the cluster could lose its quorum. */
@@ -121,6 +155,8 @@ export type CoreOptions = Readonly<{
   raft: RaftOptions;
   store: StoreOptions;
   limits: Limits;
+  /** Absent: each part has its default bounds. */
+  memory?: MemoryOptions | undefined;
   bootstrap: ReconfigOptions;
   /** Absent: the leader does nothing by itself. */
   maintenance?: MaintenanceOptions | undefined;
@@ -151,6 +187,8 @@ export type CorePorts = Readonly<{
   network?: PeerNetwork | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */
   hasRoom?: (() => boolean) | undefined;
+  /** Absent: memory is never short. */
+  memoryGauge?: MemoryGauge | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** Creates continuous backup. Absent: the member has none. */

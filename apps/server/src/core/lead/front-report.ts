@@ -4,6 +4,7 @@ import { databaseBytesOf } from "../state/quota.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
+import type { MemoryGauge } from "../contract/core-options.js";
 
 type ReportParts = Readonly<{
   state: MemberState;
@@ -21,13 +22,15 @@ export class FrontReport {
   readonly #quotaBytes: number | undefined;
   readonly #leasesMax: number;
   readonly #hasRoom: () => boolean;
+  readonly #memory: MemoryGauge | undefined;
   #told: FrontState | undefined;
 
   constructor(
     parts: ReportParts,
     options: { quotaBytes: number | undefined; leasesMax: number | undefined },
-    ports: { hasRoom?: (() => boolean) | undefined },
+    ports: { hasRoom?: (() => boolean) | undefined; memoryGauge?: MemoryGauge | undefined },
   ) {
+    this.#memory = ports.memoryGauge;
     this.#parts = parts;
     this.#quotaBytes = options.quotaBytes;
     this.#leasesMax = options.leasesMax ?? Number.POSITIVE_INFINITY;
@@ -47,6 +50,7 @@ export class FrontReport {
       quotaBytes: this.#quotaBytes,
       applyBacklog: progress.backlog,
       hasRoom: this.#hasRoom(),
+      hasMemory: this.#memory?.pressure() !== "critical",
       takesLeases: lessor.size < this.#leasesMax,
     };
     if (this.#told !== undefined && isSameState(this.#told, state)) return;

@@ -11,7 +11,6 @@ import {
 } from "@quorate/common";
 import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
-import type { AppendLimit } from "./append-limit.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
@@ -46,7 +45,6 @@ export type MailParts = Readonly<{
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
   origins?: OriginJudge;
-  appendLimit: Pick<AppendLimit, "admits">;
   spans: Pick<ProposalSpans, "isQuiet" | "leaving" | "arrived">;
   snapshotSender: {
     /** The consensus core wants a member to have a snapshot. It is told how that went. */
@@ -183,7 +181,6 @@ export class PeerMail implements PeerReceiver {
     if (delivered.length === 0) return;
     const inputs: RaftInput[] = [];
     for (const { from: origin, message, traces } of delivered) {
-      if (!this.#parts.appendLimit.admits(message)) continue;
       if (message.kind === "propose") this.#proposedBy(from);
       if (traces !== undefined) this.#parts.spans.arrived(origin, message, traces);
       inputs.push({ kind: "message", from: origin, message });

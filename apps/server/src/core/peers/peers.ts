@@ -3,14 +3,13 @@ import type { Envelope } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";
 import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
 import type { MemberState } from "../state/replicated-state.js";
-import { AppendLimit } from "./append-limit.js";
 import type { DirectReceiver, RoutedNetwork } from "./direct-route.js";
 import { type MailParts, PeerMail } from "./peer-mail.js";
 
 /** How long a removed member stays connected, in milliseconds. */
 const partingMs = 500;
 
-type PeersParts = Omit<MailParts, "member" | "network" | "appendLimit"> &
+type PeersParts = Omit<MailParts, "member" | "network"> &
   Readonly<{ raft: DirectReceiver["raft"]; state: MemberState; heartbeats: HeartbeatWatch }>;
 
 /**
@@ -33,8 +32,7 @@ export class Peers {
     this.#clock = ports.clock;
     const { network } = ports;
     const { member } = parts.state;
-    const appendLimit = new AppendLimit(parts.state.mvcc);
-    this.#mail = network && new PeerMail({ ...parts, member, network, appendLimit }, ports);
+    this.#mail = network && new PeerMail({ ...parts, member, network }, ports);
     this.#network?.direct?.attach({ raft: parts.raft, deliver: (from, message) => this.#mail?.deliver(from, message) });
   }
 

@@ -18,6 +18,7 @@ type Held = Readonly<{ input: HeldInput; bytes: number; untilMs: number }>;
  */
 export class HeldProposals {
   readonly #clock: Clock;
+  readonly #bytesMax: number;
   readonly #waitMs: number;
   #held: Held[] = [];
   #bytes = 0;
@@ -25,7 +26,8 @@ export class HeldProposals {
   readonly #until = new WeakMap<Uint8Array, number>();
 
   /** @param options how long a caller waits, in milliseconds. */
-  constructor(options: { requestTimeoutMs: number }, ports: { clock: Clock }) {
+  constructor(options: { requestTimeoutMs: number; heldBytes?: number | undefined }, ports: { clock: Clock }) {
+    this.#bytesMax = Math.min(options.heldBytes ?? heldBytesMax, heldBytesMax);
     this.#waitMs = options.requestTimeoutMs;
     this.#clock = ports.clock;
   }
@@ -38,7 +40,7 @@ export class HeldProposals {
   hold(input: HeldInput): boolean {
     const bytes = bytesOf(input) + overheadBytes;
     this.#forgetOld();
-    if (this.#bytes + bytes > heldBytesMax) return false;
+    if (this.#bytes + bytes > this.#bytesMax) return false;
     const untilMs = this.#untilOf(input);
     if (untilMs <= this.#clock.monotonicMs()) return true; // its caller has given up
     this.#held.push({ input, bytes, untilMs });

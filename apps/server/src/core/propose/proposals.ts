@@ -47,7 +47,7 @@ export class Proposals {
 
   constructor(
     parts: ProposalParts,
-    options: { requestTimeoutMs: number },
+    options: { requestTimeoutMs: number; heldBytes?: number | undefined },
     ports: { clock: Clock; observe: Pick<CoreObserver, "proposalFailed"> },
   ) {
     this.#parts = parts;

@@ -1,6 +1,8 @@
+import type { Clock, Timer } from "@quorate/common";
 import { arrangeRecords, type Mvcc, MvccError, type RangeCursor, type RangeQuery, recordsNeeded } from "@quorate/mvcc";
 import type { Turn } from "../../ports/turn.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { MemoryGauge, MemoryOptions } from "../contract/core-options.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { RangeAnswer } from "../tracing/read-spans.js";
 import { encodeRangeEnd, encodeRangeReply, encodeRecords } from "../wire/range-reply.js";
@@ -12,6 +14,19 @@ const sliceBytes = 262_144;
 const largeBytes = 16_777_216;
 /** Bytes of records in one answer. A larger one is refused, as a gRPC message has a limit, too. */
 const answerBytesMax = 1_073_741_824;
+/** While memory is tight, a range reads only this much before it queues. Small ones are done by then. */
+const tightSlice = { maxRecords: 16, maxBytes: 16_384 };
+/** A range that waits for memory looks again this often, and is refused when there has been none for this long. */
+const retryMs = 5;
+const waitMsMax = 5000;
+
+type RangeBounds = Pick<MemoryOptions, "rangeBytes" | "responseBytes">;
+type RangePorts = Readonly<{
+  clock: Clock;
+  turn: Turn;
+  fatal: (error: Error) => void;
+  memoryGauge?: MemoryGauge | undefined;
+}>;
 
 /**
  * A range that is being read. Its records go into the answer as they are read (`parts`), or are
@@ -28,12 +43,15 @@ type Job = {
   taken: number;
   /** Bytes of the records that were taken. */
   bytes: number;
+  /** It is known to be too large for a small first slice. */
+  readonly isBig: boolean;
 };
 
 /**
  * Answers ranges. A small one is read and encoded at once; a large one in slices, all at one
  * revision, between which other work gets the thread. So a client that reads a hundred megabytes
- * delays nobody by more than one slice, but for others who do the same.
+ * delays nobody by more than one slice, but for others who do the same. When responses take a quarter
+ * of their memory, ranges are read one at a time; at the bound they wait until clients have read.
  */
 export class RangeJobs implements RequestOwner {
   readonly #mvcc: Mvcc;
@@ -45,11 +63,22 @@ export class RangeJobs implements RequestOwner {
   /** The large answer that is being read, and those that wait for it. */
   #large: number | undefined;
   #waiting: number[] = [];
+  readonly #bounds: RangeBounds;
+  readonly #clock: Clock;
+  readonly #gauge: MemoryGauge | undefined;
+  #bytes = 0;
+  #retry: Timer | undefined;
+  /** Since when no large range has had memory. */
+  #blockedSinceMs: number | undefined;
 
   constructor(
     parts: { mvcc: Mvcc; requests: Requests; headers: AnswerHeaders },
-    ports: { turn: Turn; fatal: (error: Error) => void },
+    ports: RangePorts,
+    bounds: RangeBounds = { rangeBytes: answerBytesMax, responseBytes: Number.POSITIVE_INFINITY },
   ) {
+    this.#bounds = bounds;
+    this.#clock = ports.clock;
+    this.#gauge = ports.memoryGauge;
     this.#mvcc = parts.mvcc;
     this.#requests = parts.requests;
     this.#headers = parts.headers;
@@ -62,20 +91,37 @@ export class RangeJobs implements RequestOwner {
     return this.#running.size;
   }
 
+  /** Bytes of the responses that are being built. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Answers one range, now or in slices. */
   start(serial: number, query: RangeQuery, answer: RangeAnswer): void {
     try {
-      if (query.range.kind === "key" || query.countOnly === true) {
+      const isSingle = query.range.kind === "key" || query.countOnly === true;
+      if (isSingle) {
         const result = this.#mvcc.range(query, answer.trace);
-        answer.reply(encodeRangeReply(this.#headers.at(result.revision), result));
-        return;
+        if ((result.records[0]?.length ?? 0) <= tightSlice.maxBytes || !this.#isTight()) {
+          return answer.reply(encodeRangeReply(this.#headers.at(result.revision), result));
+        }
       }
       const cursor = this.#mvcc.openRange(query, answer.trace);
       const isPlain = !isArranged(query);
       const wanted = isPlain ? (query.limit ?? cursor.count) : recordsNeeded(query);
       const needed = Math.min(wanted, cursor.count);
       const parts = [this.#headers.at(cursor.storeRevision)];
-      const job: Job = { query, cursor, needed, answer, parts, kept: isPlain ? undefined : [], taken: 0, bytes: 0 };
+      const job: Job = {
+        query,
+        cursor,
+        needed,
+        answer,
+        parts,
+        kept: isPlain ? undefined : [],
+        taken: 0,
+        bytes: 0,
+        isBig: isSingle,
+      };
       this.#running.set(serial, job);
       this.#slice(serial, job);
     } catch (error) {
@@ -88,8 +134,9 @@ export class RangeJobs implements RequestOwner {
     if (job === undefined) return;
     this.#running.delete(serial);
     job.cursor.close();
+    this.#bytes -= job.bytes;
     if (this.#large === serial) this.#nextLarge();
-    else if (job.bytes > largeBytes) this.#waiting = this.#waiting.filter((other) => other !== serial);
+    else if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((other) => other !== serial);
   }
 
   /**
@@ -104,16 +151,23 @@ export class RangeJobs implements RequestOwner {
 
   #slice(serial: number, job: Job): void {
     if (this.#running.get(serial) !== job) return; // cancelled
-    if (job.bytes > largeBytes && this.#large !== serial) {
-      if (this.#large !== undefined) return void this.#waiting.push(serial);
+    const isTight = this.#isTight();
+    const isProbe = isTight && job.taken === 0 && !job.isBig && this.#bytes < this.#bounds.responseBytes;
+    if (this.#large === serial || job.bytes > largeBytes || (isTight && !isProbe)) {
+      this.#requests.enter(serial, this);
+      if (this.#large !== undefined && this.#large !== serial) return void this.#waiting.push(serial);
       this.#large = serial;
+      if (this.#isFull(job)) return this.#awaitMemory(serial, job);
+      this.#blockedSinceMs = undefined;
     }
     try {
-      const maxRecords = Math.min(sliceRecords, job.needed - job.taken);
-      if (maxRecords > 0) this.#take(job, job.cursor.next({ maxRecords, maxBytes: sliceBytes }).records);
-      if (job.bytes > answerBytesMax) {
+      const maxRecords = Math.min(isProbe ? tightSlice.maxRecords : sliceRecords, job.needed - job.taken);
+      const maxBytes = isProbe ? tightSlice.maxBytes : sliceBytes;
+      if (maxRecords > 0) this.#take(job, job.cursor.next({ maxRecords, maxBytes }).records);
+      if (job.bytes > this.#bounds.rangeBytes) {
         this.cancel(serial);
-        return job.answer.refuse({ code: "server/answer-too-large" });
+        const isBudget = this.#bounds.rangeBytes < answerBytesMax;
+        return job.answer.refuse({ code: isBudget ? "server/answer-exceeds-memory" : "server/answer-too-large" });
       }
       if (job.taken < job.needed) {
         this.#requests.enter(serial, this);
@@ -128,10 +182,39 @@ export class RangeJobs implements RequestOwner {
     }
   }
 
+  #isTight(): boolean {
+    const gauge = this.#gauge;
+    if (gauge === undefined) return false;
+    return this.#bytes + gauge.unsentBytes() > this.#bounds.responseBytes / 4 || gauge.pressure() !== "none";
+  }
+
+  /** Only memory that is freed without this range counts: those that queue behind it wait for it. */
+  #isFull(job: Job): boolean {
+    const gauge = this.#gauge;
+    if (gauge === undefined) return false;
+    const unsent = gauge.unsentBytes();
+    return job.bytes + unsent > this.#bounds.responseBytes || gauge.pressure() === "critical";
+  }
+
+  #awaitMemory(serial: number, job: Job): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#blockedSinceMs ??= nowMs;
+    if (nowMs - this.#blockedSinceMs < waitMsMax) {
+      this.#retry = this.#clock.after(retryMs, () => this.#slice(serial, job));
+      return;
+    }
+    this.cancel(serial);
+    job.answer.refuse({ code: "server/too-many-requests" });
+  }
+
   #nextLarge(): void {
+    this.#retry?.cancel();
     const serial = this.#waiting.shift();
     this.#large = serial;
-    if (serial === undefined) return;
+    if (serial === undefined) {
+      this.#blockedSinceMs = undefined;
+      return;
+    }
     const job = this.#running.get(serial) as Job;
     this.#turn(() => this.#slice(serial, job));
   }
@@ -147,7 +230,10 @@ export class RangeJobs implements RequestOwner {
     // Values that nobody is told are not kept, unless they decide the order.
     const isStripped = job.query.keysOnly === true && job.query.sort?.target !== "value";
     const records = isStripped ? arrangeRecords({ range: job.query.range, keysOnly: true }, found).records : found;
-    for (const record of records) job.bytes += record.length;
+    let bytes = 0;
+    for (const record of records) bytes += record.length;
+    job.bytes += bytes;
+    this.#bytes += bytes;
     if (job.kept === undefined) encodeRecords(job.parts, records);
     else job.kept.push(...records);
   }

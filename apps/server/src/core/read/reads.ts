@@ -3,12 +3,12 @@ import { type MirrorState, MvccError, type RangeQuery } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Access } from "../access/access.js";
-import { readPlan } from "../apply/txn-execute.js";
+import { readPlan, tooLargeFault } from "../apply/txn-execute.js";
 import { planTxn } from "../apply/txn-plan.js";
 import { findPlanFault } from "../apply/txn-validate.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
-import type { CorePorts, Limits } from "../contract/core-options.js";
+import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import { memberToWire } from "../state/membership.js";
@@ -55,7 +55,7 @@ export class Reads {
   readonly #ranges: RangeJobs;
   readonly #streams: RangeStreams;
 
-  constructor(parts: ReadParts, options: Pick<Limits, "requestBytesMax">, ports: CorePorts) {
+  constructor(parts: ReadParts, options: Pick<CoreOptions, "limits" | "memory">, ports: CorePorts) {
     this.#parts = parts;
     this.#ports = ports;
     this.#timeouts = new RefusalLog(
@@ -63,8 +63,13 @@ export class Reads {
       ports,
     );
     const { mvcc } = parts.state;
-    this.#ranges = new RangeJobs({ ...parts, mvcc }, ports);
-    this.#streams = new RangeStreams({ ...parts, mvcc }, { chunkBytes: options.requestBytesMax }, ports);
+    this.#ranges = new RangeJobs({ ...parts, mvcc }, ports, options.memory);
+    this.#streams = new RangeStreams({ ...parts, mvcc }, { chunkBytes: options.limits.requestBytesMax }, ports);
+  }
+
+  /** Bytes of range responses that are being built. */
+  get rangeBytes(): number {
+    return this.#ranges.bytes;
   }
 
   take(request: ReadRequest): void {
@@ -190,8 +195,8 @@ export class Reads {
       const plan = planTxn(TxnRequest.decode(request), view);
       const fault = findPlanFault(state, noKeys, plan);
       if (fault !== undefined) return requests.fail(serial, fault);
-      const body = readPlan(view, plan);
-      if (body === undefined) return requests.fail(serial, { code: "server/answer-too-large" });
+      const body = readPlan(view, plan, state.txnBytesMax);
+      if (body === undefined) return requests.fail(serial, tooLargeFault(state));
       requests.reply(serial, [headers.now(), body]);
     } catch (error) {
       if (error instanceof MvccError) requests.fail(serial, error.fault);

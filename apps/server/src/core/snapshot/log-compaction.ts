@@ -1,8 +1,9 @@
 import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
 import { type Mvcc, isPassing } from "@quorate/mvcc";
-import { type ConfState, type MemoryLog, entryBytes } from "@quorate/raft";
+import { type MemoryLog, type RaftNode, entryBytes } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
+import type { MemoryOptions } from "../contract/core-options.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 
 /**
@@ -36,7 +37,7 @@ type LogParts = Readonly<{
   log: MemoryLog;
   /** The last snapshot that the log has a record of; 0 when there is none. */
   markedIndex: LogIndex;
-  raft: { readonly confState: ConfState };
+  raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
   snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
 }>;
 
@@ -49,6 +50,8 @@ export class LogCompaction {
   readonly #snapshotCount: number;
   readonly #catchUpEntries: number;
   readonly #catchUpBytes: number;
+  readonly #tailBytes: number;
+  readonly #pinnedBytes: number;
   readonly #trimEvery: number;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -57,18 +60,27 @@ export class LogCompaction {
   /** When the last checkpoint was asked for. */
   #checkpointAtMs = Number.NEGATIVE_INFINITY;
   #trimmedAt: number;
+  /** Bytes trimmed since the last snapshot record. A restart would read them into memory again. */
+  #replayBytes = 0;
   #isSaving = false;
   #isStopped = false;
 
   constructor(
     parts: LogParts,
-    options: { snapshotCount: number; catchUpEntries: number; catchUpBytes?: number | undefined },
+    options: {
+      snapshotCount: number;
+      catchUpEntries: number;
+      catchUpBytes?: number | undefined;
+      memory?: Pick<MemoryOptions, "logTailBytes" | "logBytes" | "pinnedLogBytes"> | undefined;
+    },
     ports: { clock: Clock; logger: Logger; fatal: (error: Error) => void },
   ) {
     this.#parts = parts;
     this.#snapshotCount = options.snapshotCount;
     this.#catchUpEntries = options.catchUpEntries;
-    this.#catchUpBytes = options.catchUpBytes ?? catchUpBytesDefault;
+    this.#catchUpBytes = options.catchUpBytes ?? options.memory?.logBytes ?? catchUpBytesDefault;
+    this.#tailBytes = options.memory?.logTailBytes ?? this.#catchUpBytes;
+    this.#pinnedBytes = options.memory?.pinnedLogBytes ?? this.#catchUpBytes * pinnedFactor;
     this.#trimEvery = Math.min(trimEveryMax, Math.ceil(options.catchUpEntries / 4));
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -82,10 +94,16 @@ export class LogCompaction {
     return this.#parts.log.bytes > this.#catchUpBytes;
   }
 
+  /** True when the log is larger than trimming ever leaves it, so apply is far behind. */
+  get isFull(): boolean {
+    return this.#parts.log.bytes > this.#pinnedBytes + this.#catchUpBytes;
+  }
+
   /** Entries up to here are applied. */
   applied(index: LogIndex): void {
     if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#keptBytesMax()) this.#trim(index);
-    if (index - this.#snapshotIndex >= this.#snapshotCount && !this.#isSaving) this.#save(index);
+    const isDue = index - this.#snapshotIndex >= this.#snapshotCount || this.#replayBytes > this.#catchUpBytes;
+    if (isDue && !this.#isSaving) this.#save(index);
   }
 
   /**
@@ -142,7 +160,7 @@ export class LogCompaction {
   }
 
   #keptBytesMax(): number {
-    return this.#isAlone() ? Math.min(aloneBytesMax, this.#catchUpBytes) : this.#catchUpBytes;
+    return this.#isAlone() ? Math.min(aloneBytesMax, this.#tailBytes) : this.#tailBytes;
   }
 
   #trim(index: LogIndex): void {
@@ -153,10 +171,21 @@ export class LogCompaction {
     const unpinned = Math.min(this.#parts.snapshotSender.pinnedIndex ?? applied, applied);
     const upTo = Math.max(
       Math.min(applied - keep, unpinned),
-      this.#overflow(this.#keptBytesMax(), unpinned),
-      this.#overflow(this.#catchUpBytes * pinnedFactor, applied),
+      log.bytes > this.#keptBytesMax() ? this.#overflow(this.#keptBytesMax(), this.#replicated(unpinned)) : 0,
+      this.#overflow(this.#catchUpBytes, unpinned),
+      this.#overflow(this.#pinnedBytes, applied),
     );
+    const { bytes } = log;
     if (upTo >= log.firstIndex) log.compact(upTo as LogIndex);
+    this.#replayBytes += bytes - log.bytes;
+  }
+
+  /** The last entry, at most `limit`, that no follower is known to need. One that needs a snapshot anyway is left out. */
+  #replicated(limit: number): number {
+    const { raft, log } = this.#parts;
+    if (!raft.isLeader) return limit;
+    const matches = raft.status().progress.map(({ match }) => match);
+    return Math.min(limit, ...matches.filter((match) => match >= log.firstIndex - 1));
   }
 
   /**
@@ -182,6 +211,7 @@ export class LogCompaction {
     const nowMs = this.#clock.monotonicMs();
     if (!isAhead && nowMs - this.#checkpointAtMs < checkpointEveryMs) return;
     this.#isSaving = true;
+    this.#replayBytes = 0;
     this.#logger.info("triggering snapshot", {
       "local-member-applied-index": index,
       "local-member-snapshot-index": this.#snapshotIndex,

@@ -21,6 +21,8 @@ export type MemberState = Readonly<{
   membership: Membership;
   compatibility: Compatibility;
   headers: HeaderWriter;
+  /** Bytes of records in the response to a transaction. It never affects what is written. */
+  txnBytesMax?: number | undefined;
   /** Both are absent without tracing. */
   authSpans?: AuthSpans | undefined;
   leaseSpans?: LeaseSpans | undefined;

@@ -22,11 +22,11 @@ import { planWatch } from "./watch-request.js";
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
 /**
- * While all streams together have more than `inFlightTotalMax` on the way, each gets only
+ * While all streams together have more than their bound on the way, each gets only
  * `inFlightBytesMin`, and history is read in pieces of that size. Otherwise a few hundred slow
  * readers would exceed what a listener may queue, and be disconnected.
  */
-const inFlightTotalMax = 134_217_728;
+const inFlightTotalDefault = 134_217_728;
 const inFlightBytesMin = 65_536;
 /** Delay before a stream that was full is tried again, in milliseconds. */
 const retryMs = 10;
@@ -79,6 +79,7 @@ export class WatchStreams {
   readonly #refusals: RefusalLog;
   readonly #streams = new Map<number, Stream>();
   #inFlightTotal = 0;
+  readonly #inFlightTotalMax: number;
   #delivered: Delivered | undefined;
   #catchUp: Timer | undefined;
   #progress: Timer | undefined;
@@ -92,9 +93,10 @@ export class WatchStreams {
       access: Access;
       emit(message: FromCore): void;
     },
-    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax">,
+    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax"> & { watchBytes?: number | undefined },
     ports: { clock: Clock; random: Random; logger: Logger },
   ) {
+    this.#inFlightTotalMax = options.watchBytes ?? inFlightTotalDefault;
     this.#hub = parts.hub;
     this.#mvcc = parts.state.mvcc;
     this.#replies = new WatchReplies(parts.headers);
@@ -185,8 +187,13 @@ export class WatchStreams {
     if (wasFull && !this.#isFull(stream)) this.#moveOn(0);
   }
 
+  /** Bytes of events on their way to clients. */
+  get inFlightBytes(): number {
+    return this.#inFlightTotal;
+  }
+
   #isFull({ inFlightBytes }: Stream): boolean {
-    return inFlightBytes >= (this.#inFlightTotal > inFlightTotalMax ? inFlightBytesMin : inFlightBytesMax);
+    return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? inFlightBytesMin : inFlightBytesMax);
   }
 
   /** Has the hub move on watchers that are behind, or that begin in the past. */
@@ -194,7 +201,7 @@ export class WatchStreams {
     if (this.#isStopped || this.#catchUp !== undefined) return;
     this.#catchUp = this.#clock.after(delayMs, () => {
       this.#catchUp = undefined;
-      const left = this.#hub.advance(1, this.#inFlightTotal > inFlightTotalMax ? inFlightBytesMin : undefined);
+      const left = this.#hub.advance(1, this.#inFlightTotal > this.#inFlightTotalMax ? inFlightBytesMin : undefined);
       if (left === "more") this.#moveOn(0);
       else if (left === "waiting") this.#moveOn(retryMs);
     });
@@ -251,7 +258,7 @@ export class WatchStreams {
     });
     if ("reason" in plan) return this.#refuse(stream, plan.reason);
     if (this.#hub.stats().watchers >= this.#watchersMax) {
-      const origin = "as its heap allows: Node's --max-old-space-size sets that";
+      const origin = "as its heap allows: --memory-limit and Node's --max-old-space-size set that";
       const reason = `too many watchers: this member takes ${this.#watchersMax} (${origin})`;
       this.#refusals.add(reason);
       return this.#refuse(stream, reason);

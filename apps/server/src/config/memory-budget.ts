@@ -1,0 +1,65 @@
+const mebibyte = 1024 * 1024;
+
+/** The runtime, its threads and the smallest useful buffers need this much. */
+const limitBytesMin = 192 * mebibyte;
+/** A front thread has a heap and buffers of its own. */
+const frontThreadBytes = 48 * mebibyte;
+
+/** The smallest `--memory-limit` with which a member runs. */
+export function memoryLimitMin(frontThreads: number): number {
+  return limitBytesMin + frontThreads * frontThreadBytes;
+}
+
+/** The bound of each consumer of memory, in bytes. */
+export type MemoryBudget = ReturnType<typeof divideMemory>;
+
+/**
+ * Divides a member's memory limit. Each bound is a fraction of the limit, up to a cap. Caches and
+ * buffers that fill in normal operation have low caps, because the page cache does their job nearly
+ * as well. Queues that fill only under overload have high ones. The queues are rarely full
+ * together; `MemoryGuard` handles the case that they are.
+ */
+export function divideMemory(limitBytes: number, { frontThreads }: { frontThreads: number }) {
+  const shared = Math.max(limitBytes - frontThreads * frontThreadBytes, limitBytesMin);
+  const share = (divisor: number, capMebibytes: number): number =>
+    Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
+  return {
+    limitBytes,
+    blockCacheBytes: share(32, 32),
+    blockIndexBytes: share(64, 32),
+    recentKeysBytes: share(48, 16),
+    writerPageCacheBytes: share(48, 16),
+    readerPageCacheBytes: share(128, 4),
+    /** The read replica of each front thread. */
+    replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
+    writeBufferBytes: share(20, 32),
+    /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
+    checkpointBytes: share(8, 96),
+    /** Applied entries that no follower is known to need. */
+    logTailBytes: share(64, 16),
+    /** Entries for a follower that lags, and entries that a follower has not applied yet. */
+    logBytes: share(16, 256),
+    /** The same while a snapshot is being sent: its receiver needs all entries that follow. */
+    pinnedLogBytes: share(8, 1024),
+    uncommittedBytes: share(8, 256),
+    /** Entries on their way to one follower. */
+    inflightBytes: share(32, 64),
+    /** A restart reads whole segments into memory. */
+    segmentBytes: Math.min(share(16, 64), 64_000_000),
+    /** Requests that are being handled before clients are slowed. */
+    admittedBytes: share(64, 16),
+    /** Requests that have been received in part, or wait for a leader. */
+    requestBytes: share(8, 512),
+    /** One range response. */
+    rangeBytes: share(5, 1024),
+    /** The response to a transaction or a deletion, which is copied several times. */
+    txnBytes: share(16, 512),
+    /** Responses that are being built or wait for their clients. */
+    responseBytes: share(4, 1280),
+    watchBytes: share(32, 128),
+    /** Watchers and leases live in the V8 heap; their number is limited by this. */
+    heapBytes: Math.floor(shared / 3),
+    /** V8's young generation in each worker thread. */
+    workerYoungBytes: share(64, 12),
+  };
+}

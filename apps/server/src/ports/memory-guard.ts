@@ -1,0 +1,89 @@
+import type { Clock, Logger, Timer } from "@quorate/common";
+
+/** `high`: large reads run one at a time. `critical`: requests that need more memory are refused. */
+export type MemoryPressure = "none" | "high" | "critical";
+
+/** The memory of a process, as the guard needs it. */
+export type GuardedMemory = Readonly<{
+  /** Memory that the kernel cannot reclaim. */
+  usedBytes(): number;
+  /** Collects garbage and returns free memory to the system. */
+  reclaim(): void;
+  /** Empties the caches. */
+  evict(): void;
+}>;
+
+/** Fractions of the limit. The rest is for the program's code, the page cache and sockets. */
+const reclaimFrom = 0.62;
+const highFrom = 0.7;
+const criticalFrom = 0.8;
+
+/** The fastest growth that is expected; it sets how often the guard looks. */
+const growthBytesPerMs = 2 * 1024 * 1024;
+const intervalMsMin = 5;
+const intervalMsMax = 1000;
+/** Reclaiming is repeated after this much growth, as a fraction of the limit, or after this time. */
+const regrowth = 0.05;
+const repeatMs = 2000;
+const warnEveryMs = 10_000;
+
+/**
+ * Keeps a process below its memory limit when the bounds of the single consumers do not: garbage
+ * awaits collection, or many queues are full at once. It reclaims first, and reports pressure only
+ * for what is still in use afterwards.
+ */
+export class MemoryGuard {
+  pressure: MemoryPressure = "none";
+  /** How often memory was reclaimed. */
+  reclaims = 0;
+  readonly #limitBytes: number;
+  readonly #memory: GuardedMemory;
+  readonly #ports: { clock: Clock; logger: Logger };
+  #timer: Timer | undefined;
+  #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
+  #warnedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(limitBytes: number, memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
+    this.#limitBytes = limitBytes;
+    this.#memory = memory;
+    this.#ports = ports;
+    this.#timer = ports.clock.after(0, () => this.#check());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #check(): void {
+    const { clock } = this.#ports;
+    const limit = this.#limitBytes;
+    let used = this.#memory.usedBytes();
+    if (used < limit * reclaimFrom) {
+      this.pressure = "none";
+      this.#reclaimed.usedBytes = 0;
+    } else if (
+      used >= this.#reclaimed.usedBytes + limit * regrowth ||
+      clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs
+    ) {
+      if (this.pressure !== "none") this.#memory.evict();
+      this.#memory.reclaim();
+      used = this.#memory.usedBytes();
+      this.reclaims++;
+      this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
+      this.pressure = used >= limit * criticalFrom ? "critical" : used >= limit * highFrom ? "high" : "none";
+      if (this.pressure === "critical") this.#warn(used);
+    }
+    const delayMs = (limit * reclaimFrom - used) / growthBytesPerMs;
+    this.#timer = clock.after(Math.min(Math.max(delayMs, intervalMsMin), intervalMsMax), () => this.#check());
+  }
+
+  #warn(usedBytes: number): void {
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (nowMs < this.#warnedAtMs + warnEveryMs) return;
+    this.#warnedAtMs = nowMs;
+    this.#ports.logger.warn("memory is nearly exhausted; refusing writes and large reads", {
+      "used-bytes": usedBytes,
+      "memory-limit-bytes": this.#limitBytes,
+    });
+  }
+}

@@ -1,0 +1,48 @@
+import { accessSync, constants, statfsSync, statSync } from "node:fs";
+import type { Clock, Logger } from "@quorate/common";
+import type { Config } from "../config/config.js";
+import type { MemoryOptions } from "../core/contract/core-options.js";
+import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
+import { reasonOf } from "../failure/system-error.js";
+import type { Member } from "../member/member.js";
+import { MemoryGuard } from "../ports/memory-guard.js";
+import { anonymousBytes, collectGarbage, trimAllocator } from "../ports/process-memory.js";
+
+/** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
+const memoryFileSystems = [0x01021994, 0x858458f6];
+
+/** @returns why the directory of `--block-file-dir` cannot be used. */
+export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
+  if (directory === undefined || bytesMax === 0) return undefined;
+  try {
+    if (!statSync(directory).isDirectory()) return bootstrapFailed(`--block-file-dir ${directory} is not a directory`);
+    accessSync(directory, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    return bootstrapFailed(`cannot use --block-file-dir ${directory}: ${reasonOf(error)}`);
+  }
+}
+
+/** The budget as a member takes it. A block file in memory is no larger than the block cache. */
+export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: string): MemoryOptions {
+  const bytesMax = isInMemory(blockFile.directory ?? memberDirectory) ? memory.blockCacheBytes : blockFile.bytesMax;
+  return { ...memory, blockFile: { ...blockFile, bytesMax: Math.min(bytesMax, blockFile.bytesMax) } };
+}
+
+/** Starts the guard of a member that has its process to itself. */
+export function guardMemory(config: Config, member: Member, ports: { clock: Clock; logger: Logger }): MemoryGuard {
+  const reclaim = (): void => {
+    collectGarbage();
+    trimAllocator();
+  };
+  const evict = (): void => member.state.mvcc.evictCaches();
+  return new MemoryGuard(config.memory.limitBytes, { usedBytes: anonymousBytes, reclaim, evict }, ports);
+}
+
+function isInMemory(directory: string): boolean {
+  try {
+    return memoryFileSystems.includes(statfsSync(directory).type);
+  } catch {
+    return false; // opening the database reports what is wrong with its directory
+  }
+}

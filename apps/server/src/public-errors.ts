@@ -76,6 +76,10 @@ export const publicErrors = {
     message:
       "etcdserver: response is too large for the member's memory limit; request fewer keys or raise --memory-limit",
   },
+  "server/deletion-exceeds-memory": {
+    status: Code.ResourceExhausted,
+    message: "etcdserver: request deletes too many keys for the member's memory limit; delete smaller ranges or raise --memory-limit",
+  },
   "server/too-many-requests": { status: Code.Unknown, message: "etcdserver: too many requests" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },
   "server/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },

@@ -15,6 +15,7 @@ export type ServerFault =
   | { code: "server/request-too-large" }
   | { code: "server/answer-too-large" }
   | { code: "server/answer-exceeds-memory" }
+  | { code: "server/deletion-exceeds-memory" }
   | { code: "server/too-many-requests" }
   | { code: "server/no-leader" }
   | { code: "server/not-leader" }

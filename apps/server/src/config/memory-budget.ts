@@ -54,6 +54,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     rangeBytes: share(5, 1024),
     /** The response to a transaction or a deletion, which is copied several times. */
     txnBytes: share(16, 512),
+    /** The keys that one request deletes. */
+    deletionBytes: Math.floor(shared / 4),
     /** Responses that are being built or wait for their clients. */
     responseBytes: share(4, 1280),
     watchBytes: share(32, 128),

@@ -67,6 +67,7 @@ import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";
 import { type Watch, WatchStreams } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
+import { deletesTooMuch } from "./propose/deletion-limit.js";
 
 /**
  * What a core is built on: the state, and the consensus core with its log, as a start has found
@@ -99,6 +100,7 @@ export class MemberCore implements CoreLink {
   readonly #options: CoreOptions;
   readonly #ports: CorePorts;
   readonly #inbox: Inbox;
+  readonly #deletesTooMuch: (entry: Uint8Array) => boolean;
   readonly #progress: Progress;
   readonly #requests: Requests;
   readonly #leadership: Leadership;
@@ -364,6 +366,7 @@ export class MemberCore implements CoreLink {
     this.#options = options;
     this.#ports = ports;
     this.#inbox = inbox;
+    this.#deletesTooMuch = (entry) => options.memory !== undefined && deletesTooMuch(state.mvcc, entry, options.memory.deletionBytes);
     this.#progress = progress;
     this.#requests = requests;
     this.#leadership = leadership;
@@ -498,6 +501,7 @@ export class MemberCore implements CoreLink {
     if (message === undefined) return;
     switch (message.kind) {
       case "propose":
+        if (this.#deletesTooMuch(message.entry)) return this.#requests.fail(message.serial, { code: "server/deletion-exceeds-memory" });
         if (message.client !== undefined) this.#changeNotes.proposed(message.serial, message.client);
         return this.#proposals.propose(message.serial, message.entry, message.trace);
       case "login":

@@ -111,6 +111,7 @@ export type MemoryOptions = Readonly<
     | "requestBytes"
     | "rangeBytes"
     | "txnBytes"
+    | "deletionBytes"
     | "responseBytes"
     | "watchBytes"
     | "workerYoungBytes",

@@ -32,7 +32,6 @@ function buildMail(
     {
       member,
       network,
-      appendLimit: { admits: () => true },
       raft: { confState: { ...emptyConfState, voters: new Array(options.voters ?? 3).fill(member) } },
       inbox: { pushAll: (inputs) => pushed.push(inputs) },
       proposals: { hold: (proposals) => unsent.push(...proposals) },

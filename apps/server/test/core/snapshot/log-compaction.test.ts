@@ -8,7 +8,7 @@ const at = (index: number): EntryId => ({ index: index as LogIndex, term: 1 as T
 
 /** A keeper over a real log in memory, and a store and a log on disk that say what was asked of them. */
 function buildKeeper(
-  options: { catchUpEntries?: number; catchUpBytes?: number; snapshotCount?: number } = {},
+  options: { catchUpEntries?: number; catchUpBytes?: number; snapshotCount?: number; matches?: number[]; memory?: { logTailBytes: number; logBytes: number; pinnedLogBytes: number } } = {},
   voters = [1n, 2n, 3n] as MemberId[],
 ) {
   const log = new MemoryLog();
@@ -23,7 +23,11 @@ function buildKeeper(
     {
       log,
       markedIndex: 0 as LogIndex,
-      raft: { confState: { ...emptyConfState, voters } },
+      raft: {
+        confState: { ...emptyConfState, voters },
+        isLeader: options.matches !== undefined,
+        status: () => ({ progress: options.matches?.map((match) => ({ match })) }) as never,
+      },
       state: {
         mvcc: Object.assign(store, {
           checkpoint: () => new Promise<void>((resolve, reject) => checkpoints.push({ resolve, reject })),
@@ -189,5 +193,32 @@ describe("the log on disk", () => {
     checkpoints[1]?.reject(new MvccError({ code: "mvcc/io", path: "/db", reason: "no" }));
     await new Promise((resolve) => setImmediate(resolve));
     expect(fatal.map((error) => error.message)).toEqual(["mvcc/io path=/db reason=no"]);
+  });
+});
+
+describe("the log under a memory budget", () => {
+  const memory = { logTailBytes: 10_500, logBytes: 51_000, pinnedLogBytes: 100_000 };
+
+  it.each([
+    { role: "follower", matches: undefined, first: 91 },
+    { role: "leader whose followers have everything", matches: [100, 100, 100], first: 91 },
+    { role: "leader with a follower that lags", matches: [100, 100, 70], first: 71 },
+    { role: "leader with a follower that lags beyond the bound", matches: [100, 100, 20], first: 51 },
+  ])("begins at entry $first on a $role", ({ matches, first }) => {
+    const { log, append, apply } = buildKeeper({ memory, ...(matches && { matches }) });
+    append(100, 1000);
+    apply(100);
+    expect(log.firstIndex).toBe(first);
+  });
+
+  it("records a snapshot once a restart would replay more bytes than the log may hold", () => {
+    const { store, asked, append, apply } = buildKeeper({ memory });
+    append(40, 1000);
+    store.durable = at(30);
+    apply(40);
+    expect(asked).toEqual([]);
+    append(40, 1000);
+    apply(80);
+    expect(asked).toEqual(["mark 30", "release 30"]);
   });
 });

@@ -1,0 +1,82 @@
+import { describe, expect, it } from "vitest";
+import { parseByteSize } from "../../src/config/byte-size.js";
+import { divideMemory } from "../../src/config/memory-budget.js";
+import { readConfig } from "../../src/config/read-config.js";
+import { cgroupLimitBytes } from "../../src/ports/available-memory.js";
+import { realMachine } from "../../src/process/real-process.js";
+
+const mebibyte = 2 ** 20;
+
+describe("parseByteSize", () => {
+  it.each([
+    ["268435456", 256 * mebibyte],
+    ["256MiB", 256 * mebibyte],
+    ["256Mi", 256 * mebibyte],
+    ["1G", 1e9],
+    ["1.5gb", 1.5e9],
+    ["0", 0],
+  ])("reads %s", (text, value) => expect(parseByteSize(text)).toEqual({ kind: "value", value }));
+
+  it.each(["", "-1", "MiB", "1iB", "50%", "99999999T"])("refuses '%s'", (text) => {
+    expect(parseByteSize(text).kind).toBe("invalid");
+  });
+});
+
+describe("--memory-limit", () => {
+  const limitOf = (argv: string[], { environment = {}, file = "" } = {}): unknown => {
+    const readFile = () => Buffer.from(file);
+    const result = readConfig({ ...realMachine(), argv, environment, readFile, memoryBytes: 1024 * mebibyte });
+    return result.kind === "run" ? result.config.memory.limitBytes / mebibyte : result.lines.at(-1)?.fields?.error;
+  };
+
+  it("comes from a flag, a variable or a file", () => {
+    expect(limitOf(["--memory-limit=256Mi"])).toBe(256);
+    expect(limitOf([], { environment: { ETCD_MEMORY_LIMIT: "300MiB" } })).toBe(300);
+    expect(limitOf(["--config-file=f"], { file: "memory-limit: 512MiB" })).toBe(512);
+    expect(limitOf(["--config-file=f"], { file: "memory-limit: 268435456" })).toBe(256);
+  });
+
+  it("defaults to the available memory, and never exceeds it", () => {
+    expect([limitOf([]), limitOf(["--memory-limit=8G"])]).toEqual([1024, 1024]);
+  });
+
+  it("names the minimum when it is too small", () => {
+    expect(limitOf(["--memory-limit=256"])).toBe("--memory-limit is 256 bytes, but a member needs at least 192MiB");
+    expect(limitOf(["--memory-limit=256Mi", "--front-threads=2"])).toMatch(/--front-threads=2 needs at least 288MiB/);
+  });
+});
+
+describe("divideMemory", () => {
+  it.each([192, 256, 1024, 65_536])("gives what fills in normal operation at most a fifth of %d MiB", (limit) => {
+    const budget = divideMemory(limit * mebibyte, { frontThreads: 0 });
+    const caches = budget.blockCacheBytes + budget.blockIndexBytes + budget.recentKeysBytes;
+    const pages = budget.writerPageCacheBytes + budget.readerPageCacheBytes;
+    expect(caches + pages + budget.writeBufferBytes + budget.logTailBytes).toBeLessThan((limit * mebibyte) / 5);
+  });
+});
+
+describe("cgroupLimitBytes", () => {
+  const limitOf = (files: Record<string, string>): number => cgroupLimitBytes((path) => files[path]);
+  const v2 = {
+    "/proc/self/mountinfo": "30 25 0:26 / /cg rw shared:4 - cgroup2 cgroup2 rw\n",
+    "/proc/self/cgroup": "0::/a/b\n",
+    "/cg/a/b/memory.max": "max\n",
+  };
+
+  it("is infinite without a limit", () => expect([limitOf({}), limitOf(v2)]).toEqual([Infinity, Infinity]));
+
+  it("takes the lowest memory.max or memory.high of the group and its ancestors", () => {
+    expect(limitOf({ ...v2, "/cg/a/memory.max": "900\n" })).toBe(900);
+    expect(limitOf({ ...v2, "/cg/a/memory.max": "900\n", "/cg/a/b/memory.high": "800\n" })).toBe(800);
+  });
+
+  it("reads v1 in a container, whose mount begins at its own group", () => {
+    const v1 = {
+      "/proc/self/mountinfo": "31 25 0:27 /docker/x /cg/memory ro - cgroup cgroup rw,memory\n",
+      "/proc/self/cgroup": "5:cpu:/other\n4:memory:/docker/x\n0::/\n",
+      "/cg/memory/memory.limit_in_bytes": "700\n",
+    };
+    expect(limitOf(v1)).toBe(700);
+    expect(limitOf({ ...v1, "/cg/memory/memory.stat": "rss 1\nhierarchical_memory_limit 600\n" })).toBe(600);
+  });
+});

@@ -1,0 +1,35 @@
+import { silentLogger } from "@quorate/common";
+import { expect, it } from "vitest";
+import { MemoryGuard } from "../../src/ports/memory-guard.js";
+
+it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => {
+  const memory = { live: 300, garbage: 0, cached: 50 };
+  let nowMs = 0;
+  let next = (): void => {};
+  const after = (_: number, run: () => void) => {
+    next = run;
+    return { cancel: () => {} };
+  };
+  const guard = new MemoryGuard(
+    1000,
+    {
+      usedBytes: () => memory.live + memory.garbage + memory.cached,
+      reclaim: () => Object.assign(memory, { garbage: 0 }),
+      evict: () => Object.assign(memory, { cached: 0 }),
+    },
+    { clock: { monotonicMs: () => nowMs, wallMs: () => nowMs, after }, logger: silentLogger },
+  );
+  const step = (change: Partial<typeof memory>, ms = 5): unknown[] => {
+    Object.assign(memory, change);
+    nowMs += ms;
+    next();
+    return [guard.pressure, guard.reclaims, memory.cached];
+  };
+  expect(step({})).toEqual(["none", 0, 50]);
+  expect(step({ garbage: 600 })).toEqual(["none", 1, 50]);
+  expect(step({ live: 700 })).toEqual(["high", 2, 50]);
+  expect(step({})).toEqual(["high", 2, 50]);
+  expect(step({}, 2000)).toEqual(["high", 3, 0]);
+  expect(step({ live: 850 })).toEqual(["critical", 4, 0]);
+  expect(step({ live: 300, garbage: 550 }, 2000)).toEqual(["none", 5, 0]);
+});

@@ -1,0 +1,174 @@
+// Runs three members, each in a cgroup of 256 MiB and without any memory flag, through the loads that take the most memory.
+// Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
+import assert from "node:assert/strict";
+import { connect } from "node:http2";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
+import { runLoad } from "../../bench/load/unary.mjs";
+import { MemoryGroup } from "../../bench/memory-group.ts";
+import { quorateBinary, Server } from "../../bench/server.mjs";
+
+const limitBytes = 256 * 2 ** 20;
+const groups: MemoryGroup[] = [];
+try {
+  while (groups.length < 3) groups.push(new MemoryGroup(limitBytes));
+} catch (error) {
+  console.log(`skipped: a cluster in 256 MiB cgroups needs root and the memory controller (${(error as Error).message})`);
+  console.log("0 passed, 0 failed, 1 skipped");
+  process.exit(0);
+}
+
+type Response = { status: string; message: string; bytes: number };
+type Member = { port: number };
+
+/** A gRPC connection that counts the bytes of responses and keeps none. */
+function dial({ port }: Member) {
+  const session = connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 1000 }).on("error", () => {});
+  const open = (method: string, fields: Buffer[]) =>
+    session
+      .request({ ":method": "POST", ":path": `/etcdserverpb.${method}`, "content-type": "application/grpc" })
+      .on("error", () => {})
+      .end(grpcMessage(Buffer.concat(fields)));
+  const call = (method: string, ...fields: Buffer[]): Promise<Response> =>
+    new Promise((resolve) => {
+      const response = { status: "", message: "", bytes: 0 };
+      const note = (headers: Record<string, unknown>): void => {
+        response.status = String(headers["grpc-status"] ?? "");
+        response.message = decodeURIComponent(String(headers["grpc-message"] ?? ""));
+      };
+      const stream = open(method, fields).on("response", note).on("trailers", note);
+      stream.on("data", (data: Buffer) => {
+        response.bytes += data.length;
+      });
+      stream.on("close", () => resolve(response));
+    });
+  return { open, call, [Symbol.dispose]: () => session.destroy() };
+}
+
+const text = (field: number, value: string): Buffer => bytesField(field, Buffer.from(value));
+const span = (from: string, to: string): Buffer[] => [text(1, from), text(2, to)];
+const prefix = (name: string): Buffer[] => span(`${name}/`, `${name}0`);
+const isOk = ({ status, message }: Response): void => assert.equal(status, "0", message);
+
+/** Runs `total` calls, `atOnce` at a time. A call that meets an election or a refusal is repeated, as clients do. */
+async function many(member: Member, { total, atOnce }: { total: number; atOnce: number }, make: (i: number) => [string, ...Buffer[]]) {
+  using client = dial(member);
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < total) {
+      const request = make(next++);
+      let response = await client.call(...request);
+      for (let left = 20; left > 0 && /too many requests|timed out|leader/.test(response.message); left--) {
+        await sleep(200);
+        response = await client.call(...request);
+      }
+      isOk(response);
+    }
+  };
+  await Promise.all(Array.from({ length: atOnce }, work));
+}
+
+async function metric({ port }: Member, name: string): Promise<number> {
+  const page = await (await fetch(`http://127.0.0.1:${port}/metrics?quorate`)).text();
+  return Number(page.split("\n").find((line) => line.startsWith(`${name} `))?.slice(name.length));
+}
+
+const cluster = new Server("quorate", quorateBinary, { members: 3 });
+const members = await cluster.prepare();
+const [first, second, third] = members;
+for (const [i, member] of members.entries()) {
+  member.binary = groups[i]?.launcher(quorateBinary, join(member.directory, "launch"));
+}
+const putLarge = (member: Member, total: number) =>
+  many(member, { total, atOnce: 100 }, (i) => ["KV/Put", text(1, `large/${i % 100}`), bytesField(2, Buffer.alloc(1e6, i))]);
+
+const checks: Record<string, () => Promise<unknown>> = {
+  "takes its limit from the cgroup": async () => {
+    await cluster.start();
+    assert.equal(await metric(first, "quorate_memory_limit_bytes"), limitBytes);
+  },
+  "takes 40 MB of keys from 1,000 clients": async () => {
+    const load = { op: "put", n: 20_000, keys: 10_000, value: 4000, inflight: 1000, connections: 100 };
+    assert.equal((await runLoad({ port: first.port, sequential: true, ...load })).errors, 0);
+  },
+  "takes 100 concurrent values of 1 MB while a member is down": async () => {
+    await third.stop("SIGKILL");
+    await Promise.all([putLarge(first, 100), putLarge(second, 100)]);
+  },
+  "sends and installs a snapshot under load": async () => {
+    third.spawn(cluster.initialCluster, {});
+    await Promise.all([third.answered(), putLarge(first, 50)]);
+    assert.ok((await metric(third, "etcd_snap_db_save_total_duration_seconds_count")) > 0);
+  },
+  "serves many pages, whole lists and large values at once": () =>
+    Promise.all([
+      many(first, { total: 200, atOnce: 200 }, () => ["KV/Range", ...prefix("/bench"), numberField(3, 500)]),
+      many(second, { total: 8, atOnce: 8 }, () => ["KV/Range", ...prefix("/bench")]),
+      many(third, { total: 300, atOnce: 300 }, (i) => ["KV/Range", text(1, `large/${i % 100}`)]),
+    ]),
+  "refuses a range that cannot fit, also in a transaction": async () => {
+    using client = dial(first);
+    assert.match((await client.call("KV/Range", ...prefix("large"))).message, /too large for the member's memory limit/);
+    const txn = bytesField(2, bytesField(1, Buffer.concat(prefix("large"))));
+    assert.match((await client.call("KV/Txn", txn)).message, /too large for the member's memory limit/);
+  },
+  "refuses ranges while clients do not read, serves the rest, and recovers": async () => {
+    using client = dial(first);
+    {
+      using stalled = dial(first);
+      await new Promise((resolve) => stalled.open("KV/Range", prefix("/bench")).on("response", resolve));
+      assert.equal((await client.call("KV/Range", ...prefix("/bench"))).message, "etcdserver: too many requests");
+      isOk(await client.call("KV/Range", ...span("/bench/000000000001", "/bench/000000000003")));
+      isOk(await client.call("KV/DeleteRange", text(1, "large/0")));
+      assert.equal((await fetch(`http://127.0.0.1:${first.port}/health`)).status, 200);
+    }
+    await many(first, { total: 1, atOnce: 1 }, () => ["KV/Range", ...prefix("/bench")]);
+  },
+  "refuses a deletion that cannot fit, and takes it in parts": async () => {
+    const load = { op: "fill", n: 1000, keys: 1000, span: 1000, first: 100_000, value: 8, inflight: 8 };
+    assert.equal((await runLoad({ port: first.port, sequential: true, ...load })).errors, 0);
+    using client = dial(first);
+    assert.match((await client.call("KV/DeleteRange", ...prefix("/bench"))).message, /deletes too many keys/);
+    isOk(await client.call("KV/DeleteRange", ...span("/bench/", "/bench/000000200000")));
+    isOk(await client.call("KV/DeleteRange", ...prefix("/bench")));
+  },
+  "compacts, hashes, defragments and saves a snapshot": async () => {
+    using client = dial(second);
+    const revision = await metric(second, "etcd_debugging_mvcc_current_revision");
+    isOk(await client.call("KV/Compact", numberField(1, revision), numberField(2, 1)));
+    for (const method of ["HashKV", "Defragment", "Snapshot"]) isOk(await client.call(`Maintenance/${method}`));
+  },
+  "restarts after all members were killed": async () => {
+    await putLarge(first, 100);
+    await cluster.stop("SIGKILL");
+    await cluster.start();
+  },
+};
+
+let passed = 0;
+try {
+  for (const [title, check] of Object.entries(checks)) {
+    const startMs = performance.now();
+    let peak = 0;
+    const sampler = setInterval(() => {
+      try {
+        peak = Math.max(peak, ...members.map((member) => member.memory("RssAnon")));
+      } catch {
+        // A member is down.
+      }
+    }, 20);
+    await check().finally(() => clearInterval(sampler));
+    assert.deepEqual(groups.map(({ kills }) => kills), [0, 0, 0]);
+    console.log(`ok: ${title} (${((performance.now() - startMs) / 1000).toFixed(1)} s, peak ${Math.round(peak)} MB)`);
+    passed++;
+  }
+} catch (error) {
+  console.log(`failed: ${Object.keys(checks)[passed]}; kills: ${groups.map(({ kills }) => kills)}`, error);
+} finally {
+  await cluster.destroy();
+  for (const group of groups) group.remove();
+}
+const left = Object.keys(checks).length - passed;
+console.log(`${passed} passed, ${Math.min(left, 1)} failed, ${Math.max(left - 1, 0)} skipped`);
+process.exit(Math.min(left, 1));

@@ -19,11 +19,7 @@ const { values } = parseArgs({
   },
 });
 const home = values.data ?? mkdtempSync(join(tmpdir(), "quorate-memory-"));
-const loads = [
-  { op: "put", value: 64 },
-  { op: "get" },
-  { op: "range", span: 500, inflight: 16 },
-];
+const loads = [{ op: "put", value: 64 }, { op: "get" }, { op: "range", span: 500, inflight: 16 }];
 
 async function withMember<T>(directory: string, binary: string, use: (server: Server) => Promise<T>): Promise<T> {
   const server = new Server("quorate", binary);
@@ -74,7 +70,9 @@ try {
       const size = Math.round(statSync(join(directory, "data/member/snap/db")).size / 1e6);
       const group = limit === 0 ? undefined : new MemoryGroup(limit * 2 ** 20);
       const binary = group?.launcher(quorateBinary, join(directory, "launch")) ?? quorateBinary;
-      const figures = await withMember(directory, binary, (server) => measure(server, keys)).finally(() => group?.remove());
+      const figures = await withMember(directory, binary, (server) => measure(server, keys)).finally(() =>
+        group?.remove(),
+      );
       const cells = [keys.toLocaleString("en"), size, limit === 0 ? "none" : `${limit} MiB`, ...figures];
       console.log(`| ${cells.join(" | ")} |`);
     }

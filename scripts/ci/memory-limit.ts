@@ -14,7 +14,9 @@ const groups: MemoryGroup[] = [];
 try {
   while (groups.length < 3) groups.push(new MemoryGroup(limitBytes));
 } catch (error) {
-  console.log(`skipped: a cluster in 256 MiB cgroups needs root and the memory controller (${(error as Error).message})`);
+  console.log(
+    `skipped: a cluster in 256 MiB cgroups needs root and the memory controller (${(error as Error).message})`,
+  );
   console.log("0 passed, 0 failed, 1 skipped");
   process.exit(0);
 }
@@ -52,7 +54,11 @@ const prefix = (name: string): Buffer[] => span(`${name}/`, `${name}0`);
 const isOk = ({ status, message }: Response): void => assert.equal(status, "0", message);
 
 /** Runs `total` calls, `atOnce` at a time. A call that meets an election or a refusal is repeated, as clients do. */
-async function many(member: Member, { total, atOnce }: { total: number; atOnce: number }, make: (i: number) => [string, ...Buffer[]]) {
+async function many(
+  member: Member,
+  { total, atOnce }: { total: number; atOnce: number },
+  make: (i: number) => [string, ...Buffer[]],
+) {
   using client = dial(member);
   let next = 0;
   const work = async (): Promise<void> => {
@@ -71,7 +77,12 @@ async function many(member: Member, { total, atOnce }: { total: number; atOnce: 
 
 async function metric({ port }: Member, name: string): Promise<number> {
   const page = await (await fetch(`http://127.0.0.1:${port}/metrics?quorate`)).text();
-  return Number(page.split("\n").find((line) => line.startsWith(`${name} `))?.slice(name.length));
+  return Number(
+    page
+      .split("\n")
+      .find((line) => line.startsWith(`${name} `))
+      ?.slice(name.length),
+  );
 }
 
 const cluster = new Server("quorate", quorateBinary, { members: 3 });
@@ -81,7 +92,11 @@ for (const [i, member] of members.entries()) {
   member.binary = groups[i]?.launcher(quorateBinary, join(member.directory, "launch"));
 }
 const putLarge = (member: Member, total: number) =>
-  many(member, { total, atOnce: 100 }, (i) => ["KV/Put", text(1, `large/${i % 100}`), bytesField(2, Buffer.alloc(1e6, i))]);
+  many(member, { total, atOnce: 100 }, (i) => [
+    "KV/Put",
+    text(1, `large/${i % 100}`),
+    bytesField(2, Buffer.alloc(1e6, i)),
+  ]);
 
 const checks: Record<string, () => Promise<unknown>> = {
   "takes its limit from the cgroup": async () => {
@@ -109,7 +124,10 @@ const checks: Record<string, () => Promise<unknown>> = {
     ]),
   "refuses a range that cannot fit, also in a transaction": async () => {
     using client = dial(first);
-    assert.match((await client.call("KV/Range", ...prefix("large"))).message, /too large for the member's memory limit/);
+    assert.match(
+      (await client.call("KV/Range", ...prefix("large"))).message,
+      /too large for the member's memory limit/,
+    );
     const txn = bytesField(2, bytesField(1, Buffer.concat(prefix("large"))));
     assert.match((await client.call("KV/Txn", txn)).message, /too large for the member's memory limit/);
   },
@@ -159,7 +177,10 @@ try {
       }
     }, 20);
     await check().finally(() => clearInterval(sampler));
-    assert.deepEqual(groups.map(({ kills }) => kills), [0, 0, 0]);
+    assert.deepEqual(
+      groups.map(({ kills }) => kills),
+      [0, 0, 0],
+    );
     console.log(`ok: ${title} (${((performance.now() - startMs) / 1000).toFixed(1)} s, peak ${Math.round(peak)} MB)`);
     passed++;
   }

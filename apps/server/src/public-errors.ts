@@ -78,7 +78,8 @@ export const publicErrors = {
   },
   "server/deletion-exceeds-memory": {
     status: Code.ResourceExhausted,
-    message: "etcdserver: request deletes too many keys for the member's memory limit; delete smaller ranges or raise --memory-limit",
+    message:
+      "etcdserver: request deletes too many keys for the member's memory limit; delete smaller ranges or raise --memory-limit",
   },
   "server/too-many-requests": { status: Code.Unknown, message: "etcdserver: too many requests" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },

@@ -27,12 +27,13 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     limitBytes,
     blockCacheBytes: share(32, 32),
     blockIndexBytes: share(64, 32),
-    recentKeysBytes: share(48, 16),
+    /** No smaller than the write buffer, or writes have to search that for their keys. */
+    recentKeysBytes: share(32, 32),
     writerPageCacheBytes: share(48, 16),
     readerPageCacheBytes: share(128, 4),
     /** The read replica of each front thread. */
     replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
-    writeBufferBytes: share(20, 32),
+    writeBufferBytes: share(32, 32),
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
     checkpointBytes: share(8, 96),
     /** Applied entries that no follower is known to need. */

@@ -193,8 +193,9 @@ export class MemberCore implements CoreLink {
     const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
     const logCompaction = new LogCompaction(
       { state, wal, log, raft, markedIndex, snapshotSender },
-      { ...options.raft, memory: options.memory },
+      options.raft,
       ports,
+      options.memory,
     );
 
     const questions = new PeerQuestions();
@@ -366,7 +367,8 @@ export class MemberCore implements CoreLink {
     this.#options = options;
     this.#ports = ports;
     this.#inbox = inbox;
-    this.#deletesTooMuch = (entry) => options.memory !== undefined && deletesTooMuch(state.mvcc, entry, options.memory.deletionBytes);
+    this.#deletesTooMuch = (entry) =>
+      options.memory !== undefined && deletesTooMuch(state.mvcc, entry, options.memory.deletionBytes);
     this.#progress = progress;
     this.#requests = requests;
     this.#leadership = leadership;
@@ -501,7 +503,8 @@ export class MemberCore implements CoreLink {
     if (message === undefined) return;
     switch (message.kind) {
       case "propose":
-        if (this.#deletesTooMuch(message.entry)) return this.#requests.fail(message.serial, { code: "server/deletion-exceeds-memory" });
+        if (this.#deletesTooMuch(message.entry))
+          return this.#requests.fail(message.serial, { code: "server/deletion-exceeds-memory" });
         if (message.client !== undefined) this.#changeNotes.proposed(message.serial, message.client);
         return this.#proposals.propose(message.serial, message.entry, message.trace);
       case "login":

@@ -92,5 +92,7 @@ function preload(require: (id: string) => unknown, id: string): void {
 function tuneForServing(): void {
   // Large values lie outside of the heap. Counted with it they have it collected when much is in use, and not for every few of them.
   if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
+  // With gigabytes to spare V8 lets the heap, and the buffers it refers to, grow to four times what is live before it collects.
+  setFlagsFromString("--heap-growing-percent=50");
   if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
 }

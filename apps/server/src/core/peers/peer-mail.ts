@@ -190,7 +190,7 @@ export class PeerMail implements PeerReceiver {
 
   /** Takes a message that has come by the direct route. */
   deliver(from: MemberId, message: RaftMessage): void {
-    if (this.#isStopped || !this.#parts.appendLimit.admits(message)) return;
+    if (this.#isStopped) return;
     this.#parts.inbox.pushAll([{ kind: "message", from, message }], "read");
   }
 

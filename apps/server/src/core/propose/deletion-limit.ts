@@ -1,7 +1,6 @@
-import type { Mvcc } from "@quorate/mvcc";
+import { keyRangeFromWire, type Mvcc } from "@quorate/mvcc";
 import { DeleteRangeRequest, TxnRequest } from "@quorate/proto";
 import { EntryField, viewEntry } from "../wire/entry-codec.js";
-import { keyRangeFromWire } from "../wire/from-wire.js";
 
 /** What a deleted key takes until it is flushed, measured with short keys. */
 const deletedKeyBytes = 600;

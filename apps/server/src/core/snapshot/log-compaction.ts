@@ -67,20 +67,16 @@ export class LogCompaction {
 
   constructor(
     parts: LogParts,
-    options: {
-      snapshotCount: number;
-      catchUpEntries: number;
-      catchUpBytes?: number | undefined;
-      memory?: Pick<MemoryOptions, "logTailBytes" | "logBytes" | "pinnedLogBytes"> | undefined;
-    },
+    options: { snapshotCount: number; catchUpEntries: number; catchUpBytes?: number | undefined },
     ports: { clock: Clock; logger: Logger; fatal: (error: Error) => void },
+    memory?: Pick<MemoryOptions, "logTailBytes" | "logBytes" | "pinnedLogBytes">,
   ) {
     this.#parts = parts;
     this.#snapshotCount = options.snapshotCount;
     this.#catchUpEntries = options.catchUpEntries;
-    this.#catchUpBytes = options.catchUpBytes ?? options.memory?.logBytes ?? catchUpBytesDefault;
-    this.#tailBytes = options.memory?.logTailBytes ?? this.#catchUpBytes;
-    this.#pinnedBytes = options.memory?.pinnedLogBytes ?? this.#catchUpBytes * pinnedFactor;
+    this.#catchUpBytes = options.catchUpBytes ?? memory?.logBytes ?? catchUpBytesDefault;
+    this.#tailBytes = memory?.logTailBytes ?? this.#catchUpBytes;
+    this.#pinnedBytes = memory?.pinnedLogBytes ?? this.#catchUpBytes * pinnedFactor;
     this.#trimEvery = Math.min(trimEveryMax, Math.ceil(options.catchUpEntries / 4));
     this.#clock = ports.clock;
     this.#logger = ports.logger;

@@ -8,7 +8,13 @@ const at = (index: number): EntryId => ({ index: index as LogIndex, term: 1 as T
 
 /** A keeper over a real log in memory, and a store and a log on disk that say what was asked of them. */
 function buildKeeper(
-  options: { catchUpEntries?: number; catchUpBytes?: number; snapshotCount?: number; matches?: number[]; memory?: { logTailBytes: number; logBytes: number; pinnedLogBytes: number } } = {},
+  options: {
+    catchUpEntries?: number;
+    catchUpBytes?: number;
+    snapshotCount?: number;
+    matches?: number[];
+    memory?: { logTailBytes: number; logBytes: number; pinnedLogBytes: number };
+  } = {},
   voters = [1n, 2n, 3n] as MemberId[],
 ) {
   const log = new MemoryLog();
@@ -49,6 +55,7 @@ function buildKeeper(
     },
     { snapshotCount: 1000, catchUpEntries: 1_000_000, ...options },
     { clock, logger: silentLogger, fatal: (error) => fatal.push(error) },
+    options.memory,
   );
   const append = (count: number, bytes = 100): void => {
     const first = log.lastIndex + 1;

@@ -7,11 +7,14 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { machineFacts, measureSync, ownVersion, versionOf } from "./machine.mjs";
-import { headlineIds, rows, smallKeys } from "./rows.mjs";
+import { goRows, isGoRow } from "./go-client/rows.ts";
+import { goTables } from "./go-client/table.ts";
+import { headlineIds, rows as ownRows, smallKeys } from "./rows.mjs";
 import { quorateBinary } from "./server.mjs";
 import { runStages } from "./stages.mjs";
 import { cellsOf, headings, markdownTable, middleOf, shown } from "./table.mjs";
 
+const rows = [...ownRows, ...goRows];
 const text = { type: "string" };
 const flag = { type: "boolean", default: false };
 const { values } = parseArgs({
@@ -113,12 +116,9 @@ console.log(`\n${about}; ${keys.toLocaleString("en")} keys of 256 bytes`);
 console.log(`${rounds * seconds} s of load for each row on each side, ${tookSeconds} s in all`);
 console.log(`peer: ${peer?.version ?? "none"}; fdatasync p50 ${syncs.map(({ p50us }) => p50us).join(", ")} us\n`);
 const measured = [...results.values()].filter(({ quorate, peer: others }) => quorate.length + others.length > 0);
-console.log(
-  markdownTable(
-    headings,
-    measured.map((row) => cellsOf(row, machine.processors)),
-  ),
-);
+const lines = measured.filter((row) => !isGoRow(row)).map((row) => cellsOf(row, machine.processors));
+if (lines.length > 0) console.log(`${markdownTable(headings, lines)}\n`);
+if (measured.some(isGoRow)) console.log(goTables(measured));
 for (const [what, reason] of skipped) console.log(`\nskipped: ${what}: ${reason}`);
 if (values.json !== undefined) {
   const settings = { keys, rounds, seconds, isQuick, tookSeconds, valueBytes: 256 };

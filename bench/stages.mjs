@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { runLarge } from "./load/large.mjs";
 import { runLoad } from "./load/unary.mjs";
 import { askProbe, serverWithProbe } from "./ask-probe.mjs";
+import { goStages } from "./go-client/stages.ts";
 import { smallKeys } from "./rows.mjs";
 import { Server, Skipped } from "./server.mjs";
 import { inTurns, oneByOne, runInBursts } from "./turns.mjs";
@@ -258,6 +259,7 @@ const stages = [
   commandStage("command", "command-put", ({ binary }) => commandOf(binary)),
   commandStage("single-file", "command-single", singleFileOf),
   { name: "allocations", isOwn: true, open: serverWithProbe, prepare: startSmall, run: allocations },
+  ...goStages,
 ];
 
 let running = [];

@@ -89,6 +89,8 @@ export type SnapshotSource = Readonly<{
   /** Says which snapshot it is; the same header means the same bytes. */
   header: Uint8Array;
   sizeBytes: number;
+  /** The file that holds the bytes, for a network that has to convert them. */
+  path?: string | undefined;
   chunks(fromByte: number): AsyncIterable<Uint8Array>;
   close(): void;
 }>;

@@ -3,7 +3,7 @@ export { buildOwnDatabase, type OwnDatabaseOptions } from "./build-own-database.
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
 export { convertInThread } from "./conversion/conversion-thread.js";
 export { findEtcdFiles } from "./conversion/etcd-files.js";
-export { checkFreeSpace } from "./conversion/free-space.js";
+export { checkFreeSpaceAsync } from "./conversion/free-space.js";
 export { type DataOrigin, type Fingerprint, fingerprintOf, readOrigin, writeOrigin } from "./data-origin.js";
 export { checkDigest, type DatabaseFile, openDatabaseFile } from "./database-file.js";
 export { type DatabaseStatus, statusOf } from "./database-status.js";

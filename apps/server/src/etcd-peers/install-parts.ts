@@ -1,9 +1,10 @@
 import type { EtcdPeers } from "./etcd-peers.js";
 import { serveMemberFacts } from "./member-facts.js";
 import { serveQuestions } from "./serve-questions.js";
+import { serveSnapshots } from "./serve-snapshots.js";
 
 /** Each part adds its routes and translators. */
-const parts: readonly ((peers: EtcdPeers) => void)[] = [serveMemberFacts, serveQuestions];
+const parts: readonly ((peers: EtcdPeers) => void)[] = [serveMemberFacts, serveQuestions, serveSnapshots];
 
 /** Adds what the etcd side does beyond carrying Raft messages. */
 export function installParts(peers: EtcdPeers): void {

@@ -1,14 +1,8 @@
-import { statfsSync } from "node:fs";
+import { type StatsFs, statfsSync } from "node:fs";
 import { DatadirError } from "../datadir-error.js";
 
 /** Left free by a conversion, so that the member can still write its log. */
-const reserveBytes = 32 * 1024 * 1024;
-
-/** Infinite on a file system that reports no size. A write that fails tells then. */
-function freeBytesIn(directory: string): number {
-  const { blocks, bavail, bsize } = statfsSync(directory);
-  return blocks > 0 && bsize > 0 && bavail >= 0 && bavail <= blocks ? bavail * bsize : Number.POSITIVE_INFINITY;
-}
+const reserveBytes = 16 * 1024 * 1024;
 
 /**
  * Checks that a new file fits into a directory.
@@ -17,10 +11,21 @@ function freeBytesIn(directory: string): number {
  * @throws DatadirError "datadir/no-space".
  */
 export function checkFreeSpace(directory: string, bytesAtMost: number, measure = () => bytesAtMost): void {
-  const freeBytes = freeBytesIn(directory);
-  if (bytesAtMost + reserveBytes <= freeBytes) return;
-  const neededBytes = Math.ceil(measure()) + reserveBytes;
-  if (neededBytes > freeBytes) {
-    throw new DatadirError({ code: "datadir/no-space", path: directory, neededBytes, freeBytes });
-  }
+  const figures = statfsSync(directory);
+  if (bytesAtMost + reserveBytes > freeBytesOf(figures)) checkFits(directory, measure(), figures);
+}
+
+/** The same for a known size, without blocking the thread. */
+export async function checkFreeSpaceAsync(directory: string, bytes: number): Promise<void> {
+  checkFits(directory, bytes, await process.getBuiltinModule("node:fs/promises").statfs(directory));
+}
+
+function checkFits(path: string, bytes: number, figures: StatsFs): void {
+  const [neededBytes, freeBytes] = [Math.ceil(bytes) + reserveBytes, freeBytesOf(figures)];
+  if (neededBytes > freeBytes) throw new DatadirError({ code: "datadir/no-space", path, neededBytes, freeBytes });
+}
+
+/** Infinite on a file system that reports no size. A write that fails tells then. */
+function freeBytesOf({ blocks, bavail, bsize }: StatsFs): number {
+  return blocks > 0 && bsize > 0 && bavail >= 0 && bavail <= blocks ? bavail * bsize : Number.POSITIVE_INFINITY;
 }

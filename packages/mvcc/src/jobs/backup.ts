@@ -152,6 +152,10 @@ class DatabaseBackup implements Backup {
     return this.#copy.sizeBytes;
   }
 
+  get path(): string {
+    return this.#copy.path;
+  }
+
   get applied(): EntryId {
     return this.#facts.applied;
   }

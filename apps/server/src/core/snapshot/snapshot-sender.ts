@@ -177,6 +177,7 @@ export class SnapshotSender {
     const source = {
       header: encodeSnapshotHeader({ token: copy.token, message }),
       sizeBytes: backup.sizeBytes,
+      path: "path" in backup ? String(backup.path) : undefined,
       chunks: (fromByte: number) => this.#paced(backup.chunks(pieceBytes, fromByte), backup.sizeBytes),
       close: () => {},
     };

@@ -1,0 +1,119 @@
+import { open } from "node:fs/promises";
+import { dirname } from "node:path";
+import { formatGoBytes, formatGoDuration, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { checkFreeSpaceAsync, convertInThread, DatadirError } from "@quorate/datadir";
+import type { RaftpbMessage } from "@quorate/proto";
+import { ascending } from "@quorate/raft";
+import { encodeSnapshotHeader, type SnapshotMessage } from "../core/snapshot/snapshot-header.js";
+import type { EtcdPeers } from "./etcd-peers.js";
+import { pieceBytes, removeTemporary, temporaryPath } from "./snapshot-files.js";
+
+/** An upload does not announce its size, so free space is checked again after this many bytes. */
+const checkEveryBytes = 8_388_608;
+
+/**
+ * Converts a snapshot from an etcd leader and gives it to the core like one from a Quorate leader.
+ * etcd keeps its log until it has the response, so the response waits for the conversion. The
+ * transport admits one upload at a time.
+ */
+export async function receiveSnapshot(
+  peers: EtcdPeers,
+  { from, message, file }: Readonly<{ from: MemberId; message: RaftpbMessage; file: AsyncIterable<Uint8Array> }>,
+): Promise<void> {
+  const { config, member, ports, signal } = peers;
+  const own = readMessage(message, member.id);
+  const { index, term, confState } = own.snapshot;
+  const header = encodeSnapshotHeader({ token: ports.random.integer(0, 2 ** 47), message: own });
+  if (index <= member.state.mvcc.applied.index) {
+    for await (const _ of file);
+    // The core declines it, and tells the leader how far this member is.
+    return peers.receiver.snapshot(from, header, 0)?.abort();
+  }
+  const [upload, converted] = [temporaryPath(config, "etcd-upload"), temporaryPath(config, "etcd-converted")];
+  const fields = { "remote-snapshot-sender-id": from.toString(16), "incoming-snapshot-index": index };
+  try {
+    await removeTemporary(upload, converted);
+    const bytes = await store(file, upload);
+    ports.logger.info("converting a snapshot from etcd", { ...fields, size: formatGoBytes(bytes) });
+    const startMs = ports.clock.monotonicMs();
+    const v2Store = new Uint8Array(message.snapshot?.data ?? []);
+    const { voters, learners } = confState;
+    const snapshot = { from: upload, to: converted, applied: { index, term }, voters, learners, v2Store };
+    await convertInThread({ kind: "from-etcd", ...snapshot }, { signal });
+    await removeTemporary(upload);
+    await handOver(peers, { from, header, path: converted });
+    const took = formatGoDuration(ports.clock.monotonicMs() - startMs);
+    ports.logger.info("converted a snapshot from etcd", { ...fields, took });
+  } catch (error) {
+    if (!(error instanceof DatadirError) || error.fault.code !== "datadir/v2-keys") throw error;
+    const { count, examples } = error.fault;
+    const found = `the cluster holds ${count} key(s) of the v2 API (${examples.join(", ")})`;
+    throw new Error(`${found}, which Quorate does not serve; delete them first`, { cause: error });
+  } finally {
+    await removeTemporary(upload, converted);
+  }
+}
+
+/** @throws when the message does not describe a snapshot that this member can install. */
+function readMessage({ term = 0n, snapshot }: RaftpbMessage, self: MemberId): SnapshotMessage {
+  const { index = 0n, term: lastTerm = 0n, confState } = snapshot?.metadata ?? {};
+  const isCounter = (value: bigint): boolean => value > 0n && value <= Number.MAX_SAFE_INTEGER;
+  if (![term, index, lastTerm].every(isCounter) || lastTerm > term) throw new Error("its index or term is invalid");
+  const voters = ascending((confState?.voters ?? []) as MemberId[]);
+  const learners = ascending((confState?.learners ?? []) as MemberId[]);
+  const ids = new Set([...voters, ...learners]);
+  const isJoint = (confState?.votersOutgoing.length ?? 0) > 0;
+  if (isJoint || voters.length === 0 || ids.size < voters.length + learners.length || ids.has(0n as MemberId)) {
+    throw new Error("its configuration is invalid");
+  }
+  if (!ids.has(self)) throw new Error("its configuration does not include this member");
+  return {
+    kind: "snapshot",
+    term: Number(term) as Term,
+    snapshot: {
+      index: Number(index) as LogIndex,
+      term: Number(lastTerm) as Term,
+      confState: { voters, learners, votersOutgoing: [], learnersNext: [], autoLeave: false },
+      data: new Uint8Array(0),
+    },
+  };
+}
+
+/** The upload is not synced: only the converted file has to survive a crash. @returns its size. */
+async function store(file: AsyncIterable<Uint8Array>, path: string): Promise<number> {
+  const handle = await open(path, "wx", 0o600);
+  try {
+    let [bytes, checkedBytes] = [0, 0];
+    for await (const piece of file) {
+      if (bytes >= checkedBytes) {
+        await checkFreeSpaceAsync(dirname(path), checkEveryBytes);
+        checkedBytes = bytes + checkEveryBytes;
+      }
+      await handle.appendFile(piece);
+      bytes += piece.length;
+    }
+    return bytes;
+  } finally {
+    await handle.close();
+  }
+}
+
+async function handOver(
+  { receiver }: EtcdPeers,
+  { from, header, path }: Readonly<{ from: MemberId; header: Uint8Array; path: string }>,
+): Promise<void> {
+  // Opened first: the core removes all partly received files when a snapshot begins.
+  const handle = await open(path);
+  try {
+    const { size } = await handle.stat();
+    await checkFreeSpaceAsync(dirname(path), size);
+    const sink = receiver.snapshot(from, header, size);
+    if (sink === undefined) return;
+    for await (const piece of handle.createReadStream({ highWaterMark: pieceBytes, autoClose: false })) {
+      await sink.write(piece);
+    }
+    await sink.finish();
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,43 @@
+import { assert, type MemberId, type SnapshotSource } from "@quorate/common";
+import { convertInThread } from "@quorate/datadir";
+import { RaftpbMessageType } from "@quorate/proto";
+import { decodeSnapshotHeader } from "../core/snapshot/snapshot-header.js";
+import type { EtcdPeers } from "./etcd-peers.js";
+import { piecesOf, removeTemporary, temporaryPath } from "./snapshot-files.js";
+
+/** Raft asks for a failed snapshot again with the next heartbeat, and each attempt converts the whole database. */
+const failedDelayMs = 1000;
+
+/** Converts a copy of the database into the file that an etcd member expects, and uploads that. */
+export async function sendSnapshot(peers: EtcdPeers, to: MemberId, source: SnapshotSource): Promise<void> {
+  const { config, member, ports, signal } = peers;
+  const message = decodeSnapshotHeader(source.header)?.message;
+  assert(message !== undefined && source.path !== undefined, "the core sends a file with a snapshot header");
+  const { index, term, confState } = message.snapshot;
+  const path = temporaryPath(config, "etcd-download");
+  try {
+    await removeTemporary(path);
+    const conversion = { kind: "to-etcd", from: source.path, to: path, release: peers.versionOf(to) } as const;
+    const { v2Store } = await convertInThread(conversion, { signal });
+    const { voters, learners } = confState;
+    const metadata = {
+      index: BigInt(index),
+      term: BigInt(term),
+      confState: {
+        voters: [...voters],
+        learners: [...learners],
+        votersOutgoing: [],
+        learnersNext: [],
+        autoLeave: false,
+      },
+    };
+    const snapshot = { data: v2Store, metadata };
+    const head = { type: RaftpbMessageType.MsgSnap, from: member.id, to, term: BigInt(message.term) };
+    await peers.uploadSnapshot(to, { ...head, snapshot }, piecesOf(path));
+  } catch (error) {
+    await removeTemporary(path);
+    if (!signal.aborted) await new Promise<void>((resolve) => ports.clock.after(failedDelayMs, resolve));
+    throw error;
+  }
+  await removeTemporary(path);
+}

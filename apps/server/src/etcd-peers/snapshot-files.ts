@@ -1,0 +1,25 @@
+import { createReadStream } from "node:fs";
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { memberPaths } from "@quorate/datadir";
+import type { Config } from "../config/config.js";
+
+/** Large enough to keep system calls few, and small enough not to hold up the main thread. */
+export const pieceBytes = 262_144;
+
+/** A temporary file beside the database. It is named as a partly received snapshot, which each start removes. */
+export function temporaryPath({ dataDir, walDir }: Config, name: string): string {
+  return join(dirname(memberPaths(dataDir, walDir).database), `${name}.snap.db.part`);
+}
+
+/** Removes temporary files, with those that SQLite keeps beside them. */
+export async function removeTemporary(...paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    for (const suffix of ["", "-journal", "-wal", "-shm"]) await rm(path + suffix, { force: true });
+  }
+}
+
+/** The file is opened when the first piece is asked for, and closed when the loop ends. */
+export async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(path, { highWaterMark: pieceBytes });
+}

@@ -6,6 +6,10 @@ export type Cut = "reset" | "silent";
 
 type Pair = { readonly source: () => string | undefined; readonly near: Socket; readonly far: Socket };
 
+/** After the first few connections that follow a cut, each waits, so that many share one reading of the socket tables. */
+const promptJoinsMax = 4;
+const lookupDelayMs = 250;
+
 /** Who runs a process: its name, or undefined when it does not run. */
 export type Sources = () => ReadonlyMap<string, number>;
 
@@ -20,6 +24,7 @@ export class PeerProxy {
   readonly #sources: Sources;
   readonly #pairs = new Set<Pair>();
   readonly #cuts = new Map<string, Cut>();
+  #joinsSinceCut = 0;
 
   private constructor(server: Server, ports: { own: number; target: number }, sources: Sources) {
     this.#server = server;
@@ -41,6 +46,7 @@ export class PeerProxy {
   /** Cuts what `source` sends here and what it is answered. */
   cut(source: string, how: Cut): void {
     this.#cuts.set(source, how);
+    this.#joinsSinceCut = 0;
     for (const pair of this.#pairs) if (pair.source() === source) apply(pair, how);
   }
 
@@ -58,9 +64,10 @@ export class PeerProxy {
   #join(near: Socket): void {
     // Finding the source is costly, and etcd dials an absent member twenty times a second.
     const port = near.remotePort ?? 0;
+    const acceptedMs = performance.now();
     let name: string | undefined;
     const source = (): string | undefined => {
-      name ??= sourceOf(port, this.#sources());
+      name ??= sourceOf(port, acceptedMs, this.#sources());
       return name;
     };
     const cutOf = (): Cut | undefined => (this.#cuts.size === 0 ? undefined : this.#cuts.get(source() ?? ""));
@@ -85,9 +92,14 @@ export class PeerProxy {
         this.#pairs.delete(pair);
       });
     }
-    const cut = cutOf();
-    if (cut === undefined) near.resume();
-    else apply(pair, cut);
+    const admit = (): void => {
+      if (near.destroyed) return;
+      const cut = cutOf();
+      if (cut === undefined) near.resume();
+      else apply(pair, cut);
+    };
+    if (this.#cuts.size === 0 || this.#joinsSinceCut++ < promptJoinsMax) admit();
+    else setTimeout(admit, lookupDelayMs);
   }
 }
 
@@ -103,8 +115,8 @@ function breakPair({ near, far }: Pair): void {
 }
 
 /** Which of the processes has a connection from that local port. Linux only: elsewhere nobody does. */
-function sourceOf(port: number, sources: ReadonlyMap<string, number>): string | undefined {
-  const inodes = inodesOf(port);
+function sourceOf(port: number, acceptedMs: number, sources: ReadonlyMap<string, number>): string | undefined {
+  const inodes = inodesOf(port, socketTables(acceptedMs));
   if (inodes.size === 0) return undefined;
   for (const [name, pid] of sources) {
     try {
@@ -132,14 +144,23 @@ function linkOf(path: string): string {
  * the last minute, so they are searched once and not taken apart.
  * @see proc(5), /proc/net/tcp.
  */
-function inodesOf(port: number): Set<string> {
+function inodesOf(port: number, tables: string): Set<string> {
   const address = `[0-9A-F]+:${port.toString(16).toUpperCase().padStart(4, "0")}`;
   // Seven fields lie between the local address and the inode, which is 0 when no process has the socket any more.
   const line = new RegExp(`^ *\\d+: ${address} +(?:\\S+ +){7}([1-9]\\d*) `, "gm");
   const inodes = new Set<string>();
-  for (const table of ["tcp", "tcp6"]) {
-    if (!existsSync(`/proc/net/${table}`)) continue;
-    for (const [, inode = ""] of readFileSync(`/proc/net/${table}`, "utf8").matchAll(line)) inodes.add(inode);
-  }
+  for (const [, inode = ""] of tables.matchAll(line)) inodes.add(inode);
   return inodes;
+}
+
+let lastTables = { readMs: -1, text: "" };
+
+/** The kernel's tables of TCP sockets, as they were at some time after `sinceMs`. */
+function socketTables(sinceMs: number): string {
+  if (lastTables.readMs <= sinceMs) {
+    const readMs = performance.now();
+    const paths = ["/proc/net/tcp", "/proc/net/tcp6"].filter((path) => existsSync(path));
+    lastTables = { readMs, text: paths.map((path) => readFileSync(path, "utf8")).join("") };
+  }
+  return lastTables.text;
 }

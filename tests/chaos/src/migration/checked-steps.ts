@@ -5,7 +5,7 @@ import { ChaosLoop } from "../chaos-loop.js";
 import type { MixedCluster } from "./mixed-cluster.js";
 import { until } from "./until.js";
 
-const leaseSeconds = 30;
+const leaseSeconds = 45;
 
 type Follower = { readonly watch: Watch<string, string>; revision: number };
 

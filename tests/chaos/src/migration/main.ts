@@ -1,5 +1,5 @@
 // Usage: main.js [--peer PATH] [--jobs N] [SCENARIO...]
-import { spawn, spawnSync } from "node:child_process";
+import { fork, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -57,19 +57,18 @@ async function run(name: string): Promise<boolean> {
 }
 
 // Each scenario has a process of its own, because the process also carries the members' peer traffic.
-if (values.inner !== undefined) process.exit((await run(values.inner)) ? 0 : 1);
+if (values.inner !== undefined) {
+  process.once("disconnect", () => process.exit(1));
+  process.exit((await run(values.inner)) ? 0 : 1);
+}
 
 const version = /^etcd Version: (\S+)/.exec(spawnSync(peer, ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 if (version !== undefined) {
   console.log(`migration: etcd ${version}, SEED=${seed}`);
   const work = async (): Promise<void> => {
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      const words = [import.meta.filename, `--peer=${peer}`, `--inner=${name}`];
-      const child = spawn(process.execPath, words, { stdio: "inherit", timeout: scenarioMs });
-      const stop = () => child.kill();
-      process.once("exit", stop);
+      const child = fork(import.meta.filename, [`--peer=${peer}`, `--inner=${name}`], { timeout: scenarioMs });
       const [code] = await once(child, "exit");
-      process.off("exit", stop);
       if (child.killed) console.log(`FAILED ${name}: not finished after ${scenarioMs / 1000} s`);
       counts[code === 0 ? "passed" : "failed"]++;
     }

@@ -170,7 +170,7 @@ export class MemberCore implements CoreLink {
 
     const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
     const leadership = new Leadership({ member, raft, inbox }, options, ports);
-    const leaderLease = new LeaderLease({ raft, inbox }, options.raft, ports);
+    const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
     const restartVotes = new RestartVotes({ raft, inbox }, options.raft, ports);
     const stall = new DiskStall({ progress }, options.raft, ports);
     const heartbeats = new HeartbeatWatch(options.raft, ports);

@@ -3,6 +3,7 @@ import type { RaftNode, ReadState } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import type { Compatibility } from "../state/compatibility.js";
 
 /**
  * The target of a transfer is elected without waiting for an election timeout, and the message that
@@ -11,6 +12,7 @@ import type { Inbox } from "../contract/inbox.js";
 const transferElections = 60;
 
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
+type Policy = Pick<Compatibility, "mayReuseLeaderConfirmation">;
 type Waiter = (isConfirmed: boolean) => void;
 /** One read index request. Raft returns the same `context` object with its answer. */
 type Round = Readonly<{ context: Uint8Array; askedAtMs: number; waiters: readonly Waiter[] }>;
@@ -30,6 +32,7 @@ export function leaderLeaseMs({ heartbeatMs, electionTicks }: Options): number {
 export class LeaderLease {
   readonly #raft: Pick<RaftNode, "isLeader" | "loneReadIndex">;
   readonly #inbox: Pick<Inbox, "stepNow">;
+  readonly #policy: Policy | undefined;
   readonly #clock: Clock;
   readonly #turn: Turn;
   readonly #validMs: number;
@@ -42,12 +45,13 @@ export class LeaderLease {
   #rounds: Round[] = [];
 
   constructor(
-    parts: { raft: Pick<RaftNode, "isLeader" | "loneReadIndex">; inbox: Pick<Inbox, "stepNow"> },
+    parts: { raft: Pick<RaftNode, "isLeader" | "loneReadIndex">; inbox: Pick<Inbox, "stepNow">; policy?: Policy },
     options: Options,
     ports: { clock: Clock; turn: Turn },
   ) {
     this.#raft = parts.raft;
     this.#inbox = parts.inbox;
+    this.#policy = parts.policy;
     this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#validMs = leaderLeaseMs(options);
@@ -58,6 +62,7 @@ export class LeaderLease {
   check(): boolean {
     if (!this.#raft.isLeader) return false;
     if (this.#raft.loneReadIndex !== undefined) return true;
+    if (this.#policy?.mayReuseLeaderConfirmation === false) return false;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#transferredAtMs < transferElections * this.#electionMs) return false;
     const ageMs = nowMs - this.#confirmedAtMs;

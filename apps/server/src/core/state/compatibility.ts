@@ -63,6 +63,11 @@ export class Compatibility {
     return !this.isMigrating;
   }
 
+  /** An etcd member votes at once after a restart, although it may just have confirmed a leader. */
+  get mayReuseLeaderConfirmation(): boolean {
+    return !this.isMigrating;
+  }
+
   /** etcd knows only single revocations, and never clears a checkpoint unless it writes them itself. */
   get mayBatchLeaseWork(): boolean {
     return !this.isMigrating;

@@ -61,6 +61,7 @@ import { ownMemory, SpareMemory } from "./ports/spare-memory.js";
 import type { Turn } from "./ports/turn.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import type { Prepared } from "./process/prepare-start.js";
+import { watchForEtcd } from "./process/watch-for-etcd.js";
 
 import { FrontThreads } from "./threads/front-threads.js";
 import { collectMemory } from "./metrics/collect-memory.js";
@@ -126,6 +127,7 @@ class ServingMember implements RunningMember {
   #network: GrpcPeerNetwork | undefined;
   #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
   #mixed: MixedNetwork | undefined;
+  #etcdWatch: Timer | undefined;
   #quorumTimer: Timer | undefined;
   #isReady = false;
   #isEnding = false;
@@ -319,6 +321,7 @@ class ServingMember implements RunningMember {
     const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
     const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
     if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
+    else this.#etcdWatch = watchForEtcd({ state, network: own, tls: options.tls, found: etcdRefusalLog(ports) }, ports);
     const network = this.#mixed ?? own;
     network.register(this.#peerServices);
     this.#network = network;
@@ -350,6 +353,7 @@ class ServingMember implements RunningMember {
   async close(): Promise<void> {
     this.#isEnding = true;
     this.#quorumTimer?.cancel();
+    this.#etcdWatch?.cancel();
     this.#view.stopWaiting();
     this.#spareMemory?.stop();
     this.#guard?.stop();

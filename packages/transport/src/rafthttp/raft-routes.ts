@@ -84,7 +84,7 @@ export class RaftRoutes {
 
   private probe(): Response {
     const body = JSON.stringify({ OK: true, Now: new Date(this.host.clock.wallMs()).toISOString() });
-    return new Response(`${body}\n`, { headers: this.headers() });
+    return new Response(`${body}\n`, { headers: { ...this.headers(), [quorateHeader]: "true" } });
   }
 
   private stream(call: RouteCall, kind: StreamKind, caller: string): Response {

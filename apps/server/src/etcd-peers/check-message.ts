@@ -1,15 +1,10 @@
-import type { LogIndex, MemberId, Term } from "@quorate/common";
-import { entryToEtcd, whyUnsafeProposal } from "@quorate/datadir";
+import type { LogIndex, MemberId } from "@quorate/common";
 import type { ProposedEntry, RaftMessage, RaftStatus } from "@quorate/raft";
 import type { MessageWay } from "@quorate/transport";
+import { type ClusterFacts, whyRefused } from "./check-entry.js";
 
 /** What a message is checked against. */
-export type Standing = Readonly<{
-  raft: Pick<RaftStatus, "term" | "leader" | "lastIndex">;
-  isMember(member: MemberId): boolean;
-  /** The oldest etcd that must understand the log, 4 for 3.4. */
-  etcdMinor: number | undefined;
-}>;
+export type Standing = ClusterFacts & Readonly<{ raft: Pick<RaftStatus, "term" | "leader" | "lastIndex"> }>;
 
 /**
  * Refuses a well-formed message that would break an invariant of Raft or apply.
@@ -23,7 +18,7 @@ export function checkMessage(sender: MemberId, message: RaftMessage, way: Messag
   switch (message.kind) {
     case "propose":
       if (!standing.isMember(sender)) throw new Error("a proposal comes from an unknown member");
-      for (const entry of message.entries) checkEntry(entry, standing.etcdMinor);
+      for (const entry of message.entries) checkEntry(entry, standing);
       return;
     case "append-response":
       if (message.term >= raft.term && message.index > raft.lastIndex) throw beyondLog(message.index, raft.lastIndex);
@@ -34,7 +29,7 @@ export function checkMessage(sender: MemberId, message: RaftMessage, way: Messag
         throw new Error(`term ${raft.term} has another leader`);
       }
       if (way === "stream") return;
-      if (message.kind === "append") for (const entry of message.entries) checkEntry(entry, undefined);
+      if (message.kind === "append") for (const entry of message.entries) checkEntry(entry);
       else if (message.commit > raft.lastIndex) throw beyondLog(message.commit, raft.lastIndex);
       return;
     default:
@@ -42,9 +37,8 @@ export function checkMessage(sender: MemberId, message: RaftMessage, way: Messag
   }
 }
 
-function checkEntry({ kind, data }: ProposedEntry, etcdMinor: number | undefined): void {
-  if (kind !== "normal") return void entryToEtcd({ index: 0 as LogIndex, term: 0 as Term, kind, data });
-  const reason = whyUnsafeProposal(data, etcdMinor);
+function checkEntry(entry: ProposedEntry, cluster?: ClusterFacts): void {
+  const reason = whyRefused(entry, cluster);
   if (reason !== undefined) throw new Error(`an entry cannot be applied: ${reason}`);
 }
 

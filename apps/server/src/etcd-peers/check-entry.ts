@@ -1,0 +1,94 @@
+import { AssertionError, type MemberId } from "@quorate/common";
+import { readFormerRequest, whyUnsafeProposal } from "@quorate/datadir";
+import { DeleteRangeRequest, InternalRaftRequest, PutRequest, TxnRequest } from "@quorate/proto";
+import { decodeConfChange, type ProposedEntry } from "@quorate/raft";
+import { decodeMemberChanges } from "../core/state/member-change.js";
+import { readConfChange } from "../core/wire/conf-change-id.js";
+import { EntryField, type EntryView, viewEntry } from "../core/wire/entry-codec.js";
+import { checkDeleteRange, checkPut, checkTxn } from "../front/kv-checks.js";
+
+/** What a proposal has to fit. An entry that is in a leader's log already may be from an earlier time. */
+export type ClusterFacts = Readonly<{
+  /** The oldest etcd that must understand the log, 4 for 3.4. */
+  etcdMinor: number | undefined;
+  isMember(member: MemberId): boolean;
+}>;
+
+const etcdFields: ReadonlySet<number> = new Set(
+  Object.values(EntryField).filter((field) => field < EntryField.leaseWork),
+);
+
+/**
+ * Says why an entry from outside must not enter the log. Apply, here and in etcd, relies on the
+ * checks that a member makes before it proposes, so they are repeated.
+ */
+export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts): string | undefined {
+  if (kind !== "normal") return whyChangeRefused({ kind, data });
+  if (data.length === 0) return undefined;
+  const reason = whyUnsafeProposal(data, cluster?.etcdMinor);
+  if (reason !== undefined) return reason;
+  const view = viewOf(data);
+  if (view === undefined || !etcdFields.has(view.field)) return "its request is not one of etcd's";
+  if (view.field === EntryField.v2) {
+    const request = readFormerRequest(data);
+    if (request === undefined) return "its v2 request is malformed";
+    return request === "nothing" ? undefined : whyClusterRequestRefused(request, cluster);
+  }
+  const request = InternalRaftRequest.decode(data);
+  // Besides the header. Of several, etcd would apply the first and Quorate the last.
+  if (Object.values(request).filter((part) => typeof part === "object").length !== 2) return "it has several requests";
+  if (request.leaseGrant?.ID === 0n) return "its lease has no ID";
+  if (request.leaseCheckpoint?.checkpoints.some(({ remainingTTL }) => remainingTTL < 0n)) return "a TTL is negative";
+  return keyFault(data, view) ?? whyClusterRequestRefused(request, cluster);
+}
+
+function viewOf(data: Uint8Array): EntryView | undefined {
+  try {
+    return viewEntry(data);
+  } catch (error) {
+    // Its assertions are about the member's own log, which these bytes have not entered.
+    if (error instanceof AssertionError) return undefined;
+    throw error;
+  }
+}
+
+function keyFault(data: Uint8Array, { field, start, end }: EntryView): string | undefined {
+  switch (field) {
+    case EntryField.put:
+      return checkPut(PutRequest.decode(data, start, end))?.code;
+    case EntryField.deleteRange:
+      return checkDeleteRange(DeleteRangeRequest.decode(data, start, end))?.code;
+    case EntryField.txn:
+      return checkTxn(TxnRequest.decode(data, start, end), Number.POSITIVE_INFINITY)?.code;
+    default:
+      return undefined;
+  }
+}
+
+function whyClusterRequestRefused(request: Partial<InternalRaftRequest>, cluster?: ClusterFacts): string | undefined {
+  const { clusterVersionSet, clusterMemberAttrSet, downgradeInfoSet } = request;
+  const version = clusterVersionSet?.ver ?? (downgradeInfoSet?.enabled === true ? downgradeInfoSet.ver : undefined);
+  if (version !== undefined) {
+    const minor = Number(/^3\.(\d)\.0$/.exec(version)?.[1]);
+    if (Number.isNaN(minor)) return "its version is malformed";
+    if (minor !== (cluster?.etcdMinor ?? minor)) return "the cluster's version cannot change during a migration";
+  }
+  if (clusterMemberAttrSet === undefined) return undefined;
+  const { name, clientUrls } = clusterMemberAttrSet.memberAttributes ?? {};
+  if (!Array.isArray(clientUrls) || [name, ...clientUrls].some((text) => typeof text !== "string")) {
+    return "its attributes are malformed";
+  }
+  const isKnown = cluster?.isMember(clusterMemberAttrSet.memberID as MemberId) ?? true;
+  return isKnown ? undefined : "its attributes are of an unknown member";
+}
+
+/** etcd exits on a peer URL that it cannot parse. */
+function whyChangeRefused({ kind, data }: ProposedEntry): string | undefined {
+  const isUrl = (url: string): boolean => /^(https?|unixs?):\/\/[^\s/]+:\d+$|^unixs?:\S+$/.test(url);
+  for (const change of decodeMemberChanges(readConfChange(decodeConfChange(kind as "conf-change", data)).change)) {
+    if (!("record" in change)) continue;
+    const { peerURLs } = change.record;
+    if (peerURLs.length === 0 || !peerURLs.every(isUrl)) return "its peer URLs are malformed";
+  }
+  return undefined;
+}

@@ -1,4 +1,5 @@
 import { subtle } from "node:crypto";
+import type { Readable } from "node:stream";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { describeS3Failure } from "./s3-failure.js";
@@ -22,6 +23,7 @@ export type S3Options = Readonly<{
 /** With S3's limit of 10,000 parts, an object can have 78 GiB. */
 const partBytes = 8_388_608;
 const connectTimeoutMs = 5000;
+const idleTimeoutDefaultMs = 30_000;
 const abortTimeoutMs = 5000;
 
 type Operation = "write" | "read" | "list" | "delete";
@@ -69,19 +71,36 @@ export class S3Store implements ObjectStore {
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
+    const stream = Body as Readable;
+    const chunks = stream[Symbol.asyncIterator]();
+    const stall = (): void => void stream.destroy(Object.assign(new Error("stalled"), { name: "TimeoutError" }));
     try {
-      yield* Body as AsyncIterable<Uint8Array>;
+      for (;;) {
+        // The SDK's timeout ends with the response's headers.
+        const timer = setTimeout(stall, this.#options.idleTimeoutMs ?? idleTimeoutDefaultMs);
+        const { done, value } = await untilAborted(chunks.next(), signal).finally(() => clearTimeout(timer));
+        if (done === true) return;
+        yield value as Uint8Array;
+      }
     } catch (error) {
       throw this.#failure("read", name, error, signal);
+    } finally {
+      stream.destroy();
     }
   }
 
   async *list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
     const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
+    const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
     let ContinuationToken: string | undefined;
     do {
       const request = { ...query, ContinuationToken };
       const page = await this.#send("list", prefix, (s3, options) => s3.listObjectsV2(request, options), signal);
+      if (page.IsTruncated === true && folder !== prefix) {
+        // SeaweedFS skips objects after the first page unless the prefix is a whole folder.
+        for await (const object of this.list(folder, signal)) if (object.name.startsWith(prefix)) yield object;
+        return;
+      }
       for (const { Key = "", Size = 0 } of page.Contents ?? []) {
         // Consoles and some servers represent folders as objects.
         if (!Key.endsWith("/")) yield { name: Key.slice(this.#prefix.length), bytes: Size };
@@ -126,7 +145,7 @@ export class S3Store implements ObjectStore {
 
 async function connect(options: S3Options): Promise<S3> {
   const { S3 } = await import("@aws-sdk/client-s3");
-  const { endpoint, credentials, idleTimeoutMs = 30_000 } = options;
+  const { endpoint, credentials, idleTimeoutMs = idleTimeoutDefaultMs } = options;
   const isCustom = Boolean(endpoint ?? (process.env.AWS_ENDPOINT_URL_S3 || process.env.AWS_ENDPOINT_URL));
   const quiet = (): void => {};
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };

@@ -1,0 +1,82 @@
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { inspect } from "node:util";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { type ObjectStore, openObjectStore, parseStoreUrl, type S3Options } from "../../src/index.js";
+import { read } from "./conformance.js";
+import { s3Environment } from "./seaweedfs.js";
+
+const credentials = { accessKeyId: "VISIBLEKEYID", secretAccessKey: "visible-secret" };
+
+async function storeAt(listener: RequestListener, options: S3Options = {}): Promise<ObjectStore> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  for (const [name, value] of Object.entries(s3Environment(endpoint))) vi.stubEnv(name, value);
+  const store = openObjectStore("s3://bucket/prefix", { endpoint, credentials, ...options });
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    store.close?.();
+    server.close().closeAllConnections();
+  });
+  return store;
+}
+
+describe("S3Store", () => {
+  it("retries a request, in path style and with the given region", async () => {
+    const seen: string[] = [];
+    const listener: RequestListener = ({ url = "", headers }, response) => {
+      seen.push(`${url.split("?")[0]} ${headers.authorization?.split("/")[2]}`);
+      response.writeHead(seen.length === 1 ? 503 : 200).end();
+    };
+    await (await storeAt(listener, { region: "eu-test-1" })).put("a", Buffer.from("x"));
+    expect(seen).toEqual(Array(2).fill("/bucket/prefix/a eu-test-1"));
+  });
+
+  it("gives up on a server that does not respond", async () => {
+    const store = await storeAt(() => {}, { idleTimeoutMs: 20 });
+    await expect(store.put("a", Buffer.from("x"))).rejects.toThrow(
+      "cannot write s3://bucket/prefix/a: the request timed out",
+    );
+  });
+
+  it("gives up on a download that stalls", async () => {
+    const listener: RequestListener = (_, response) => response.writeHead(200, { "content-length": 9 }).write("x");
+    await expect(read(await storeAt(listener, { idleTimeoutMs: 200 }), "a")).rejects.toThrow(
+      "cannot read s3://bucket/prefix/a",
+    );
+  });
+
+  it("keeps credentials that a server quotes out of its errors", async () => {
+    const store = await storeAt(({ headers }, response) => {
+      const message = `<Message>${headers.authorization}</Message>`;
+      response.writeHead(403).end(`<Error><Code>InvalidAccessKeyId</Code>${message}</Error>`);
+    });
+    const error = inspect(await store.put("a", Buffer.from("x")).catch((error: unknown) => error), { depth: 9 });
+    expect(error).toContain("InvalidAccessKeyId (HTTP 403): the server does not know the access key");
+    expect(error).not.toMatch(/visible/i);
+  });
+});
+
+describe("parseStoreUrl", () => {
+  it.each([
+    ["s3://bucket", { kind: "s3", bucket: "bucket", prefix: "" }],
+    ["s3://my.bucket/a//b@c/", { kind: "s3", bucket: "my.bucket", prefix: "a/b@c/" }],
+    ["file:///var/a%20b/", { kind: "directory", path: "/var/a b" }],
+  ])("accepts %s", (url, location) => {
+    expect(parseStoreUrl(url)).toEqual(location);
+  });
+
+  it.each([
+    ["/var/visible", "must be s3://"],
+    ["file://visible/path", "absolute path"],
+    ["s3:///visible", "bucket name"],
+    ["s3://visible:9000/bucket", "bucket name"],
+    ["s3://key:visible/x@bucket/a", "must not contain credentials"],
+    ["s3://bucket/a?secret=visible", "query"],
+  ])("refuses %s without quoting it", (url, reason) => {
+    expect(() => parseStoreUrl(url)).toThrow(reason);
+    expect(() => parseStoreUrl(url)).not.toThrow("visible");
+  });
+});

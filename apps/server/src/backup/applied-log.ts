@@ -57,13 +57,15 @@ export class AppliedLog {
   }
 
   /** The last entries, back to one with data, by which the next uploader recognizes this history. */
-  latest(): EntryBatch {
+  async latest(signal: AbortSignal): Promise<EntryBatch> {
     const { last } = this.#journal;
     const entries: Entry[] = [];
     for (let entry = this.#journal.at(last.index); entry !== undefined; entry = this.#journal.at(entry.index - 1)) {
       if (entries.unshift(entry) === lookBackEntries || (entry.kind === "normal" && entry.data.length > 0)) break;
     }
-    return { entries, marks: [last] };
+    const found = entries.length > 0 ? entries : await this.#readWal(last.index, last.index, last, signal);
+    if (found === undefined) throw new Error(`entry ${last.index} is neither in memory nor in the WAL`);
+    return { entries: found, marks: [last] };
   }
 
   /**
@@ -78,9 +80,10 @@ export class AppliedLog {
   ): Promise<Entry[] | undefined> {
     const place = this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.place : undefined;
     const entries: Entry[] = [];
-    let [bytes, sliced] = [0, 0];
+    let [bytes, sliced, reached] = [0, 0, Number.POSITIVE_INFINITY];
     for (const batch of scanEntries({ directory: this.#directory, from, place }, this.#ports)) {
       for (const { index, data } of batch.entries) {
+        reached = index;
         entries.length = Math.min(entries.length, Math.max(0, index - from));
         if (index <= to && index === from + entries.length) {
           entries.push(decodeEntry(data));
@@ -97,6 +100,8 @@ export class AppliedLog {
       await new Promise<void>((resolve) => this.#ports.clock.after(0, resolve));
       signal.throwIfAborted();
     }
+    // A quorum of other members can commit an entry before this member has written it.
+    if (reached < end.index) throw new Error("the WAL of this member lags behind the applied entries");
     return undefined;
   }
 }

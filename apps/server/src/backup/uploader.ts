@@ -78,7 +78,7 @@ export class Uploader {
       baseRevision: BigInt(base?.revision ?? 0),
       baseTimeUs: us(base?.timeMs),
       baseBytes: BigInt(base?.bytes ?? 0),
-      basePending: writer === undefined || this.#isBaseDue(writer),
+      basePending: writer === undefined || this.#isBaseDue(writer) || (base?.index ?? 0) > (last?.index ?? 0),
       gapAfterRevision: BigInt(known.gap?.afterRevision ?? 0),
       gapBeforeRevision: BigInt(known.gap?.beforeRevision ?? 0),
     };
@@ -157,7 +157,8 @@ export class Uploader {
   #isLogDue(writer: ArchiveWriter): boolean {
     const { journal, options } = this.#context;
     const { last } = writer;
-    if (last === undefined || (lacksLink(writer) && journal.last.index > last.index)) return true;
+    if (last === undefined) return journal.last.index > 0;
+    if (isIncomplete(writer) && journal.last.index > last.index) return true;
     const waiting = journal.firstChangeAfter(last.index);
     if (this.#isDraining) return waiting !== undefined;
     if (journal.bytesAfter(last.index) >= flushBytes && journal.last.index > last.index) return true;
@@ -171,9 +172,8 @@ export class Uploader {
     const { journal, log, totals, known, source, ports } = this.#context;
     const { last } = writer;
     const next = last && (await log.after(last.index, signal));
-    if (next !== undefined && !lacksLink(writer) && this.#isQuiet(next)) return;
-    const batch = next ?? log.latest();
-    if (batch.entries.length === 0) throw new Error("no entry has been applied since the member started");
+    if (next !== undefined && !isIncomplete(writer) && this.#isQuiet(next)) return;
+    const batch = next ?? (await log.latest(signal));
     const isHashed = this.#isDraining && source.state.mvcc.size().totalBytes <= quickHashBytesMax;
     const hash = isHashed ? await this.#hash() : undefined;
     const { bytes } = await writer.append({ ...batch, hashes: hash && [hash] }, signal);
@@ -208,8 +208,9 @@ export class Uploader {
     if (base === undefined || needsBase) return true;
     if (this.#isDraining) return false;
     if (this.#basesRequested > this.#basesServed) return true;
-    const { options, ports } = this.#context;
-    return (last?.index ?? 0) > base.index && ports.clock.wallMs() - base.timeMs >= options.baseEveryMs;
+    const { options, ports, journal } = this.#context;
+    const hasChanged = Math.min(last?.index ?? 0, journal.last.changed) > base.index;
+    return hasChanged && ports.clock.wallMs() - base.timeMs >= options.baseEveryMs;
   }
 
   async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void): Promise<void> {
@@ -284,5 +285,10 @@ export class Uploader {
   }
 }
 
-/** A timeline without a request in its log could not be recognized after a restart. */
-const lacksLink = (writer: ArchiveWriter): boolean => writer.checkpoint?.tail.link === undefined;
+/**
+ * The log must go on even without a change if it does not reach the base, which would look like a
+ * gap, or has no request yet, by which a restarted member recognizes it.
+ */
+function isIncomplete({ checkpoint, base }: ArchiveWriter): boolean {
+  return checkpoint?.tail.link === undefined || (base?.index ?? 0) > checkpoint.tail.at.index;
+}

@@ -7,7 +7,7 @@ import { type CoreObserver, silentObserver } from "../../src/core/contract/core-
 import { registerInterceptors } from "../../src/front/interceptors.js";
 import type { Member } from "../../src/member/member.js";
 import { openMember, type MemberOptions } from "../../src/member/open-member.js";
-import type { InitialMember } from "../../src/member/member-options.js";
+import type { CreateBackup, InitialMember } from "../../src/member/member-options.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { clusterId, defaultOptions } from "./harness.js";
 import { type Answer, answerOf, encodeRequest, pathOf } from "./method-codec.js";
@@ -24,6 +24,7 @@ export type ClusterHarnessOptions = Readonly<{
   logger?: (member: MemberId) => Logger;
   observe?: (member: MemberId) => Partial<CoreObserver>;
   tracer?: (member: MemberId) => Tracer;
+  backup?: (world: MemberWorld) => CreateBackup | undefined;
 }>;
 
 /** The process of one member. */
@@ -180,6 +181,7 @@ export class ClusterHarness {
         meter: silentMeter,
         observe: { ...silentObserver, ...observe?.(id) },
         tracer: tracer?.(id),
+        createBackup: this.#given.backup?.(world),
       },
     );
     const services = new GrpcServices();

@@ -1,0 +1,218 @@
+import { ArchiveWriter } from "@quorate/backup";
+import type { ClusterId, MemberId } from "@quorate/common";
+import { describe, expect, it, vi } from "vitest";
+import { backedUpCluster, FakeTarget } from "./backed-up-cluster.js";
+
+const large = "x".repeat(4000);
+/** Entries leave memory at once, so an uploader that is behind has to read the WAL. */
+const shortMemory = {
+  options: { catchUpBytes: 1, catchUpEntries: 4, segmentsKept: 50 },
+  settings: { heldBytesMax: 1 },
+};
+
+describe("continuous backup", () => {
+  it("archives a write within the allowed lag, from one member", async () => {
+    const { harness, target, put, pass, condition, findings } = await backedUpCluster();
+    const revision = await put(3);
+    await pass(2000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+    expect(harness.founders.filter((id) => condition(id).uploader)).toEqual([harness.leader]);
+    expect(condition()).toMatchObject({ archivedRevision: BigInt(revision), lagUs: 0n, error: "", basePending: false });
+    expect(await findings()).toEqual([]);
+  });
+
+  it("uploads nothing while the cluster only elects, restarts and checkpoints leases", async () => {
+    const { harness, target, pass, stop, condition } = await backedUpCluster({ settings: { baseEveryMs: 1000 } });
+    await harness.must(await harness.led(), "Lease/LeaseGrant", { TTL: "1000" });
+    await pass(4000);
+    const before = [...target.objects.keys()];
+    harness.cluster.crash(await harness.led(), "process");
+    await pass(6000);
+    await stop(...harness.cluster.running);
+    await harness.start(...harness.founders);
+    await pass(4000);
+    expect([...target.objects.keys()]).toEqual(before);
+    expect(condition()).toMatchObject({ lagUs: 0n, error: "" });
+  });
+
+  it("archives the expiry of a lease", async () => {
+    const { harness, target, pass } = await backedUpCluster({ members: 1 });
+    await harness.must(await harness.led(), "Lease/LeaseGrant", { ID: "7", TTL: "3" });
+    await harness.must(await harness.led(), "KV/Put", { key: "k", lease: "7" });
+    await pass(6000);
+    expect(await target.ranges()).toEqual([[[1, 3]]]);
+  });
+
+  it("takes over from the WAL within the allowed lag, without listing the archive", async () => {
+    const { harness, target, put, pass } = await backedUpCluster(shortMemory);
+    const revision = await put(40, large);
+    const listings = target.fullListings;
+    harness.cluster.crash(await harness.led(), "power");
+    await pass(4000);
+    expect(target.fullListings).toBe(listings);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+  });
+
+  it("archives no entry that a later leader has replaced in the WAL", async () => {
+    const { harness, target, put, pass, stop } = await backedUpCluster({ options: { segmentsKept: 50 } });
+    const first = await harness.led();
+    target.fault = () => "fails";
+    harness.cluster.network.partition([[first], harness.founders.filter((id) => id !== first)]);
+    for (let n = 0; n < 10; n++) harness.begin(first, "KV/Put", { key: "lost", value: "never committed" });
+    await pass(4000);
+    await put(20, large);
+    harness.cluster.network.heal();
+    await pass(2000);
+    await stop(first); // afterwards only its WAL has the entries
+    await harness.start(first);
+    await harness.must(await harness.led(), "Maintenance/MoveLeader", { targetID: String(first) });
+    await pass(500);
+    const revision = await put(5, large);
+    target.fault = () => undefined;
+    await pass(3000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+    const batches = vi.mocked(ArchiveWriter.prototype.append).mock.calls.flatMap(([{ entries }]) => entries);
+    expect(batches.filter(({ data }) => Buffer.from(data).includes("never committed"))).toEqual([]);
+  });
+
+  it("continues its timeline without a gap after a single member is killed", async () => {
+    const { harness, target, put, pass } = await backedUpCluster({ ...shortMemory, members: 1 });
+    target.fault = () => "fails";
+    const revision = await put(40, large);
+    await pass(4000);
+    harness.cluster.crash(1n as MemberId, "process");
+    target.fault = () => undefined;
+    await harness.start(1n as MemberId);
+    await pass(3000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+  });
+
+  it("archives writes while a base snapshot hangs", async () => {
+    const { harness, target, put, pass, condition } = await backedUpCluster();
+    target.fault = (name) => (name.includes("/base/") ? "hangs" : undefined);
+    const follower = harness.founders.find((id) => id !== harness.leader) as MemberId;
+    await harness.must(follower, "Insight/BackupNow", {});
+    await pass(500);
+    const revision = await put();
+    await pass(2000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+    expect([target.hanging, condition().basePending]).toEqual([1, true]);
+  });
+
+  for (const members of [1, 3]) {
+    it(`uploads the rest when all ${members} members stop`, async () => {
+      const { harness, target, put, stop } = await backedUpCluster({ members, settings: { lagMaxMs: 600_000 } });
+      const revision = await put(3);
+      await stop(...harness.founders);
+      expect(await target.ranges()).toEqual([[[1, revision]]]);
+    });
+  }
+
+  it("serves and stops while the target hangs, and reports the lag", async () => {
+    const { harness, target, put, pass, stop, condition, findings } = await backedUpCluster({ members: 1 });
+    target.fault = () => "hangs";
+    await put();
+    await pass(7000);
+    expect(await put()).toBe(3);
+    expect(condition().lagUs).toBeGreaterThan(6_000_000n);
+    expect(await findings()).toEqual(["backup-lag"]);
+    await pass(25_000);
+    expect(condition().error).toBe("the backup target has not responded for 30s");
+    expect(await stop(...harness.founders)).toBeLessThan(6000);
+  });
+
+  it("lets the WAL go during a long outage, records the gap, and closes it with a base", async () => {
+    const options = { ...shortMemory.options, segmentsKept: 1, snapshotCount: 10 };
+    const { harness, target, put, pass, condition, findings } = await backedUpCluster({
+      ...shortMemory,
+      options,
+      members: 1,
+    });
+    const before = await put();
+    await pass(2000);
+    target.fault = () => "fails";
+    for (let round = 0; round < 3; round++) {
+      await put(30, large);
+      await pass(5100);
+    }
+    const after = await put();
+    expect(harness.cluster.machine(1n as MemberId).disk.list("/wal").length).toBeLessThan(5);
+    expect(condition().error).toContain("disk full");
+    expect(await findings()).toEqual(["backup-failing"]);
+    target.fault = () => undefined;
+    await pass(3000);
+    expect(await target.ranges()).toEqual([
+      [
+        [1, before],
+        [after, after],
+      ],
+    ]);
+    expect(condition()).toMatchObject({
+      gapAfterRevision: BigInt(before),
+      gapBeforeRevision: BigInt(after),
+      lagUs: 0n,
+    });
+    expect(await findings()).toEqual(["backup-gap"]);
+  });
+
+  it("uploads bases at the interval and applies the retention limits", async () => {
+    const settings = { baseEveryMs: 2000, retention: { ageMs: 0, count: 2 } };
+    const { target, put, pass } = await backedUpCluster({ members: 1, settings });
+    for (let round = 0; round < 4; round++) {
+      await put();
+      await pass(3000);
+    }
+    expect(target.count("base")).toBe(2);
+    expect(await target.ranges()).toEqual([[[4, 5]]]);
+  });
+
+  it("starts again when the archive has been emptied", async () => {
+    const { target, put, pass } = await backedUpCluster({ members: 1 });
+    const revision = await put();
+    await pass(2000);
+    target.objects.clear();
+    await pass(31_000);
+    expect(await target.ranges()).toEqual([[[revision, revision]]]);
+  });
+
+  it("refuses the archive of another cluster, and serves", async () => {
+    const other = await backedUpCluster({ members: 1 });
+    await other.stop(1n as MemberId);
+    const before = [...other.target.objects.keys()];
+    const identity = { member: 1n as MemberId, cluster: 99n as ClusterId };
+    const { target, put, pass, condition } = await backedUpCluster({ members: 1, options: { identity } }, other.target);
+    expect(await put()).toBe(2);
+    await pass(2000);
+    expect(condition().error).toMatch(/cluster/);
+    expect([...target.objects.keys()]).toEqual(before);
+  });
+
+  it("starts a timeline after --force-new-cluster", async () => {
+    let forcesNewCluster = false;
+    const { harness, target, put, pass, stop } = await backedUpCluster({ options: () => ({ forcesNewCluster }) });
+    const before = await put();
+    await stop(...harness.founders);
+    forcesNewCluster = true;
+    await harness.start(1n as MemberId);
+    await pass(1000);
+    const after = await put();
+    await pass(2000);
+    expect(await target.ranges()).toEqual([[[1, before]], [[before, after]]]);
+  });
+
+  it("reports a directory that the members do not share", async () => {
+    const { harness, pass, condition, findings } = await backedUpCluster({ targetOf: () => new FakeTarget() });
+    await pass(2000);
+    const follower = harness.founders.find((id) => id !== harness.leader);
+    expect(condition(follower).error).toContain("must be a directory that all members share");
+    expect(await findings()).toEqual(["backup-standby", "backup-standby"]);
+  });
+
+  it("reports a member without a backup URL", async () => {
+    const { harness, findings } = await backedUpCluster({ targetOf: (id, shared) => (id === 3n ? undefined : shared) });
+    expect(await findings()).toEqual(["backup-not-configured"]);
+    expect(await harness.ask(3n as MemberId, "Insight/BackupNow", {})).toMatchObject({
+      error: { code: 9, message: expect.stringContaining("without --backup-url") },
+    });
+  });
+});

@@ -98,3 +98,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
           description: "The member reserves some descriptors and rejects new clients before they run out. Raise LimitNOFILE= in its unit, or find the client that opens too many connections."
+      - alert: QuorateBackupBehind
+        expr: quorate_backup_lag_seconds > quorate_backup_max_lag_seconds
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind."
+          description: "Newer writes cannot be restored. Run quoratectl backup status, and check the backup target and its credentials."
+      - alert: QuorateBackupFailing
+        expr: quorate_backup_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the backup target."
+          description: "Run quoratectl backup status for the error. All members need the same target, key and permissions."
+      - alert: QuorateBackupWithoutUploader
+        expr: max by (job) (quorate_backup_uploader) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member of {{ $labels.job }} uploads backups."
+          description: "Only the leader uploads. Check that there is one, and that all members have --backup-url."

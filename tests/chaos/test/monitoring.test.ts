@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { createClient } from "@quorate/client";
 import { MemberProcess } from "@quorate/tests-compat";
@@ -53,8 +54,13 @@ function missingIn(query: string, shown: readonly string[]): string[] {
 
 describe("what contrib/ has for Prometheus and Grafana", () => {
   let cluster: ChaosCluster;
+  let archive: string;
   beforeAll(async () => {
-    cluster = await ChaosCluster.start({ size: 2, flags: ["--metrics-prefixes=/a/"] });
+    archive = mkdtempSync(`${tmpdir()}/quorate-archive-`);
+    cluster = await ChaosCluster.start({
+      size: 2,
+      flags: ["--metrics-prefixes=/a/", `--backup-url=file://${archive}`],
+    });
     const [first] = cluster.members.map(({ process }) => process.clientUrl);
     for (const alarm of ["NOSPACE", "CORRUPT"]) {
       const body = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm });
@@ -71,7 +77,10 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
     }
     series = new Map([...ownSeries, ...seriesIn(text)]);
   });
-  afterAll(() => cluster?.[Symbol.asyncDispose]());
+  afterAll(async () => {
+    await cluster?.[Symbol.asyncDispose]();
+    rmSync(archive, { recursive: true });
+  });
 
   it("asks in each panel only for metrics and labels that a member has", () => {
     const targets = panels.flatMap(({ title, targets = [] }) => targets.map((target) => ({ title, ...target })));

@@ -9,6 +9,8 @@ export const chinese: Readonly<Record<string, string>> = {
   "Request trace": "请求",
   Access: "权限",
   Action: "操作",
+  "Backup to {url}: archived up to revision {revision}, lag {seconds} s.":
+    "备份到 {url}：已归档至修订版本 {revision}，延迟 {seconds} 秒。",
   Add: "添加",
   "Add a member": "添加成员",
   Addresses: "地址",

@@ -66,6 +66,9 @@ type MigrationStatus = Readonly<{
   next_step?: string;
 }>;
 
+/** Continuous backup at the member that uploads. */
+export type BackupState = Readonly<{ url?: string; uploader?: boolean; lag_us?: string; archived_revision?: string }>;
+
 const diagnosisMs = 10_000;
 
 /** What Quorate tells beside etcd's API. Members of another kind do not have it. */
@@ -117,9 +120,11 @@ export class Insight {
     }
   }
 
-  async findings(stop: AbortSignal): Promise<readonly Finding[]> {
+  /** Problems, and the state of the backup if a member uploads one. */
+  async diagnosis(stop: AbortSignal): Promise<{ findings: readonly Finding[]; backup: BackupState | undefined }> {
+    type Answer = { findings?: Finding[]; members?: { backup?: BackupState }[] };
     const options = { signal: stop, timeoutMs: diagnosisMs };
-    const answer = await this.#connection.ask<{ findings?: Finding[] }>("/quorate/v1/diagnosis", {}, options);
-    return answer.findings ?? [];
+    const { findings = [], members = [] } = await this.#connection.ask<Answer>("/quorate/v1/diagnosis", {}, options);
+    return { findings, backup: members.find(({ backup }) => backup?.uploader === true)?.backup };
   }
 }

@@ -96,6 +96,7 @@ async function expectReplication(one: Running, other: Running): Promise<void> {
   }
 }
 
+// etcd is not a dependency of the project.
 describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", { timeout: testMs }, () => {
   it("follows, leads, hands back, reports on its peer and stops when it is removed", async () => {
     const { etcd, quorate } = await mixedPair();
@@ -133,6 +134,7 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
     expect(quorate.process.log).toContain("permanently removed");
   });
 
+  // The machine's openssl makes the certificates.
   it.skipIf(!isInstalled("openssl"))("does so with peer TLS and API threads (needs openssl)", async () => {
     const directory = temporaryDirectory();
     const { ca, cert, key } = makeCertificates(directory);

@@ -1,7 +1,6 @@
 import { getHeapSpaceStatistics } from "node:v8";
 import type { Clock, Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
-import { releaseProgram } from "./program-pages.js";
 import { loadSystemCalls } from "./system-calls.js";
 import { collectGarbage } from "./process-memory.js";
 
@@ -102,7 +101,6 @@ export class SpareMemory {
  * @param releaseCaches frees what is kept only to be quicker.
  */
 export function ownMemory(releaseCaches: () => void): MemoryView {
-  let isStartOver = false;
   return {
     residentBytes: () => readMemoryUsage().rss,
     activeMs: () => performance.eventLoopUtilization().active,
@@ -110,11 +108,7 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
     collect: collectSmallHeap,
     giveBack: async () => {
       releaseCaches();
-      const calls = loadSystemCalls();
-      await calls.callAside("int malloc_trim(size_t kept)")(0);
-      // Only the start needs most of the program. Where it cannot be let go of, the rest is still worth it.
-      if (!isStartOver) await releaseProgram(calls).catch(() => {});
-      isStartOver = true;
+      await loadSystemCalls().callAside("int malloc_trim(size_t kept)")(0);
     },
   };
 }

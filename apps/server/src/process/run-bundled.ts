@@ -1,6 +1,4 @@
 import { writeSync } from "node:fs";
-import { isIP } from "node:net";
-import { availableParallelism } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { assert, explainAddonFailure } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
@@ -24,9 +22,6 @@ const optimizeSooner = [
   "--minimum-invocations-after-ic-update=100",
 ];
 
-/** With so few processors the threads that help to collect garbage only wait for each other, and the main thread for them: some hundredths of its time under load. */
-const areHelpersInTheWay = availableParallelism() <= 2;
-
 /** Compiled code is kept this long after a member began to serve: with that of its first answers and its first write to the database. */
 const keepAfterMs = 600;
 
@@ -36,10 +31,6 @@ const keepAfterMs = 600;
  * @param embedded the files of the single executable, which has checked its addons itself.
  */
 export function runBundled(file: string, embedded?: InstalledFiles): void {
-  // Compiled code does not depend on this flag.
-  if (areHelpersInTheWay) setFlagsFromString("--no-parallel-scavenge");
-  // To listen, Node needs its huge patterns of addresses. V8 compiles them twice, unless the first text is this long: 8 ms.
-  isIP(" ".repeat(1001));
   const { code, outside } = openBundle(
     import.meta.dirname,
     embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),

@@ -1,4 +1,4 @@
-// Makes what the launchers start: for each program a file that begins, one with what most of its commands need, and perhaps another with the rest.
+// Makes what the launchers start: for each program a file that begins, and its bundle.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
@@ -18,20 +18,6 @@ function checkTransport(modules) {
 
 const [loader] = await bundle({ input: `${root}dist/process/code-cache.js` });
 
-const frequentCommands = /\/dist\/commands\/(get|put|del|key-range|lease-id)\.js$/;
-const rareParts = [
-  /\/ctl\/dist\/(commands\/|commands\.js|output\/(waterfall|silent-members)\.js)/,
-  /\/client\/dist\/(admin|concurrency|kv|lease|watch|grpc)\/|\/client\/dist\/(async-queue|persistent-stream|server-stream)\.js$/,
-  /\/proto\/dist\/(registry|named-list|json)|\/proto\/dist\/gen\/(?!etcdserverpb-kv|mvccpb)[\w-]+\.js$/,
-  /\/common\/dist\/etcd-differences\.js$/,
-  /\/diff\/|\/no-grpc\.mjs$/,
-];
-
-/** What the commands of `frequent-commands.ts` do without. Nothing outside of it may need it before it runs. */
-function isRare(id) {
-  return !frequentCommands.test(id) && rareParts.some((part) => part.test(id));
-}
-
 /**
  * Takes the global in place of the module `node:process`. A bundle that imports that looks at each of its properties first, and Bun, which the single
  * executable runs in, makes them when they are looked at: standard input and output among them.
@@ -45,7 +31,7 @@ const globalProcess = {
 /** The modules that the programs have taken in. */
 const bundled = [];
 
-async function bundleProgram(name, { input, start, groups }) {
+async function bundleProgram(name, { input, start }) {
   const options = {
     input: { [name]: `${root}dist/${input}` },
     // The client's own transport is not used here, and grpc-js takes as long to load as all the rest together.
@@ -61,7 +47,7 @@ async function bundleProgram(name, { input, start, groups }) {
     // The single executable resolves only `require`.
     dynamicImportInCjs: name === "quoratectl",
     chunkFileNames: `${name}-[name]-[hash].cjs`,
-    codeSplitting: groups === undefined ? true : { includeDependenciesRecursively: false, groups },
+    codeSplitting: name === "quorateutl",
   });
   const helpers = output.find((file) => file.name === "rolldown-runtime");
   for (const { fileName, code, isEntry, modules } of output) {
@@ -97,14 +83,7 @@ function withHelpers(code, helpers) {
   );
 }
 
-await bundleProgram("quoratectl", {
-  input: "main.js",
-  start: "start.cjs",
-  groups: [
-    { name: "rest", test: isRare, priority: 2 },
-    { name: "quoratectl", priority: 1 },
-  ],
-});
+await bundleProgram("quoratectl", { input: "main.js", start: "start.cjs" });
 // What it imports on use, the S3 SDK and the state machine, gets files of its own.
 await bundleProgram("quorateutl", { input: "offline-main.js", start: "start-offline.cjs" });
 

@@ -12,7 +12,6 @@ import {
 } from "@quorate/client";
 import { authorityOf, formatGoDuration } from "@quorate/common";
 import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
-import { openBunSocket } from "./bun-socket.js";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";
 import { MemberCall } from "./member-call.js";
@@ -93,9 +92,6 @@ function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel 
       userAgent: "quoratectl/0.1.0",
       connect: async (signal) => {
         const { place, tls, route } = memberTarget(endpoint, options.tls);
-        const quick = isTls || route.proxy !== undefined ? undefined : await openBunSocket(place);
-        if (quick !== undefined) return quick;
-        signal.throwIfAborted();
         return openSocket(place, tls, signal, route);
       },
       connectTimeoutMs: options.connectTimeoutMs,

@@ -10,7 +10,6 @@ import { Http1Call } from "./http1-call.js";
 import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
-import { PlainConnection } from "./plain-connection.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
 /**
@@ -43,7 +42,6 @@ export class Http1Server {
   private readonly peers = new WeakMap<Socket, PeerInfo>();
   private readonly methods = new WeakMap<Socket, string>();
   private readonly running = new Map<Socket, Running>();
-  private readonly plain = new Set<PlainConnection>();
   private readonly ports: Http1Ports;
   private isStopping = false;
 
@@ -58,17 +56,13 @@ export class Http1Server {
   /** Serves a socket from which `bytes` have been read already. */
   accept(socket: Socket, bytes: Buffer, peer: PeerInfo): void {
     this.peers.set(socket, peer);
-    if (this.calls === undefined || this.isStopping) return this.parse(socket, bytes);
-    const { handle } = this.calls;
-    const handOver = (rest: Buffer): void => {
-      this.plain.delete(connection);
-      this.parse(socket, rest);
-    };
-    const options = { peer, handle, idleMs: this.limits.idleMs, handOver };
-    const connection = new PlainConnection(socket, options, this.ports);
-    this.plain.add(connection);
-    socket.on("close", () => this.plain.delete(connection));
-    connection.start(bytes);
+    socket.on("close", () => this.running.delete(socket));
+    const [known, method] = knownMethod(bytes);
+    if (method !== undefined) this.methods.set(socket, method);
+    if (known.length > 0) socket.unshift(known);
+    this.server ??= this.open();
+    this.server.emit("connection", socket);
+    socket.resume();
   }
 
   /** Node's server, which is made for the first connection that needs it. */
@@ -96,21 +90,9 @@ export class Http1Server {
     return server;
   }
 
-  /** Leaves a connection to Node's parser. */
-  private parse(socket: Socket, bytes: Buffer): void {
-    socket.on("close", () => this.running.delete(socket));
-    const [known, method] = knownMethod(bytes);
-    if (method !== undefined) this.methods.set(socket, method);
-    if (known.length > 0) socket.unshift(known);
-    this.server ??= this.open();
-    this.server.emit("connection", socket);
-    socket.resume();
-  }
-
   /** Closes idle connections, the others after their running request. */
   stop(): void {
     this.isStopping = true;
-    for (const connection of this.plain) connection.stop();
     this.server?.close(); // closes what is idle, and says that it never listened, to nobody
   }
 

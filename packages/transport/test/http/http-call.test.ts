@@ -78,7 +78,7 @@ describe("HTTP without Fetch", () => {
     const first = "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello";
     const seen = await exchange(port, `${first}GET /page HTTP/1.1\r\n${close}\r\n`);
     expect(seen).toMatch(
-      /^HTTP\/1\.1 201 Created\r\nx-method: POST\r\n.*content-length: 5\r\n\r\nhelloHTTP\/1\.1 200/s,
+      /^HTTP\/1\.1 201 Created\r\nx-method: POST\r\ncontent-length: 5\r\n(?:[^\r]+\r\n)*\r\nhelloHTTP\/1\.1 200/s,
     );
     expect(seen.endsWith("page /page")).toBe(true);
   });

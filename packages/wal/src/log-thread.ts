@@ -45,7 +45,7 @@ class LogThread {
 
   #open(): SegmentLog {
     const { options, tail, spaceUpTo } = this.#data;
-    const disk = new RealDisk({ skipsCache: !options.unsafeNoSync });
+    const disk = new RealDisk();
     const last = tail.segments.at(-1) as Segment;
     const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
     if (identifyFile(path) === undefined) throw removedError(path);

@@ -17,20 +17,16 @@ import {
 } from "node:fs";
 import { constants } from "node:os";
 import type { Disk, DiskFile } from "@quorate/common";
-import { DirectWriter, directBlockBytes, directBytesMin } from "./direct-writer.js";
 
 const flags = { create: "wx+", read: "r", write: "r+" } as const;
 
-/** `skipsCache`: large writes go past the system's cache, where it can do that. For files that are synced at once and not read. */
+/** `skipsCache` is accepted for compatibility and has no effect. */
 type RealDiskOptions = Readonly<{ skipsCache?: boolean }>;
 
 /** The machine's disk. Everything blocks the thread it is called in; `sync` calls back before it returns. */
 export class RealDisk implements Disk {
-  readonly #options: RealDiskOptions;
-
-  constructor(options: RealDiskOptions = {}) {
-    this.#options = options;
-  }
+  // biome-ignore lint/complexity/noUselessConstructor: released callers pass options
+  constructor(_options: RealDiskOptions = {}) {}
 
   list(directory: string): readonly string[] {
     return readdirSync(directory).sort();
@@ -45,7 +41,7 @@ export class RealDisk implements Disk {
   }
 
   open(path: string, mode: "create" | "read" | "write"): RealDiskFile {
-    return new RealDiskFile(openSync(path, flags[mode], 0o600), this.#options);
+    return new RealDiskFile(openSync(path, flags[mode], 0o600));
   }
 
   rename(from: string, to: string): void {
@@ -94,13 +90,11 @@ function writeAt(descriptor: number, bytes: Uint8Array, position: number): void 
 /** A file of the machine's disk. */
 export class RealDiskFile implements DiskFile {
   readonly #descriptor: number;
-  readonly #direct: DirectWriter | undefined;
   /** A change of size is more than fdatasync promises to keep. */
   #isSizeChanged = false;
   #isClosed = false;
 
-  constructor(descriptor: number, { skipsCache }: RealDiskOptions = {}) {
-    this.#direct = skipsCache === true ? new DirectWriter(descriptor) : undefined;
+  constructor(descriptor: number, _options: RealDiskOptions = {}) {
     this.#descriptor = descriptor;
   }
 
@@ -133,7 +127,7 @@ export class RealDiskFile implements DiskFile {
     let length = 0;
     for (const chunk of chunks) length += chunk.length;
     const [first] = chunks;
-    if (chunks.length === 1 && first !== undefined) return this.#writeOne(position, first);
+    if (chunks.length === 1 && first !== undefined) return writeAt(this.#descriptor, first, position);
     let written = writevSync(this.#descriptor, [...chunks], position);
     if (written === length) return;
     // A short write: the rest goes out piece by piece, so that either all is written or the reason is thrown.
@@ -145,16 +139,6 @@ export class RealDiskFile implements DiskFile {
       }
       at += chunk.length;
     }
-  }
-
-  #writeOne(position: number, bytes: Uint8Array): void {
-    if (this.#direct === undefined || bytes.length < directBytesMin) return writeAt(this.#descriptor, bytes, position);
-    // The blocks at either end are shared with other writes, and stay in the cache.
-    const start = Math.ceil(position / directBlockBytes) * directBlockBytes - position;
-    const end = bytes.length - ((position + bytes.length) % directBlockBytes);
-    writeAt(this.#descriptor, bytes.subarray(0, start), position);
-    const rest = start + this.#direct.write(bytes.subarray(start, end), position + start);
-    writeAt(this.#descriptor, bytes.subarray(rest), position + rest);
   }
 
   allocate(bytes: number): void {
@@ -183,7 +167,6 @@ export class RealDiskFile implements DiskFile {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#direct?.close();
     closeSync(this.#descriptor);
   }
 }

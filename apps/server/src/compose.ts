@@ -156,7 +156,8 @@ class ServingMember implements RunningMember {
   /** @returns why it cannot start, or undefined when it runs. */
   async start(): Promise<StartFailure | undefined> {
     const { config, metrics, life } = this.#context;
-    const createBackup = config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup);
+    const createBackup =
+      config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup, config.memory);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;

@@ -2,17 +2,19 @@ import { readFileSync } from "node:fs";
 import { openObjectStore, parseKey, parseS3Endpoint } from "@quorate/backup";
 import { RealDisk } from "@quorate/wal";
 import type { BackupSettings } from "../config/backup-settings.js";
+import type { MemoryBudget } from "../config/memory-budget.js";
 import { reasonOf } from "../failure/system-error.js";
 import type { CreateBackup } from "../member/member-options.js";
 import { ContinuousBackup } from "./continuous-backup.js";
-
-const heldBytesMax = 8_388_608;
 
 /**
  * Checks the settings and reads the key, without contacting the target.
  * @returns the reason if a setting is wrong.
  */
-export function openBackup(settings: BackupSettings): CreateBackup | string {
+export function openBackup(
+  settings: BackupSettings,
+  { backupBytes: heldBytesMax }: MemoryBudget,
+): CreateBackup | string {
   const { url, keyFile, s3 } = settings;
   let flag = "--backup-s3-endpoint";
   try {

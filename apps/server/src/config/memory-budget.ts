@@ -59,6 +59,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     deletionBytes: Math.floor(shared / 4),
     /** Responses that are being built or wait for their clients. */
     responseBytes: share(4, 1280),
+    /** Applied entries that wait for the backup target. Beyond this they are read from the WAL. */
+    backupBytes: share(32, 16),
     watchBytes: share(32, 128),
     /** Watchers and leases live in the V8 heap; their number is limited by this. */
     heapBytes: Math.floor(shared / 3),

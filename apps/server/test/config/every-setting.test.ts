@@ -172,7 +172,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
  * cluster, and when it stops. Of the two modes of auto compaction, one start reads one.
  */
 const readByProcess =
-  /^(?:backup|log|tracing|metrics|dataDir|walDir|migrateFromEtcd|bootstrap|raft\.electionMs|maintenance\.autoCompaction\.retention$)\b/;
+  /^(?:backup|memory\.backupBytes|log|tracing|metrics|dataDir|walDir|migrateFromEtcd|bootstrap|raft\.electionMs|maintenance\.autoCompaction\.retention$)\b/;
 /** Read only when tokens are of this kind; `open-tokens.test.ts` has them. */
 const readForJwt = /^auth\.tokens\.(?:keyFiles|method)\b/;
 /** They count for nothing in etcd either, and it says so itself. */

@@ -1,3 +1,7 @@
+import { defaultExclude } from "vitest/config";
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-export default sharedConfig({ long: ["test/store/s3-server.test.ts"] });
+// The suite that starts SeaweedFS is in neither `npm test` nor `npm run test:long`: `.ci/run s3` runs it.
+const isSelected = process.env.QUORATE_TESTS !== undefined;
+
+export default sharedConfig(isSelected ? { exclude: [...defaultExclude, "test/store/s3-server.test.ts"] } : {});

@@ -15,6 +15,13 @@ export type StreamKind = "message" | "msgapp";
 const silenceMsMin = 5000;
 
 /**
+ * After a swap, etcd still holds the `msgapp` stream that this member's predecessor dialled. When its
+ * second heartbeat there fails, it marks this member inactive, and refuses membership changes until
+ * some stream is opened again. Ending the stream that etcd dialled, after this long, causes that.
+ */
+const reactivateAfterMs = 4000;
+
+/**
  * The way to one peer in etcd's protocol. Members are swapped in place, so whenever there is no
  * connection it asks the peer again which program it runs; it stays idle while that is Quorate.
  */
@@ -33,6 +40,7 @@ export class EtcdLink {
   private reported: PeerProgram | undefined;
   private prober: Prober | undefined;
   private timer: Timer | undefined;
+  private reactivation: Timer | undefined;
   private activeSinceMs: number | undefined;
   private requests = 0;
   private isClosed = false;
@@ -203,12 +211,14 @@ export class EtcdLink {
     logger.info("peer became active", { "peer-id": hex(this.member) });
     this.prober = new Prober({ member: this.member, limits, ask: (timeoutMs) => this.probe(timeoutMs) }, this.host);
     void this.prober.probe();
+    this.reactivation = clock.after(reactivateAfterMs, () => this.streams.get("msgapp")?.close());
   }
 
   private down(reason: string): void {
     if (this.activeSinceMs === undefined) return;
     const { self, metrics, logger, owner } = this.host;
     this.activeSinceMs = undefined;
+    this.reactivation?.cancel();
     this.prober?.stop();
     this.prober = undefined;
     metrics.linked(self, this.member, false);

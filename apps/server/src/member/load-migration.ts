@@ -15,8 +15,11 @@ export function loadMigration(databasePath: string): StoredMigration | undefined
   return record && { record, save: (next) => writeMigration(databasePath, next) };
 }
 
+let loading: Promise<typeof import("../core/migrate/active-migration.js")> | undefined;
+
 /** Loads the code that only a migrating member runs. */
 export async function importMigration(): Promise<OpenMigration> {
-  const { ActiveMigration } = await import("../core/migrate/active-migration.js");
+  loading ??= import("../core/migrate/active-migration.js");
+  const { ActiveMigration } = await loading;
   return (parts, options, ports) => new ActiveMigration(parts, options, ports);
 }

@@ -25,6 +25,8 @@ export type ClusterHarnessOptions = Readonly<{
   observe?: (member: MemberId) => Partial<CoreObserver>;
   tracer?: (member: MemberId) => Tracer;
   backup?: (world: MemberWorld) => CreateBackup | undefined;
+  /** True for a member that was expected to stop itself. */
+  onFatal?: (member: MemberId, error: Error) => boolean;
 }>;
 
 /** The process of one member. */
@@ -51,6 +53,7 @@ export class ClusterHarness {
     this.cluster = new SimulatedCluster({
       seed: given.seed ?? 1,
       network: given.network,
+      onFatal: given.onFatal,
       createMember: (world) => this.#open(world),
     });
     for (const member of this.founders) this.cluster.add(member).disk.makeDirectory("/wal");

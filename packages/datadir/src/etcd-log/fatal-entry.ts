@@ -1,4 +1,5 @@
-import { InternalRaftRequest } from "@quorate/proto";
+import { varintLength } from "@quorate/common";
+import { InternalRaftRequest, MembershippbAttributes, RequestHeader } from "@quorate/proto";
 import { readFields, readFormerRequest, readV2Request } from "./former-request.js";
 
 const headerField = 100;
@@ -38,12 +39,36 @@ export function whyFatalToEtcd(data: Uint8Array, minor?: number): string | undef
   return `etcd${minor === undefined ? "" : ` 3.${minor}`} does not know its request (field ${field})`;
 }
 
-/** Like `whyFatalToEtcd`, and also decodes the request: for a proposal that is not in any log yet. */
+/**
+ * Like `whyFatalToEtcd`, for a proposal that is not in any log yet. It also decodes the request, and
+ * refuses forms that no etcd writes and that members might read differently.
+ */
 export function whyUnsafeProposal(data: Uint8Array, minor?: number): string | undefined {
+  const fatal = whyFatalToEtcd(data, minor);
+  if (fatal !== undefined || data.length === 0) return fatal;
   try {
-    if (readFormerRequest(data) === undefined) InternalRaftRequest.decode(data);
+    const former = readFormerRequest(data);
+    if (former === "nothing") return undefined;
+    const request = former ?? InternalRaftRequest.decode(data);
+    const version = request.clusterVersionSet?.ver;
+    if (version !== undefined && !/^\d+\.\d+\.\d+$/.test(version)) return "its cluster version is malformed";
+    if (request.leaseGrant?.ID === 0n) return "it grants the lease 0";
+    if (request.put?.key.length === 0) return "it puts an empty key";
+    if ((request.alarm?.action ?? 0) >>> 0 > 2) return "its alarm action is unknown";
+    const attributes = request.clusterMemberAttrSet?.memberAttributes;
+    if (attributes !== undefined) MembershippbAttributes.encode(attributes);
+    return former === undefined ? whyIrregular(data) : undefined;
   } catch (error) {
     return `its request is malformed: ${(error as Error).message}`;
   }
-  return whyFatalToEtcd(data, minor);
+}
+
+function whyIrregular(data: Uint8Array): string | undefined {
+  const fields = readFields(data) ?? [];
+  const header = fields.find(({ field }) => field === headerField)?.bytes;
+  if (header === undefined || fields.length !== 2) return "it does not hold exactly one request";
+  const size = fields.reduce((sum, { field, value }) => sum + varintLength(field * 8) + varintLength(value) + value, 0);
+  const decoded = RequestHeader.decode(header);
+  const isRegular = size === data.length && decoded.ID !== 0n && Buffer.compare(RequestHeader.encode(decoded), header) === 0;
+  return isRegular ? undefined : "its encoding is not etcd's";
 }

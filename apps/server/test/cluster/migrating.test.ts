@@ -1,0 +1,308 @@
+import type { LeaseId, MemberId } from "@quorate/common";
+import { entryFromEtcd, entryToEtcd, whyUnsafeProposal } from "@quorate/datadir";
+import { InternalRaftRequest, MigrationMember_Kind as Kind, MigrationStatusResponse_Phase as Phase, RaftpbEntry } from "@quorate/proto";
+import { describe, expect, it, vi } from "vitest";
+import { anybody } from "../../src/core/contract/core-link.js";
+import { EntryField, viewEntry } from "../../src/core/wire/entry-codec.js";
+import { encodeMigrationFinish } from "../../src/core/wire/etcd-entries.js";
+import type { ClusterHarness } from "../support/cluster-harness.js";
+import { clusters } from "../support/clusters.js";
+import { FakeUnary } from "../support/fake-call.js";
+import { pathOf } from "../support/method-codec.js";
+import { type Ask, guard, logIn, READ, READWRITE, WRITE, withToken } from "../support/guarded.js";
+import { entryOf, first, migratingCluster, second, third } from "../support/migrating-cluster.js";
+import type { PlainMessage } from "../support/plain.js";
+
+const mustStart = clusters();
+const at =
+  (harness: ClusterHarness, member: MemberId): Ask =>
+  (method, request, options) =>
+    harness.must(member, method, request, options);
+const failure = (text: string) => ({ error: { message: expect.stringContaining(text) } });
+const op = (kind: string, value: PlainMessage): PlainMessage => ({ request: { kind, value } });
+const put = (key: string, more: PlainMessage = {}) => op("requestPut", { key, ...more });
+const nested = (...success: PlainMessage[]) => op("requestTxn", { success });
+const ann = {
+  name: "ann",
+  rights: [
+    { permType: READWRITE, key: "mine/", rangeEnd: "mine0" },
+    { permType: WRITE, key: "blind" },
+  ],
+};
+const alarm = (action: number, type: number) => ({ action, memberID: 1n, alarm: type });
+const revisionAt = (harness: ClusterHarness, id: MemberId): number => harness.member(id).state.mvcc.revision;
+
+describe("a migrating cluster", () => {
+  it.each(["3.4.23", "3.5.33", "3.6.14", "3.7.1"])("logs only what etcd %s can apply", async (release) => {
+    const minor = Number(release.split(".")[1]);
+    const maintenance = {
+      autoCompaction: { mode: "periodic", retentionMs: 3000 },
+      corruptCheckMs: 2000,
+      compactHashCheckMs: 2000,
+      downgradeCheckMs: 2000,
+    } as const;
+    const { harness, committed } = await migratingCluster(mustStart, release, { options: { maintenance } });
+    const ask = at(harness, second);
+    await guard(ask, [ann]);
+    const root = await logIn(ask, "root");
+    await ask("Auth/UserChangePassword", { name: "ann", password: "annann" }, root);
+    expect(await ask("Auth/AuthStatus", {})).toMatchObject({ enabled: true });
+    for (const method of ["UserList", "RoleList", "UserGet", "RoleGet"]) {
+      await ask(`Auth/${method}`, { name: "ann", role: "ann" }, root);
+    }
+    for (const [ID, TTL] of [[1n, 2n], [2n, 2n], [3n, 600n], [4n, 600n]]) {
+      await ask("Lease/LeaseGrant", { ID, TTL }, root);
+      await ask("KV/Put", { key: `leased${ID}`, lease: ID }, root);
+    }
+    await ask("Lease/LeaseRevoke", { ID: 4n }, root);
+    await ask("KV/Txn", { success: [nested(put("mine/1"))] }, await logIn(ask, "ann"));
+    await ask("KV/DeleteRange", { key: "mine/1" }, root);
+    for (const action of [1, 0, 2]) await ask("Maintenance/Alarm", alarm(action, 1), root);
+    const before = revisionAt(harness, second);
+    await harness.cluster.advance(8000);
+    const { member } = await ask("Cluster/MemberAdd", { peerURLs: ["http://a:1"], isLearner: true }, root);
+    await ask("Cluster/MemberRemove", { ID: (member as PlainMessage).ID }, root);
+    await ask("Cluster/MemberUpdate", { ID: third, peerURLs: ["http://b:1"] }, root);
+    const leader = await harness.led();
+    await harness.cluster.finished(harness.cluster.stop(leader));
+    await harness.start(leader);
+    await harness.level();
+
+    const { state } = harness.member(first);
+    expect([state.lessor.list(), state.mvcc.revision]).toEqual([[3n], before + 2]);
+    expect(state.membership.clusterVersion).toBe(`3.${minor}.0`);
+    expect(state.membership.list().map(({ name }) => name)).toEqual(["quorate1", "quorate2", "quorate3"]);
+    for (const entry of committed) {
+      const sent = entryToEtcd(entry);
+      expect(RaftpbEntry.encode(entryToEtcd(entryFromEtcd(sent)))).toEqual(RaftpbEntry.encode(sent));
+      if (entry.kind === "normal") expect(whyUnsafeProposal(entry.data, minor)).toBeUndefined();
+    }
+    const normal = committed.filter(({ kind }) => kind === "normal").map(({ data }) => data);
+    const withField = (field: number) => normal.filter((data) => viewEntry(data).field === field);
+    expect(withField(minor === 4 ? EntryField.v2 : EntryField.clusterMemberAttrSet).length).toBeGreaterThanOrEqual(3);
+    expect(withField(EntryField.compaction)).not.toEqual([]);
+    expect(withField(EntryField.leaseCheckpoint)).toEqual([]);
+    expect(withField(EntryField.leaseRevoke)).toHaveLength(3);
+    const passwords = withField(EntryField.userAdd).map((data) => InternalRaftRequest.decode(data).authUserAdd?.password);
+    expect(passwords).toEqual(minor === 4 ? ["annann", "rootroot"] : ["", ""]);
+  });
+
+  it("keeps out of the log what etcd would apply differently or exit on", async () => {
+    const { harness, committed } = await migratingCluster(mustStart, "3.4.23");
+    const ask = at(harness, first);
+    await ask("KV/Put", { key: "k" });
+    await guard(ask, [ann]);
+    const [root, user] = [await logIn(ask, "root"), await logIn(ask, "ann")];
+    await harness.cluster.advance(5000);
+    const { member } = await ask("Cluster/MemberAdd", { peerURLs: ["http://a:1"], isLearner: true }, root);
+    const refuses = async (text: string, method: string, request: PlainMessage, caller = root): Promise<void> => {
+      const entries = committed.length;
+      expect(await harness.ask(first, method, request, caller)).toMatchObject(failure(text));
+      expect(committed).toHaveLength(entries);
+    };
+    const read = (revision: bigint) => op("requestRange", { key: "k", revision });
+    await refuses("future revision", "KV/Txn", { success: [read(99n), put("a")] });
+    await refuses("reads at a given revision", "KV/Txn", { failure: [read(2n), put("a")] });
+    await refuses("permission denied", "KV/Txn", { success: [read(0n), put("mine/1")] }, user);
+    await refuses("permission denied", "KV/Txn", { success: [nested(put("other"))] }, user);
+    await refuses("permission denied", "KV/Txn", { success: [put("blind", { prevKv: true })] }, user);
+    const reversed = { permType: READ, key: "b", rangeEnd: "a" };
+    await refuses("invalid auth management", "Auth/RoleGrantPermission", { name: "ann", perm: reversed });
+    await refuses("permission not given", "Auth/RoleGrantPermission", { name: "ann" });
+    const deleteAll = op("requestDeleteRange", { key: "a", rangeEnd: "\0" });
+    await refuses("ignore_value", "KV/Txn", { success: [deleteAll, put("k", { ignoreValue: true })] });
+    await refuses("alarm of type 7", "Maintenance/Alarm", alarm(1, 7));
+    await refuses("too many learner", "Cluster/MemberAdd", { peerURLs: ["http://b:1"], isLearner: true });
+    await refuses("learner's peer URLs", "Cluster/MemberUpdate", { ID: (member as PlainMessage).ID, peerURLs: ["http://b:1"] });
+    for (const peerURLs of [[], ["no URL"]]) await refuses("URLs are invalid", "Cluster/MemberUpdate", { ID: third, peerURLs });
+    await ask("Maintenance/Alarm", alarm(1, 1), root);
+    await refuses("database space exceeded", "KV/Txn", { success: [nested(put("a"))] });
+    await refuses("permission denied", "KV/DeleteRange", { key: "k" }, user);
+    await ask("Maintenance/Alarm", alarm(1, 2), root);
+    await ask("Maintenance/Alarm", alarm(2, 2), root);
+    await refuses("database space exceeded", "KV/Put", { key: "a" });
+  });
+
+  it("refuses a downgrade", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.6.14");
+    const call = new FakeUnary(pathOf("Maintenance/Downgrade"), {});
+    harness.cluster.enter(first, ({ member: { front } }) => {
+      front.link.send({ kind: "downgrade", serial: front.expect(call), caller: anybody, action: 1, version: "3.5" });
+    });
+    await harness.cluster.until(() => call.isOver);
+    expect(call.status?.message).toBe("quorate: not supported until the migration from etcd is finished: a downgrade");
+  });
+
+  it.each([
+    ["3.4.23", 0],
+    ["3.5.2", 0],
+    ["3.5.33", 1],
+  ])("issues simple tokens as etcd %s does, and accepts both numbers", async (release, offset) => {
+    const { harness, committed } = await migratingCluster(mustStart, release);
+    await guard(at(harness, first));
+    const { token } = await harness.must(first, "Auth/Authenticate", { name: "root", password: "rootroot" });
+    const [nonce, number] = (token as string).split(".");
+    const index = committed.at(-1)?.index ?? 0;
+    expect(Number(number)).toBe(index - offset);
+    for (const one of [index, index - 1]) await harness.must(second, "KV/Put", { key: "k" }, withToken(`${nonce}.${one}`));
+  });
+});
+
+describe("an entry proposed through etcd", () => {
+  const sneak = { txn: { success: [nested(put("other"))] } };
+  const guarded = async (release: string) => {
+    const migrating = await migratingCluster(mustStart, release, { keepsEtcd: true });
+    await guard(at(migrating.harness, first), [ann]);
+    return { ...migrating, authRevision: migrating.harness.member(first).state.auth.revision };
+  };
+
+  it("stops the member, for good, if that release applies it differently", async () => {
+    const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.4.23");
+    await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
+    await harness.cluster.until(() => stopped.size > 0);
+    const [id, message] = [...stopped][0] as [MemberId, string];
+    expect(message).toMatch(/etcd 3\.4\.23 applies log entry \d+ differently: a nested .*3\.4\.42/);
+    await expect(harness.start(id)).rejects.toThrow(message);
+  });
+
+  it("stops no member if the release has the present behaviour, or all releases refuse it", async () => {
+    const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.4.45");
+    await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
+    const update = { txn: { compare: [{ key: "mine/1" }], success: [put("mine/1")], failure: [op("requestRange", { key: "mine/1" })] } };
+    await proposeAsEtcd(entryOf(update, { username: "ann", authRevision: authRevision - 1 }));
+    await proposeAsEtcd(entryOf({ txn: { success: [put("other")] } }, { username: "ann", authRevision }));
+    await proposeAsEtcd(entryOf(update, { username: "ann", authRevision }));
+    await harness.cluster.advance(6000);
+    expect([stopped.size, revisionAt(harness, first)]).toEqual([0, 2]);
+  });
+
+  it.each([
+    ["3.4.23", true],
+    ["3.4.27", false],
+  ])("expires a lease under an old auth revision as etcd %s does", async (release, isKept) => {
+    const { harness, proposeAsEtcd, authRevision } = await guarded(release);
+    const root = await logIn(at(harness, first), "root");
+    await harness.must(first, "Lease/LeaseGrant", { ID: 5n, TTL: 60n }, root);
+    await harness.must(first, "KV/Put", { key: "k", lease: 5n }, root);
+    await proposeAsEtcd(entryOf({ leaseRevoke: { ID: 5n } }, { username: "root", authRevision: authRevision - 1 }));
+    const { lessor, compatibility } = harness.member(first).state;
+    expect([lessor.has(5n as LeaseId), compatibility.unreplayableIndex > 0]).toEqual([isKept, isKept]);
+  });
+
+  it("stops the member if it leaves v2 data behind", async () => {
+    const { harness, stopped, proposeAsEtcd } = await migratingCluster(mustStart, "3.4.23", { keepsEtcd: true });
+    const v2 = (method: string) => Buffer.from(`\x08\x01\x12${String.fromCharCode(method.length)}${method}\x1a\x04/1/a`);
+    void proposeAsEtcd(v2("PUT"));
+    await proposeAsEtcd(v2("DELETE"));
+    await harness.cluster.advance(2000);
+    expect(stopped.size).toBe(0);
+    await proposeAsEtcd(v2("PUT"));
+    await harness.cluster.until(() => stopped.has(first));
+    expect(stopped.get(first)).toContain("the key /a of etcd's v2 API");
+  });
+});
+
+describe("a member that has diverged", () => {
+  /** The next entry writes one more key at this member. */
+  const diverge = (harness: ClusterHarness, id: MemberId): void => {
+    const { mvcc } = harness.member(id).state;
+    const begin = mvcc.begin.bind(mvcc);
+    vi.spyOn(mvcc, "begin").mockImplementationOnce((entry) => {
+      const txn = begin(entry);
+      txn.put({ key: Buffer.from("stray"), value: Buffer.from("x"), lease: undefined });
+      return txn;
+    });
+  };
+
+  it.each([true, false])("stops itself and raises no alarm (with an etcd member: %s)", async (keepsEtcd) => {
+    const maintenance = { autoCompaction: { mode: "off" }, corruptCheckMs: 500, compactHashCheckMs: 500, downgradeCheckMs: 0 } as const;
+    const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd, options: { maintenance } });
+    const leader = await harness.led();
+    if (leader !== first) await harness.must(leader, "Maintenance/MoveLeader", { targetID: first });
+    await harness.must(first, "KV/Put", { key: "before" });
+    diverge(harness, first);
+    for (const key of ["a", "b"]) await harness.must(second, "KV/Put", { key });
+    await harness.cluster.until(() => stopped.size > 0);
+    await harness.cluster.advance(10_000);
+    expect([...stopped]).toEqual([[first, expect.stringContaining("its data differs from that of")]]);
+    expect(await harness.must(second, "Maintenance/Alarm", { action: 0 })).toMatchObject({ alarms: [] });
+  });
+
+  it("does not give etcd its hash", async () => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true });
+    diverge(harness, first);
+    await harness.must(second, "KV/Put", { key: "a" });
+    await harness.level();
+    expect(await harness.cluster.finished(harness.member(second).core.migration.vouchesFor(2))).toBe(true);
+    let isVouched = false;
+    harness.member(first).core.migration.vouchesFor(2).then((answer) => (isVouched = answer));
+    await harness.cluster.until(() => stopped.has(first));
+    expect(isVouched).toBe(false);
+  });
+});
+
+describe("finishing a migration", () => {
+  it("is refused while a member is etcd or unknown", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.4.23");
+    await harness.cluster.finished(harness.cluster.stop(third));
+    await harness.must(first, "KV/Put", { key: "k" });
+    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("members do not respond: quorate3"));
+    harness.member(first).state.compatibility.notePeer(third, { kind: "etcd", version: "3.4.23" });
+    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("etcd members remain: quorate3"));
+    expect(await harness.must(first, "Migration/Status", { compareHashes: true })).toMatchObject({
+      phase: Phase.MIGRATING,
+      canFinish: false,
+      hashRevision: 2n,
+      nextStep: expect.stringContaining("Stop the etcd member quorate3"),
+      members: [{ kind: Kind.QUORATE, hash: 1 }, { kind: Kind.QUORATE, hash: 1 }, { kind: Kind.ETCD, version: "3.4.23", hash: 0 }],
+    });
+  });
+
+  it("has no effect after a concurrent member add, and its entry does not harm etcd", async () => {
+    const { harness, committed } = await migratingCluster(mustStart, "3.4.23");
+    await harness.cluster.advance(5000);
+    const leader = await harness.led();
+    const finish = harness.begin(leader, "Migration/Finish", {});
+    await harness.must(leader, "Cluster/MemberAdd", { peerURLs: ["http://a:1"], isLearner: true });
+    await harness.cluster.until(() => finish.isOver);
+    expect(finish.status?.code).toBe(9);
+    const entry = encodeMigrationFinish(harness.founders, { proposer: 9, serial: 9 });
+    expect(InternalRaftRequest.decode(entry).alarm).toMatchObject({ action: 0 });
+    expect(committed.map(entryToEtcd)).toHaveLength(committed.length);
+    expect(harness.member(leader).state.compatibility.isMigrating).toBe(true);
+  });
+
+  it("is refused at apply if the entry does not name every member", async () => {
+    const { harness, proposeAsEtcd } = await migratingCluster(mustStart, "3.4.23", { keepsEtcd: true });
+    await proposeAsEtcd(encodeMigrationFinish([first, second], { proposer: 9, serial: 9 }));
+    expect(harness.member(first).state.compatibility.isMigrating).toBe(true);
+    await proposeAsEtcd(encodeMigrationFinish(harness.founders, { proposer: 9, serial: 10 }));
+    expect(harness.member(first).state.compatibility.isMigrating).toBe(false);
+  });
+
+  it("needs root, is idempotent and durable, and brings back Quorate's version and entries", async () => {
+    const { harness, committed } = await migratingCluster(mustStart, "3.4.23");
+    const ask = at(harness, second);
+    await guard(ask, [ann]);
+    const [root, user] = [await logIn(ask, "root"), await logIn(ask, "ann")];
+    for (const method of ["Migration/Status", "Migration/Finish"]) {
+      expect(await harness.ask(second, method, {}, user)).toMatchObject(failure("permission denied"));
+    }
+    expect(await ask("Migration/Status", {}, root)).toMatchObject({ canFinish: true });
+    expect(await ask("Migration/Finish", {}, root)).toMatchObject({ alreadyFinished: false });
+    expect(await harness.must(third, "Migration/Finish", {}, root)).toMatchObject({ alreadyFinished: true });
+    await ask("Lease/LeaseGrant", { TTL: 2n }, root);
+    await harness.cluster.advance(4000);
+    expect(await ask("Migration/Status", {}, root)).toMatchObject({ phase: Phase.FINISHED, clusterVersion: "3.7.0" });
+    expect(committed.map(({ data }) => viewEntry(data).field)).toContain(EntryField.leaseWork);
+    harness.cluster.crash(first, "process");
+    await harness.start(first);
+    expect(harness.member(first).state.compatibility.isMigrating).toBe(false);
+  });
+
+  it("is refused in a cluster that never migrated", async () => {
+    const harness = await mustStart({ members: 1 });
+    expect(await harness.must(first, "Migration/Status", {})).toMatchObject({ phase: Phase.NONE });
+    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("no migration is in progress"));
+  });
+});

@@ -1,6 +1,11 @@
 import type { LeaseId, MemberId } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, whyUnsafeProposal } from "@quorate/datadir";
-import { InternalRaftRequest, MigrationMember_Kind as Kind, MigrationStatusResponse_Phase as Phase, RaftpbEntry } from "@quorate/proto";
+import {
+  InternalRaftRequest,
+  MigrationMember_Kind as Kind,
+  MigrationStatusResponse_Phase as Phase,
+  RaftpbEntry,
+} from "@quorate/proto";
 import { describe, expect, it, vi } from "vitest";
 import { anybody } from "../../src/core/contract/core-link.js";
 import { EntryField, viewEntry } from "../../src/core/wire/entry-codec.js";
@@ -50,7 +55,12 @@ describe("a migrating cluster", () => {
     for (const method of ["UserList", "RoleList", "UserGet", "RoleGet"]) {
       await ask(`Auth/${method}`, { name: "ann", role: "ann" }, root);
     }
-    for (const [ID, TTL] of [[1n, 2n], [2n, 2n], [3n, 600n], [4n, 600n]]) {
+    for (const [ID, TTL] of [
+      [1n, 2n],
+      [2n, 2n],
+      [3n, 600n],
+      [4n, 600n],
+    ]) {
       await ask("Lease/LeaseGrant", { ID, TTL }, root);
       await ask("KV/Put", { key: `leased${ID}`, lease: ID }, root);
     }
@@ -83,7 +93,9 @@ describe("a migrating cluster", () => {
     expect(withField(EntryField.compaction)).not.toEqual([]);
     expect(withField(EntryField.leaseCheckpoint)).toEqual([]);
     expect(withField(EntryField.leaseRevoke)).toHaveLength(3);
-    const passwords = withField(EntryField.userAdd).map((data) => InternalRaftRequest.decode(data).authUserAdd?.password);
+    const passwords = withField(EntryField.userAdd).map(
+      (data) => InternalRaftRequest.decode(data).authUserAdd?.password,
+    );
     expect(passwords).toEqual(minor === 4 ? ["annann", "rootroot"] : ["", ""]);
   });
 
@@ -113,8 +125,12 @@ describe("a migrating cluster", () => {
     await refuses("ignore_value", "KV/Txn", { success: [deleteAll, put("k", { ignoreValue: true })] });
     await refuses("alarm of type 7", "Maintenance/Alarm", alarm(1, 7));
     await refuses("too many learner", "Cluster/MemberAdd", { peerURLs: ["http://b:1"], isLearner: true });
-    await refuses("learner's peer URLs", "Cluster/MemberUpdate", { ID: (member as PlainMessage).ID, peerURLs: ["http://b:1"] });
-    for (const peerURLs of [[], ["no URL"]]) await refuses("URLs are invalid", "Cluster/MemberUpdate", { ID: third, peerURLs });
+    await refuses("learner's peer URLs", "Cluster/MemberUpdate", {
+      ID: (member as PlainMessage).ID,
+      peerURLs: ["http://b:1"],
+    });
+    for (const peerURLs of [[], ["no URL"]])
+      await refuses("URLs are invalid", "Cluster/MemberUpdate", { ID: third, peerURLs });
     await ask("Maintenance/Alarm", alarm(1, 1), root);
     await refuses("database space exceeded", "KV/Txn", { success: [nested(put("a"))] });
     await refuses("permission denied", "KV/DeleteRange", { key: "k" }, user);
@@ -144,7 +160,8 @@ describe("a migrating cluster", () => {
     const [nonce, number] = (token as string).split(".");
     const index = committed.at(-1)?.index ?? 0;
     expect(Number(number)).toBe(index - offset);
-    for (const one of [index, index - 1]) await harness.must(second, "KV/Put", { key: "k" }, withToken(`${nonce}.${one}`));
+    for (const one of [index, index - 1])
+      await harness.must(second, "KV/Put", { key: "k" }, withToken(`${nonce}.${one}`));
   });
 });
 
@@ -168,7 +185,9 @@ describe("an entry proposed through etcd", () => {
   it("stops no member if the release has the present behaviour, or all releases refuse it", async () => {
     const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.4.45");
     await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
-    const update = { txn: { compare: [{ key: "mine/1" }], success: [put("mine/1")], failure: [op("requestRange", { key: "mine/1" })] } };
+    const update = {
+      txn: { compare: [{ key: "mine/1" }], success: [put("mine/1")], failure: [op("requestRange", { key: "mine/1" })] },
+    };
     await proposeAsEtcd(entryOf(update, { username: "ann", authRevision: authRevision - 1 }));
     await proposeAsEtcd(entryOf({ txn: { success: [put("other")] } }, { username: "ann", authRevision }));
     await proposeAsEtcd(entryOf(update, { username: "ann", authRevision }));
@@ -191,7 +210,8 @@ describe("an entry proposed through etcd", () => {
 
   it("stops the member if it leaves v2 data behind", async () => {
     const { harness, stopped, proposeAsEtcd } = await migratingCluster(mustStart, "3.4.23", { keepsEtcd: true });
-    const v2 = (method: string) => Buffer.from(`\x08\x01\x12${String.fromCharCode(method.length)}${method}\x1a\x04/1/a`);
+    const v2 = (method: string) =>
+      Buffer.from(`\x08\x01\x12${String.fromCharCode(method.length)}${method}\x1a\x04/1/a`);
     void proposeAsEtcd(v2("PUT"));
     await proposeAsEtcd(v2("DELETE"));
     await harness.cluster.advance(2000);
@@ -215,7 +235,12 @@ describe("a member that has diverged", () => {
   };
 
   it.each([true, false])("stops itself and raises no alarm (with an etcd member: %s)", async (keepsEtcd) => {
-    const maintenance = { autoCompaction: { mode: "off" }, corruptCheckMs: 500, compactHashCheckMs: 500, downgradeCheckMs: 0 } as const;
+    const maintenance = {
+      autoCompaction: { mode: "off" },
+      corruptCheckMs: 500,
+      compactHashCheckMs: 500,
+      downgradeCheckMs: 0,
+    } as const;
     const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd, options: { maintenance } });
     const leader = await harness.led();
     if (leader !== first) await harness.must(leader, "Maintenance/MoveLeader", { targetID: first });
@@ -235,7 +260,10 @@ describe("a member that has diverged", () => {
     await harness.level();
     expect(await harness.cluster.finished(harness.member(second).core.migration.vouchesFor(2))).toBe(true);
     let isVouched = false;
-    harness.member(first).core.migration.vouchesFor(2).then((answer) => (isVouched = answer));
+    harness
+      .member(first)
+      .core.migration.vouchesFor(2)
+      .then((answer) => (isVouched = answer));
     await harness.cluster.until(() => stopped.has(first));
     expect(isVouched).toBe(false);
   });
@@ -254,7 +282,11 @@ describe("finishing a migration", () => {
       canFinish: false,
       hashRevision: 2n,
       nextStep: expect.stringContaining("Stop the etcd member quorate3"),
-      members: [{ kind: Kind.QUORATE, hash: 1 }, { kind: Kind.QUORATE, hash: 1 }, { kind: Kind.ETCD, version: "3.4.23", hash: 0 }],
+      members: [
+        { kind: Kind.QUORATE, hash: 1 },
+        { kind: Kind.QUORATE, hash: 1 },
+        { kind: Kind.ETCD, version: "3.4.23", hash: 0 },
+      ],
     });
   });
 

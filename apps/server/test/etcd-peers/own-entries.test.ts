@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
-import { InternalRaftRequest, RaftpbConfChange, RaftpbEntryType } from "@quorate/proto";
+import { InternalRaftRequest, RaftpbConfChange, RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { decodeConfChange, type Entry, encodeConfChange } from "@quorate/raft";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -14,7 +14,13 @@ const untranslatable = expect.objectContaining({ fault: expect.objectContaining(
 
 const id = fc.bigInt({ min: 1n, max: 2n ** 64n - 1n }) as fc.Arbitrary<MemberId>;
 const recordOf = (isLearner: fc.Arbitrary<boolean>) =>
-  fc.record({ id, name: fc.string(), peerURLs: fc.array(fc.webUrl(), { minLength: 1 }), clientURLs: fc.constant([]), isLearner });
+  fc.record({
+    id,
+    name: fc.string(),
+    peerURLs: fc.array(fc.webUrl(), { minLength: 1 }),
+    clientURLs: fc.constant([]),
+    isLearner,
+  });
 const changes: fc.Arbitrary<MemberChange> = fc.oneof(
   fc.record({ kind: fc.constant("add" as const), record: recordOf(fc.boolean()), learnersMax: fc.nat(5) }),
   fc.record({ kind: fc.constant("update" as const), record: recordOf(fc.constant(false)) }),
@@ -48,7 +54,9 @@ describe("Quorate's entries on their way to etcd", () => {
     ]) {
       expect(() => entryToEtcd(entry)).toThrow(untranslatable);
     }
-    expect(() => entryFromEtcd({ Type: RaftpbEntryType.EntryConfChangeV2 })).toThrow(untranslatable);
+    expect(() => entryFromEtcd(RaftpbEntry.create({ Type: RaftpbEntryType.EntryConfChangeV2 }))).toThrow(
+      untranslatable,
+    );
   });
 
   it("are known to be fatal to 3.4 where 3.5 added them", () => {

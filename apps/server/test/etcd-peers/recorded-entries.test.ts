@@ -17,7 +17,14 @@ import { ClusterHarness } from "../support/cluster-harness.js";
 
 type Recording = Readonly<{
   ids: Record<"leader" | "follower" | "recorder", string>;
-  entries: readonly { index: number; term: number; as: string; hex?: string; by?: string; decoded?: Record<string, string> }[];
+  entries: readonly {
+    index: number;
+    term: number;
+    as: string;
+    hex?: string;
+    by?: string;
+    decoded?: Record<string, string>;
+  }[];
   login: { entry_index: number; token: string };
   snapshot: { hashkv: { hash: number; compact_revision: number; revision: number }; v2_values: Record<string, string> };
 }>;
@@ -51,7 +58,8 @@ async function joiner(release: string) {
     const index = (state.mvcc.applied.index + 1) as Entry["index"];
     expect(watch.examine(entry)).toBeUndefined();
     const context = { index, term, nowMs: 0, isAwaited: false, isReplay: false, identity: undefined };
-    if (kind !== "normal") return applyConfChange(state, raft, readConfChange(decodeConfChange(kind, data)).change, context).kind;
+    if (kind !== "normal")
+      return applyConfChange(state, raft, readConfChange(decodeConfChange(kind, data)).change, context).kind;
     const view = viewEntry(data);
     const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
     const outcome = data.length === 0 ? undefined : applyRequest(state, data, view, { ...context, identity });

@@ -51,7 +51,8 @@ export async function migratingCluster(
   committed.length = 0;
   await harness.start(...swapped);
   if (keepsEtcd) {
-    for (const id of swapped) harness.member(id).state.compatibility.notePeer(third, { kind: "etcd", version: release });
+    for (const id of swapped)
+      harness.member(id).state.compatibility.notePeer(third, { kind: "etcd", version: release });
   }
   const proposeAsEtcd = async (entry: Uint8Array): Promise<void> => {
     cluster.enter(third, ({ member }) => {

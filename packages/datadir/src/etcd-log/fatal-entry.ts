@@ -69,6 +69,7 @@ function whyIrregular(data: Uint8Array): string | undefined {
   if (header === undefined || fields.length !== 2) return "it does not hold exactly one request";
   const size = fields.reduce((sum, { field, value }) => sum + varintLength(field * 8) + varintLength(value) + value, 0);
   const decoded = RequestHeader.decode(header);
-  const isRegular = size === data.length && decoded.ID !== 0n && Buffer.compare(RequestHeader.encode(decoded), header) === 0;
+  const isRegular =
+    size === data.length && decoded.ID !== 0n && Buffer.compare(RequestHeader.encode(decoded), header) === 0;
   return isRegular ? undefined : "its encoding is not etcd's";
 }

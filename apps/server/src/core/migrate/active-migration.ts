@@ -20,6 +20,8 @@ import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
 const lookMs = 1000;
+/** Each hash request of etcd's makes all members hash. Further ones are declined, which etcd skips. */
+const vouchingMax = 2;
 
 /** What a member does only while it is migrating. Other members do not load this folder. */
 export class ActiveMigration implements MigrationWork {
@@ -29,6 +31,7 @@ export class ActiveMigration implements MigrationWork {
   readonly #entries: EntryWatch;
   readonly #divergence: DivergenceCheck;
   #timer: Timer | undefined;
+  #vouching = 0;
   #isCaughtUp = false;
   #isStopped = false;
 
@@ -63,7 +66,9 @@ export class ActiveMigration implements MigrationWork {
   }
 
   async vouchesFor(revision: Revision | undefined): Promise<boolean> {
-    const { members } = await this.#divergence.check(revision || undefined);
+    if (this.#vouching >= vouchingMax) return false;
+    this.#vouching++;
+    const { members } = await this.#divergence.check(revision || undefined).finally(() => this.#vouching--);
     const reference = [...members].filter(([id]) => this.#isEtcd(id));
     return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
   }

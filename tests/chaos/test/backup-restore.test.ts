@@ -1,0 +1,155 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createClient } from "@quorate/client";
+import { findFreePort, MemberProcess } from "@quorate/tests-compat";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { lastingLease, rootPassword, type Sample, writeSampleArchive } from "../src/backup/sample-archive.js";
+import {
+  hashOfDirectory,
+  type Listing,
+  programPath,
+  quorateutl,
+  type Restored,
+  run,
+  until,
+} from "../src/backup/tools.js";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-restore-"));
+const url = `file://${directory}/archive`;
+let samples: Sample[] = [];
+const sample = (what: string) => samples.find((one) => one.what === what) as Sample;
+
+beforeAll(async () => {
+  samples = await writeSampleArchive(url);
+}, 120_000);
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+/** Restores the members of a new cluster, each to its own point, and starts them. */
+async function restoreCluster(points: readonly (readonly string[])[], flags: readonly string[] = []) {
+  const ports = await Promise.all(points.map(() => findFreePort()));
+  const cluster = `--initial-cluster=${ports.map((port, n) => `m${n}=http://127.0.0.1:${port}`).join()}`;
+  const members: MemberProcess[] = [];
+  for (const [n, point] of points.entries()) {
+    const member = await MemberProcess.prepare({ name: `m${n}`, peerPort: ports[n], flags: [cluster, ...flags] });
+    const own = [
+      `--name=m${n}`,
+      `--data-dir=${member.directory}/data`,
+      `--initial-advertise-peer-urls=${member.peerUrl}`,
+    ];
+    await quorateutl(["backup", "restore", url, cluster, ...own, ...point]);
+    members.push(member);
+  }
+  for (const member of members) member.start();
+  return { members, [Symbol.asyncDispose]: async () => void (await Promise.all(members.map((one) => one.dispose()))) };
+}
+
+describe("an archive of a real member", { timeout: 180_000 }, () => {
+  it("is readable by its owner only", () => {
+    const paths = readdirSync(`${directory}/archive`, { recursive: true, encoding: "utf8" });
+    expect(new Set(paths.map((path) => statSync(join(directory, "archive", path)).mode & 0o077))).toEqual(new Set([0]));
+  });
+
+  it("restores a cluster with its keys, leases, users and roles", async () => {
+    const { point } = await quorateutl<Restored>(["backup", "restore", url, `--data-dir=${directory}/first`]);
+    await using cluster = await restoreCluster([[], point.split(" "), point.split(" ")]);
+    for (const member of cluster.members) {
+      await member.waitForPort(member.clientPort, 60_000);
+      await using client = createClient({
+        endpoints: [member.clientUrl],
+        credentials: { user: "root", password: rootPassword },
+      });
+      expect((await client.maintenance.hashKv()).hash).toBe(sample("the last put").hash);
+      expect(await client.auth.user("alice")).toEqual(["reader"]);
+      expect(await client.auth.role("reader")).toHaveLength(1);
+      expect(await client.leases.list()).toEqual([lastingLease]);
+    }
+  });
+
+  it("does not let members of different points form a cluster", async () => {
+    const last = `--to-revision=${sample("the last put").hashRevision}`;
+    // Only users differ between these points.
+    await using cluster = await restoreCluster([[last], []]);
+    await until("the refusal", async () =>
+      cluster.members.some(({ log }) => log.includes("members have different data")),
+    );
+    expect(await Promise.race(cluster.members.map(({ exit }) => exit))).toMatchObject({ code: 1 });
+  });
+
+  it.for(["SIGINT", "SIGKILL"] as const)(
+    "leaves no member after %s, and restores at the next attempt",
+    async (signal) => {
+      const dataDir = join(directory, signal);
+      const words = ["backup", "restore", url, `--data-dir=${dataDir}`, "--to-revision=3"];
+      const child = spawn(programPath("quorateutl"), words, { stdio: ["ignore", "ignore", "pipe"] });
+      child.stderr.on("data", (chunk) => String(chunk).includes("reading a base") && child.kill(signal));
+      const [code] = await once(child, "exit");
+      // On a busy machine the signal may come after the end.
+      const left = readdirSync(dataDir);
+      if (code === 0 || left.join() === "member") rmSync(join(dataDir, "member"), { recursive: true });
+      else
+        expect(signal === "SIGINT" ? left : left.filter((name) => name !== "member")).toEqual(
+          signal === "SIGINT" ? [] : ["restore.part"],
+        );
+      await quorateutl(words);
+      expect(readdirSync(dataDir)).toEqual(["member"]);
+      expect(sample("an overwrite")).toMatchObject(await hashOfDirectory(dataDir));
+    },
+  );
+
+  it("writes a snapshot that etcd restores and serves", async ({ skip }) => {
+    const etcd = (process.env.PATH ?? "").split(":").find((one) => existsSync(join(one, "etcd")));
+    if (etcd === undefined) return skip("etcd is not installed");
+    const known = sample("lease expiry 2 of 3");
+    const file = join(directory, "snapshot.db");
+    await quorateutl(["backup", "restore", url, `--output=${file}`, `--to-revision=${known.hashRevision}`]);
+    await using member = await MemberProcess.prepare({ binary: join(etcd, "etcd") });
+    const tool = join(etcd, existsSync(join(etcd, "etcdutl")) ? "etcdutl" : "etcdctl");
+    const peers = [`--initial-cluster=default=${member.peerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
+    expect(
+      await run(tool, ["snapshot", "restore", file, `--data-dir=${member.directory}/data`, ...peers]),
+    ).toMatchObject({ code: 0 });
+    member.start();
+    await using client = createClient({ endpoints: [member.clientUrl] });
+    const { header, hash } = await until("etcd", () => client.maintenance.hashKv());
+    expect([Number(header.revision), hash]).toEqual([known.hashRevision, known.hash]);
+    expect(await client.auth.users()).toEqual(["alice"]);
+  });
+
+  it("takes the backup of a cluster that was restored from it as a new timeline", async () => {
+    const [original] = (await quorateutl<Listing>(["backup", "list", url])).timelines;
+    await using cluster = await restoreCluster([["--to-revision=3"]], [`--backup-url=${url}`]);
+    const [member] = cluster.members as [MemberProcess];
+    await until(
+      "a second timeline",
+      async () => (await quorateutl<Listing>(["backup", "list", url])).timelines[1]?.ranges[0],
+    );
+    await using client = createClient({ endpoints: [member.clientUrl] });
+    await client.text.put("another", "history");
+    const { hash } = await client.maintenance.hashKv();
+    await member.stop("SIGTERM", 60_000);
+
+    const ambiguous = await run(programPath("quorateutl"), [
+      "backup",
+      "restore",
+      url,
+      `--data-dir=${directory}/none`,
+      "--to-revision=4",
+    ]);
+    expect(ambiguous.stderr).toContain("revision 4 is in 2 timelines");
+    await quorateutl(["backup", "restore", url, `--data-dir=${directory}/new`]);
+    expect(await hashOfDirectory(`${directory}/new`)).toMatchObject({ hash, hashRevision: 4 });
+    await quorateutl([
+      "backup",
+      "restore",
+      url,
+      `--data-dir=${directory}/old`,
+      "--to-revision=4",
+      `--timeline=${original?.id}`,
+    ]);
+    expect(sample("a key with a lease")).toMatchObject(await hashOfDirectory(`${directory}/old`));
+    await quorateutl(["backup", "verify", url]);
+  });
+});

@@ -77,6 +77,7 @@ async function runChaos(directory: string): Promise<void> {
   const starting = target.start();
   await using cluster = await ChaosCluster.start({ size: 3, flags });
   await starting;
+  say("the cluster and the target are up");
   await until("the first base", async () => (await list())[0]?.ranges[0]);
   await using client = createClient({ endpoints: cluster.members.map(({ process }) => process.clientUrl) });
   await using load = startLoad(client);
@@ -153,7 +154,10 @@ async function runChaos(directory: string): Promise<void> {
     ({ hashRevision, compactRevision }) =>
       hashRevision <= latest.revision && (compactRevision < 0 || hashRevision > compactedBy),
   );
-  const picks = [known[0], ...Array.from({ length: 5 }, () => known[below(known.length)])] as KnownHash[];
+  const picks = [
+    known.findLast(({ compactRevision }) => compactRevision < 0) ?? known[0],
+    ...Array.from({ length: 5 }, () => known[below(known.length)]),
+  ] as KnownHash[];
   for (const [n, expected] of picks.entries()) {
     const dataDir = join(directory, `restored-${n}`);
     await quorateutl([

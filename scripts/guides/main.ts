@@ -2,7 +2,7 @@
 // Every `sh` block runs, in order, in one `bash -e` session. `<!-- test: COMMANDS -->` is hidden shell (prelude.sh has
 // helpers for it), and `<!-- not run: REASON -->` skips the next block. Ends with "N passed, N failed, N skipped".
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { extract } from "./extract.ts";
 import { findObstacle, type Outcome, repository, runScript } from "./run.ts";
 
@@ -36,7 +36,7 @@ async function runGuide(name: string): Promise<void> {
   }
 }
 
-const queue = process.argv.length > 2 ? process.argv.slice(2) : [...guides];
+const queue = process.argv.length > 2 ? process.argv.slice(2).map((page) => basename(page, ".md")) : [...guides];
 const unknown = queue.find((name) => !guides.includes(name));
 if (unknown !== undefined) {
   console.error(`unknown guide "${unknown}"; the guides are: ${guides.join(", ")}`);

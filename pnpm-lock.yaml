@@ -568,6 +568,9 @@ importers:
       '@quorate/auth':
         specifier: workspace:*
         version: link:../../packages/auth
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../../packages/backup
       '@quorate/bbolt':
         specifier: workspace:*
         version: link:../../packages/bbolt

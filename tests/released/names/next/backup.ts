@@ -41,3 +41,4 @@ export {
   parseStoreUrl,
   type StoreLocation,
 } from "@quorate/backup";
+export type { WriterCheckpoint } from "@quorate/backup";

@@ -9,3 +9,8 @@ export {
   MigrationStatusResponse,
   MigrationStatusResponse_Phase,
 } from "@quorate/proto";
+export {
+  BackupCondition,
+  BackupRequest,
+  BackupResponse,
+} from "@quorate/proto";

@@ -1,0 +1,5 @@
+export {
+  type ScannedBatch,
+  scanEntries,
+  type ScanPlace,
+} from "@quorate/wal";

@@ -66,7 +66,8 @@ export async function startSeaweedFs() {
         await client
           .headBucket({ Bucket: bucket }, options)
           .catch(() => client.createBucket({ Bucket: bucket }, options));
-        await client.putObject({ Bucket: bucket, Key: "ready", Body: "ready".repeat(1000) }, options);
+        // The first write can succeed in the 15 s for which the server delays the others after its start.
+        for (const Key of ["ready-1", "ready-2"]) await client.putObject({ Bucket: bucket, Key, Body: Key }, options);
         return;
       } catch {
         // It is still starting.

@@ -225,11 +225,11 @@ export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
       wasRemoved: (by) => options.onRemoved?.(by),
       hasOwnLink: (member) => this.#own.status(member)?.isConnected === true,
       programFound: (member, program) => {
+        this.#connectOwn();
         state.compatibility.notePeer(
           member,
           program.kind === "etcd" ? { ...program, kind: "etcd" } : { kind: "quorate" },
         );
-        this.#connectOwn();
       },
       message: (from, message, way) => this.direct.receive(from, message, way),
       snapshot: (from, bytes) => {

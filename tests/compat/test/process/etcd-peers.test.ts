@@ -7,8 +7,10 @@ import { type Client, createClient } from "@quorate/client";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePort, isInstalled, MemberProcess, makeCertificates, memberBinary } from "../../src/index.js";
+import { randomRequests } from "./random-requests.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
+const seed = Number(process.env.SEED ?? 1);
 const testMs = 180_000;
 const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 60_000, interval: 100 });
@@ -27,12 +29,19 @@ async function plan(name: string, scheme = "http"): Promise<Plan> {
   return { name, peerPort, peerUrl: `${scheme}://127.0.0.1:${peerPort}` };
 }
 
-async function start(own: Plan, all: readonly Plan[], flags: readonly string[], binary?: string): Promise<Running> {
+async function start(
+  own: Plan,
+  all: readonly Plan[],
+  flags: readonly string[],
+  binary?: string,
+  environment?: Record<string, string>,
+): Promise<Running> {
   const { name, peerPort, peerUrl } = own;
   const process = await MemberProcess.prepare({
     name,
     peerPort,
     binary,
+    environment,
     flags: [
       `--listen-peer-urls=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
@@ -73,6 +82,14 @@ async function mixedPair(shared: readonly string[] = [], own: readonly string[] 
 const page = async ({ process }: Running, path: string): Promise<string> =>
   (await fetch(process.clientUrl + path)).text();
 const idOf = async ({ client }: Running): Promise<bigint> => (await client.maintenance.status()).header.memberId;
+
+function postHeaders(from: bigint, cluster: bigint): Record<string, string> {
+  return {
+    "x-server-from": from.toString(16),
+    "x-server-version": "3.4.23",
+    "x-etcd-cluster-id": cluster.toString(16),
+  };
+}
 
 async function handOver(from: Running, to: Running): Promise<void> {
   const id = await idOf(to);
@@ -192,11 +209,7 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
     const { etcd, quorate } = await mixedPair();
     const [from, to] = [await idOf(etcd), await idOf(quorate)];
     const { clusterId } = (await etcd.client.maintenance.status()).header;
-    const headers = {
-      "x-server-from": from.toString(16),
-      "x-server-version": "3.4.23",
-      "x-etcd-cluster-id": clusterId.toString(16),
-    };
+    const headers = postHeaders(from, clusterId);
     const post = async (path: string, body: Uint8Array) =>
       (await fetch(quorate.peerUrl + path, { method: "POST", headers, body: Buffer.from(body) })).status;
     const entry = (hex: string, more = {}) => [RaftpbEntry.create({ Data: Buffer.from(hex, "hex"), ...more })];
@@ -233,6 +246,29 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
       await expectReplication(etcd, quorate);
     }
     expect([etcd.process.unexpectedExit, quorate.process.unexpectedExit]).toEqual([undefined, undefined]);
+  });
+
+  it(`applies or refuses every random proposal (SEED=${seed})`, async () => {
+    const only = await plan("only");
+    const member = await start(only, [only], [], etcdProgram, { ETCD_MIGRATE_FROM_ETCD: "true" });
+    await eventually(() => member.client.text.put("before", "1"));
+    await eventually(async () => expect(await page(member, "/version")).not.toContain("not_decided"));
+    const { members } = await member.client.cluster.add([(await plan("absent")).peerUrl], { isLearner: true });
+    const from = members.find(({ isLearner }) => isLearner)?.id ?? 0n;
+    await member.process.stop();
+    member.process.replaceBinary(memberBinary());
+    member.process.start();
+    await eventually(() => member.client.text.put("after", "1"));
+    const { clusterId, memberId: to } = (await member.client.maintenance.status()).header;
+    const headers = postHeaders(from, clusterId);
+    const statuses = new Set<number>();
+    for (const Data of randomRequests(seed, Number(process.env.RUNS ?? 800))) {
+      const body = RaftpbMessage.encode({ type: Type.MsgProp, from, to, entries: [RaftpbEntry.create({ Data })] });
+      statuses.add((await fetch(`${only.peerUrl}/raft`, { method: "POST", headers, body: Buffer.from(body) })).status);
+    }
+    expect([...statuses].sort()).toEqual([204, 400]);
+    await eventually(async () => expect(await page(member, "/readyz/linearizable_read")).toBe("ok\n"));
+    expect(member.process.unexpectedExit).toBeUndefined();
   });
 
   it("names the setting when etcd dials an ordinary member, and does not make etcd exit", async () => {

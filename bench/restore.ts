@@ -84,7 +84,8 @@ async function measureSize(megabytes: number) {
     const restoreFromLog = await restore();
     member?.spawn(server.initialCluster, environment);
     await member?.answered();
-    const backup = await backUp();
+    const memoryBeforeMb = Math.round(server.memory());
+    const backup = { ...(await backUp()), memoryBeforeMb };
     await server.stop("SIGTERM");
     return { megabytes, backup, restoreFromBase: await restore(), restoreFromLog };
   } finally {

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { pathToFileURL } from "node:url";
+import { checkRestore } from "./check-restore.ts";
 import { checkEmbedding } from "./embedding/check.ts";
 import { startMember } from "./member.mjs";
 
@@ -82,6 +83,7 @@ async function check(way) {
     if (!page.includes("<title>Quorate</title>")) throw new Error(`the web console is ${page}`);
     await ask("quoratectl", endpoint, "snapshot", "save", "backup.db");
     await ask("quorateutl", "snapshot", "status", "backup.db");
+    await checkRestore("quorateutl", { cwd: directory, env });
     await ask("quorate-as-etcd");
     expectEqual("get", await ask(join(bin, "etcdctl"), endpoint, "get", "greeting"), "greeting\nhello\n");
     await ask(join(bin, "etcdutl"), "version");

@@ -6,6 +6,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { checkRestore } from "../check-restore.ts";
 import {
   Background,
   executable,
@@ -192,4 +193,9 @@ test("the gRPC proxy serves", { timeout }, async () => {
   await using proxy = new Background([executable, ...words], { cwd: work.path });
   await proxy.printed(ready);
   assert.equal(await run([link(work.path, "etcdctl"), `--endpoints=${host}`, "put", "a", "1"]), "OK\n");
+});
+
+test("restores a backup archive and reaches S3", { timeout }, async () => {
+  using work = temporaryDirectory();
+  await checkRestore(link(work.path, "quorateutl"), { cwd: work.path, env: {} });
 });

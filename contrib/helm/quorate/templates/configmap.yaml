@@ -1,0 +1,28 @@
+{{- $name := include "quorate.name" . }}
+{{- $peers := list }}
+{{- $clients := list }}
+{{- range until (int .Values.replicas) }}
+{{- $host := printf "%s-%d.%s" $name . (include "quorate.domain" $) }}
+{{- $peers = append $peers (printf "%s-%d=%s://%s:2380" $name . (include "quorate.peerScheme" $) $host) }}
+{{- $clients = append $clients (printf "%s://%s:2379" (include "quorate.clientScheme" $) $host) }}
+{{- end }}
+# Only a pod without data uses these, so a change restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-cluster
+  {{- include "quorate.metadata" . | nindent 2 }}
+data:
+  ETCD_INITIAL_CLUSTER: {{ join "," $peers | quote }}
+  CLUSTER_CLIENT_URLS: {{ join "," $clients | quote }}
+  CLUSTER_MAY_BOOTSTRAP: {{ kindIs "bool" .Values.bootstrap | ternary .Values.bootstrap .Release.IsInstall | quote }}
+  CLUSTER_RESTORE_REVISION: {{ int64 .Values.backup.restoreRevision | quote }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-start
+  {{- include "quorate.metadata" . | nindent 2 }}
+data:
+  start.sh: |
+    {{- .Files.Get "files/start.sh" | nindent 4 }}

@@ -1,0 +1,140 @@
+{{- $name := include "quorate.name" . }}
+{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "backup-key" .Values.backup.keySecret }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  {{- include "quorate.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-headless
+  # No pod is ready until a quorum runs. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- include "quorate.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "quorate.selector" . | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      serviceAccountName: {{ $name }}
+      # A service named "etcd" would otherwise add ETCD_ variables.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext: {{ toJson .Values.podSecurityContext }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . }}
+        {{- end }}
+      {{- end }}
+      affinity:
+        podAntiAffinity:
+          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "quorate.selector" . | fromYaml)) }}
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+          {{- end }}
+      containers:
+        - name: quorate
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [sh, /run/quorate/start/start.sh]
+          envFrom:
+            - configMapRef: {name: {{ $name }}-cluster}
+            {{- with .Values.backup.credentialsSecret }}
+            - secretRef: {name: {{ . }}}
+            {{- end }}
+          env:
+            - name: ETCD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - {name: TMPDIR, value: /run/quorate/tmp}
+            {{- range $flag, $value := mergeOverwrite (include "quorate.settings" . | fromYaml) .Values.settings }}
+            - name: ETCD_{{ $flag | upper | replace "-" "_" }}
+              {{- /* JSON keeps a large number from being written with an exponent. */}}
+              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- end }}
+            # For quoratectl, in the start script and in `kubectl exec`.
+            - {name: ETCDCTL_ENDPOINTS, value: $(ETCD_ADVERTISE_CLIENT_URLS)}
+            {{- if .Values.tls.clientSecret }}
+            - {name: ETCDCTL_CACERT, value: /run/quorate/client-tls/ca.crt}
+            - {name: ETCDCTL_CERT, value: /run/quorate/client-tls/tls.crt}
+            - {name: ETCDCTL_KEY, value: /run/quorate/client-tls/tls.key}
+            {{- end }}
+            {{- with .Values.auth.rootSecret }}
+            - {name: ETCDCTL_USER, value: root}
+            - name: ETCDCTL_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ . }}, key: password}}
+            {{- end }}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # Allows 30 minutes to join, restore or replay the log.
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 900
+          # Does not depend on a quorum: a restart would not bring one back.
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 3
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: tmp, mountPath: /run/quorate/tmp}
+            - {name: start, mountPath: /run/quorate/start, readOnly: true}
+            {{- range $volume, $secret := $secrets }}
+            {{- if $secret }}
+            - {name: {{ $volume }}, mountPath: /run/quorate/{{ $volume }}, readOnly: true}
+            {{- end }}
+            {{- end }}
+            {{- if .Values.backup.claim }}
+            - {name: backup, mountPath: /var/lib/quorate-backup}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - {name: start, configMap: {name: {{ $name }}-start}}
+        {{- range $volume, $secret := $secrets }}
+        {{- if $secret }}
+        - {name: {{ $volume }}, secret: {secretName: {{ $secret }}, defaultMode: 288}} # 0440
+        {{- end }}
+        {{- end }}
+        {{- with .Values.backup.claim }}
+        - {name: backup, persistentVolumeClaim: {claimName: {{ . }}}}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        labels:
+          {{- include "quorate.selector" . | nindent 10 }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.persistence.size }}}

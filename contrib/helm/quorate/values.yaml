@@ -1,0 +1,75 @@
+# docs/kubernetes.md in the repository explains these values.
+
+# Number of members: 1, 3 or 5. Read the guide before you lower it.
+replicas: 3
+
+# Whether pods without data may create a cluster when they find none. null: only until the first `helm upgrade`.
+bootstrap: null
+
+# No image is published. Build one with scripts/release/container.sh and push it to your registry.
+image:
+  repository: quorate
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+clusterDomain: cluster.local
+
+# A member derives its memory budget from the memory limit.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 1Gi
+
+persistence:
+  size: 16Gi
+  storageClass: "" # default: the cluster's default class
+
+# Secrets with tls.crt, tls.key and ca.crt, as cert-manager writes them. An empty name means no TLS.
+tls:
+  clientSecret: ""
+  peerSecret: ""
+  requireClientCertificates: true
+
+auth:
+  # Secret with the root user's password under the key "password". Pods need it to join once authentication is enabled.
+  rootSecret: ""
+
+backup:
+  url: "" # s3://bucket/prefix, or file:///var/lib/quorate-backup with `claim`
+  claim: "" # existing ReadWriteMany claim, mounted at /var/lib/quorate-backup
+  credentialsSecret: "" # its keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
+  keySecret: "" # encryption key under the key "key"
+  s3Endpoint: ""
+  s3Region: ""
+  # A new cluster starts from the archive at this revision. 0: it starts empty.
+  restoreRevision: 0
+
+# Further settings, by flag name. For example: {auto-compaction-retention: 1h}
+settings: {}
+
+monitoring:
+  podMonitor: false # needs the Prometheus operator
+  rules: false # the alerts of contrib/prometheus; needs the Prometheus operator
+  labels: {}
+
+# "required": one member per node. "preferred": also schedules on fewer nodes than members.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+
+serviceAccount:
+  annotations: {} # for example, an IAM role for the backup bucket
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault

@@ -1,0 +1,146 @@
+// Stands in for a kubelet: runs each pod's command in its own network and mount namespaces, and reports its probes.
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Background, executable, run } from "../binary/processes.ts";
+import { api } from "./control-plane.ts";
+import { directoryOf, environmentOf, namespace, type Pod, type Probe } from "./pod.ts";
+
+const ordinals = [0, 1, 2, 3, 4];
+const ordinalOf = ({ metadata }: Pod): number => Number(metadata.name.split("-").at(-1));
+const addressOf = (ordinal: number): string => `192.0.2.${ordinal + 1}`;
+const quote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+
+type Running = { pod: Pod; process: Background; hasEnded: boolean; isReady: boolean };
+
+export class PodRunner {
+  /** The output of every container that has run. */
+  readonly logs: { name: string; lines: readonly string[] }[] = [];
+  readonly #work: string;
+  /** By ordinal: the process that holds the network namespace. */
+  readonly #networks: number[] = [];
+  readonly #running = new Map<string, Running>();
+
+  /** @param work gets the volumes, and for each running pod a script `exec-NAME` that runs a command in it. */
+  constructor(work: string) {
+    this.#work = work;
+  }
+
+  async makeNetwork(): Promise<void> {
+    await run([
+      "sh",
+      "-c",
+      "ip link set lo up && ip link add name br0 up type bridge && ip address add 192.0.2.254/24 dev br0",
+    ]);
+    for (const ordinal of ordinals) {
+      const holder = new Background([
+        "unshare",
+        "--net",
+        "sh",
+        "-c",
+        "ip link set lo up && echo open && exec sleep infinity",
+      ]);
+      await holder.printed("open");
+      await run([
+        "sh",
+        "-c",
+        `ip link add name pod${ordinal} up master br0 type veth peer name eth0 netns ${holder.pid}`,
+      ]);
+      const configure = `ip address add ${addressOf(ordinal)}/24 dev eth0 && ip link set eth0 up`;
+      await run(["nsenter", "--net", `--target=${holder.pid}`, "sh", "-c", configure]);
+      this.#networks.push(holder.pid);
+    }
+    mkdirSync(join(this.#work, "image"));
+    writeFileSync(join(this.#work, "image/quorate"), "");
+    for (const name of ["quoratectl", "quorateutl"]) symlinkSync("quorate", join(this.#work, "image", name));
+  }
+
+  /** Follows the API server's pods until the process ends. */
+  async follow(): Promise<never> {
+    for (; ; await sleep(300)) {
+      const { items } = await api<{ items: Pod[] }>(`${namespace}/pods`);
+      const deleted = [...this.#running.values()].filter(
+        ({ pod }) => !items.some(({ metadata }) => metadata.uid === pod.metadata.uid),
+      );
+      await Promise.all(deleted.map((running) => this.#stop(running)));
+      // A pod or its volume may be deleted at any moment; the next round sees that.
+      await Promise.all(
+        items.map((pod) => this.#tend(pod).catch((error) => console.log(`${pod.metadata.name}: ${error}`))),
+      );
+    }
+  }
+
+  async #stop({ pod, process }: Running): Promise<void> {
+    rmSync(join(this.#work, `exec-${pod.metadata.name}`));
+    process.signal("SIGTERM");
+    await process.ended;
+    this.#running.delete(pod.metadata.name);
+  }
+
+  async #tend(pod: Pod): Promise<void> {
+    let running = this.#running.get(pod.metadata.name);
+    if (running === undefined || running.hasEnded) running = await this.#start(pod);
+    const [{ startupProbe, livenessProbe, readinessProbe }] = pod.spec.containers;
+    const isReady =
+      (await passes(pod, startupProbe)) && (await passes(pod, livenessProbe)) && (await passes(pod, readinessProbe));
+    if (isReady === running.isReady) return;
+    const condition = {
+      type: "Ready",
+      status: isReady ? "True" : "False",
+      lastTransitionTime: new Date(Date.now() - 1000),
+    };
+    const status = { phase: "Running", conditions: [condition] };
+    await api(`${namespace}/pods/${pod.metadata.name}/status`, { metadata: { uid: pod.metadata.uid }, status });
+    running.isReady = isReady;
+  }
+
+  async #start(pod: Pod): Promise<Running> {
+    const { metadata, spec } = pod;
+    const [{ command, volumeMounts }] = spec.containers;
+    const hosts = ordinals.map(
+      (n) => `${addressOf(n)} ${metadata.name.replace(/\d+$/, `${n}`)}.${spec.subdomain}.default.svc.cluster.local\n`,
+    );
+    const hostsFile = join(this.#work, `hosts-${metadata.uid}`);
+    writeFileSync(hostsFile, `127.0.0.1 localhost\n${hosts.join("")}`);
+    const bind = (from: string, to: string, options = "rw") =>
+      `mkdir -p ${to}; mount --bind -o ${options} ${quote(from)} ${to}`;
+    const setUp = [
+      `mount --bind ${hostsFile} /etc/hosts; mount -t tmpfs -o mode=755 none /run; mount -t tmpfs -o mode=755 none /var/lib`,
+      `${bind(join(this.#work, "image"), "/run/image")}; mount --bind ${quote(executable)} /run/image/quorate`,
+    ];
+    for (const { name, mountPath, readOnly } of volumeMounts) {
+      setUp.push(bind(await directoryOf(pod, name, this.#work), mountPath, readOnly ? "ro" : "rw"));
+    }
+    const variables = Object.entries({ PATH: "/run/image:/usr/bin:/bin", ...(await environmentOf(pod)) });
+    const { runAsUser, fsGroup } = spec.securityContext;
+    const user = `setpriv --reuid=${runAsUser} --regid=${fsGroup} --clear-groups --no-new-privs`;
+    setUp.push(
+      "mount -o remount,bind,ro /; cd /var/lib/quorate",
+      `exec ${user} env -i ${variables.map((pair) => quote(pair.join("="))).join(" ")} "$@"`,
+    );
+    const enter = `nsenter --net --target=${this.#networks[ordinalOf(pod)]} unshare --mount`;
+    const script = join(this.#work, `exec-${metadata.name}`);
+    writeFileSync(script, `exec ${enter} sh -ec ${quote(setUp.join("\n"))} sh "$@"\n`);
+
+    const process = new Background(["sh", script, ...command]);
+    const isReady = this.#running.get(metadata.name)?.isReady ?? false;
+    const running = { pod, process, hasEnded: false, isReady };
+    // A container is restarted after a delay.
+    void process.ended.then(() => sleep(5000)).then(() => Object.assign(running, { hasEnded: true }));
+    this.logs.push({ name: metadata.name, lines: process.lines });
+    this.#running.set(metadata.name, running);
+    return running;
+  }
+}
+
+async function passes(pod: Pod, { httpGet, timeoutSeconds }: Probe): Promise<boolean> {
+  const port = pod.spec.containers[0].ports.find(({ name }) => name === httpGet.port)?.containerPort;
+  try {
+    const signal = AbortSignal.timeout(timeoutSeconds * 1000);
+    const response = await fetch(`http://${addressOf(ordinalOf(pod))}:${port}${httpGet.path}`, { signal });
+    await response.text();
+    return response.ok;
+  } catch {
+    return false;
+  }
+}

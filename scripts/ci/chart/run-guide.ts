@@ -1,0 +1,37 @@
+// Runs the commands of docs/kubernetes.md. chart.ts starts this as the first process of new network and PID namespaces.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { extract } from "../../guides/extract.ts";
+import { Background, root, temporaryDirectory } from "../binary/processes.ts";
+import { startControlPlane } from "./control-plane.ts";
+import { PodRunner } from "./pod-runner.ts";
+
+const limitMs = 600_000;
+
+/** `kubectl exec` needs a kubelet, so it is replaced. One line, to keep the guide's line numbers. */
+const prelude = [
+  'guide_block() { echo "--- line $1, $SECONDS s"; }',
+  'kubectl() { if [ "$1" = exec ]; then sh "$TMPDIR/exec-$2" "${@:4}"; else command kubectl "$@"; fi; }',
+  "trap 'echo \"failed at line $LINENO\"' ERR; ",
+].join("; ");
+
+async function runGuide(): Promise<boolean> {
+  using work = temporaryDirectory();
+  const pods = new PodRunner(work.path);
+  await pods.makeNetwork();
+  const env = { ...(await startControlPlane(work.path)), CHECKOUT: root, TMPDIR: work.path };
+  const { script } = extract(readFileSync(join(root, "docs/kubernetes.md"), "utf8"));
+  const guide = new Background(["bash", "-ec", prelude + script], { env });
+  const outcome = await Promise.race([guide.ended, pods.follow(), sleep(limitMs, "no end")]);
+  console.log(guide.lines.slice(-150).join("\n"), `\nthe guide ended with: ${outcome}`);
+  for (const { name, lines } of outcome === 0 ? [] : pods.logs.slice(-8)) {
+    console.log(`--- ${name}\n${lines.slice(-8).join("\n")}`);
+  }
+  // All other processes of this PID namespace, so that none writes to the directory while it is removed.
+  process.kill(-1, "SIGKILL");
+  return outcome === 0;
+}
+
+if (process.pid !== 1) throw new Error("run scripts/ci/chart.ts, which makes the namespaces");
+process.exit((await runGuide()) ? 0 : 1);

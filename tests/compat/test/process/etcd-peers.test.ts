@@ -313,7 +313,8 @@ async function loadedSources(flags: readonly string[]): Promise<readonly string[
 }
 
 it("loads etcd's peer protocol only with the setting", { timeout: testMs }, async () => {
-  const isEtcdSide = (source: string): boolean => /\/etcd-peers\/|\/rafthttp\/(?!load-rafthttp)/.test(source);
+  const isEtcdSide = (source: string): boolean =>
+    /\/etcd-peers\/|\/core\/migrate\/|\/rafthttp\/(?!load-rafthttp)/.test(source);
   const [ordinary, withSetting] = await Promise.all([loadedSources([]), loadedSources(["--migrate-from-etcd"])]);
   expect(ordinary.some((source) => source.includes("/compose."))).toBe(true);
   expect(ordinary.filter(isEtcdSide)).toEqual([]);

@@ -1,1 +1,2 @@
 export { AuthSpans } from "@quorate/auth";
+export { isGrantable } from "@quorate/auth";

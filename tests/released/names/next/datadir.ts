@@ -24,3 +24,10 @@ export {
   readMigration,
   writeMigration,
 } from "@quorate/datadir";
+export {
+  convertInThread,
+  findEtcdFiles,
+  checkFreeSpaceAsync,
+  readV2Request,
+  restoreBuiltDatabase,
+} from "@quorate/datadir";

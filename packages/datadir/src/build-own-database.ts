@@ -18,6 +18,8 @@ export type OwnDatabaseOptions = Readonly<{
    * nothing had happened.
    */
   bumpRevision?: number | undefined;
+  /** Of SQLite's page cache; memory use grows with it. Undefined: 32 MiB. */
+  cacheBytes?: number | undefined;
   /** Hears now and then how many changes have been copied. */
   onProgress?: ((changes: number) => void) | undefined;
 }>;
@@ -42,7 +44,7 @@ export function buildOwnDatabase(
   { from, to }: { from: string; to: string },
   options: OwnDatabaseOptions,
 ): { members: readonly MemberRecord[]; revision: Revision; compactedRevision: Revision | undefined } {
-  const builder = new DatabaseBuilder(to);
+  const builder = new DatabaseBuilder(to, options);
   try {
     const meta = readMeta(source);
     let last = copyRecords(source, from, builder, options.onProgress);

@@ -90,12 +90,18 @@ export class StoppedEtcd {
   async writeTo(
     target: MemberPaths,
     onProgress: (changes: number, share: number) => void,
+    cacheBytes?: number,
   ): Promise<Readonly<{ member: MemberId; cluster: ClusterId; revision: Revision; entriesInLog: number }>> {
     const [applied, entries] = [this.#applied, this.#entries];
     const { members, revision } = buildOwnDatabase(
       this.database,
       { from: this.#paths.database, to: target.database },
-      { applied, membership: this.#membership, onProgress: (changes) => onProgress(changes, this.database.shareRead) },
+      {
+        applied,
+        membership: this.#membership,
+        cacheBytes,
+        onProgress: (changes) => onProgress(changes, this.database.shareRead),
+      },
     );
     if (this.#isLearnerLimitUnknown) {
       const later = this.#log.entries.filter(({ Index }) => Number(Index) > applied.index);

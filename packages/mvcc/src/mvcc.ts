@@ -226,6 +226,8 @@ export interface StoreCopy {
 
 /** A consistent copy of the database itself. */
 export interface Backup extends StoreCopy {
+  /** The file, which may be read until the copy is closed. */
+  readonly path?: string;
   /** The last entry whose effect is in the copy: not older than what was applied when the backup was asked for. */
   readonly applied: EntryId;
   /** The revision after that entry. */

@@ -25,6 +25,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
   return {
     limitBytes,
+    /** While etcd's database is converted. The thread takes about three times as much. */
+    conversionCacheBytes: share(32, 32),
     blockCacheBytes: share(32, 32),
     blockIndexBytes: share(64, 32),
     /** No smaller than the write buffer, or writes have to search that for their keys. */

@@ -39,7 +39,10 @@ export async function receiveSnapshot(
     const v2Store = new Uint8Array(message.snapshot?.data ?? []);
     const { voters, learners } = confState;
     const snapshot = { from: upload, to: converted, applied: { index, term }, voters, learners, v2Store };
-    await convertInThread({ kind: "from-etcd", ...snapshot }, { signal });
+    await convertInThread(
+      { kind: "from-etcd", ...snapshot, cacheBytes: config.memory.conversionCacheBytes },
+      { signal },
+    );
     await removeTemporary(upload);
     await handOver(peers, { from, header, path: converted });
     const took = formatGoDuration(ports.clock.monotonicMs() - startMs);

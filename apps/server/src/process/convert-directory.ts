@@ -2,6 +2,7 @@ import { formatGoBytes, type Logger } from "@quorate/common";
 import { convertInThread, DatadirError, type DatadirFault } from "@quorate/datadir";
 import type { Config } from "../config/config.js";
 import { repairPath, replaceMember } from "../failure/advice.js";
+import { trimAllocator } from "../ports/process-memory.js";
 import type { Refusal } from "./etcd-cluster.js";
 import type { NotifyInit } from "./init-notice.js";
 
@@ -21,7 +22,7 @@ export async function convertDirectory(
   tell("Converting etcd's data directory");
   try {
     const { kept, tookMs } = await convertInThread(
-      { kind: "directory", dataDir, walDir },
+      { kind: "directory", dataDir, walDir, cacheBytes: config.memory.conversionCacheBytes },
       {
         onProgress: ({ step, percent, bytes }) => {
           logger.info("conversion progress", { step, percent, size: formatGoBytes(bytes) });
@@ -29,6 +30,7 @@ export async function convertDirectory(
         },
       },
     );
+    trimAllocator();
     logger.info("converted etcd's data directory", {
       "data-dir": dataDir,
       took: `${tookMs / 1000}s`,

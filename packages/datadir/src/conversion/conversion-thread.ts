@@ -1,13 +1,12 @@
 import { Worker } from "node:worker_threads";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
-import type { MemberTarget } from "../member-target.js";
-import type { ConversionProgress } from "./convert-in-place.js";
+import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
 import type { OwnSnapshot } from "./snapshot-to-etcd.js";
 
 /** What a thread converts. */
 export type Conversion =
-  | (Readonly<{ kind: "directory" }> & MemberTarget)
+  | (Readonly<{ kind: "directory" }> & InPlaceTarget)
   | (Readonly<{ kind: "from-etcd" }> & EtcdSnapshot)
   | (Readonly<{ kind: "to-etcd" }> & OwnSnapshot);
 

@@ -1,6 +1,5 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { withDefaultPorts } from "@quorate/common";
-import { lowerThreadPriority } from "@quorate/mvcc";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import type { Conversion, ConversionMessage, ConversionResults } from "./conversion-thread.js";
 import { type ConversionProgress, convertInPlace } from "./convert-in-place.js";
@@ -13,10 +12,8 @@ const progressMs = 2000;
 const post = (message: ConversionMessage): void => parentPort?.postMessage(message);
 
 async function convert(conversion: Conversion): Promise<ConversionResults[keyof ConversionResults]> {
-  if (conversion.kind !== "directory") {
-    // The member is serving meanwhile, and its clients come first.
-    lowerThreadPriority();
-    if (conversion.kind === "to-etcd") return { v2Store: snapshotToEtcd(conversion) };
+  if (conversion.kind === "to-etcd") return { v2Store: snapshotToEtcd(conversion) };
+  if (conversion.kind === "from-etcd") {
     snapshotFromEtcd(conversion);
     return undefined;
   }

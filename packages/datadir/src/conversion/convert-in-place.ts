@@ -14,6 +14,9 @@ import { checkSpaceForOwn } from "./own-size.js";
 /** How far a conversion is. `bytes` is the size of etcd's database, 0 while that is not known. */
 export type ConversionProgress = Readonly<{ step: string; percent: number; bytes: number }>;
 
+/** The directories of the member. `cacheBytes` sizes the buffers of the conversion. */
+export type InPlaceTarget = MemberTarget & Readonly<{ cacheBytes?: number }>;
+
 type Ports = Readonly<{
   clock: Clock;
   logger: Logger;
@@ -38,7 +41,7 @@ const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|.*\.snap(?:\.db|\.broken)?)$/;
  * @returns the directories that hold etcd's files.
  * @throws DatadirError.
  */
-export async function convertInPlace(target: MemberTarget, ports: Ports): Promise<readonly string[]> {
+export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promise<readonly string[]> {
   const swap = new Swap(target, ports);
   try {
     swap.checkStopped();
@@ -68,14 +71,14 @@ async function lockAtOnce(directory: string, ports: Ports): Promise<DirectoryLoc
 
 class Swap {
   readonly backups: readonly string[];
-  readonly #target: MemberTarget;
+  readonly #target: InPlaceTarget;
   readonly #ports: Ports;
   readonly #disk = new RealDisk();
   readonly #snap: string;
   readonly #log: string;
   readonly #guard: string;
 
-  constructor(target: MemberTarget, ports: Ports) {
+  constructor(target: InPlaceTarget, ports: Ports) {
     const { database, log } = memberPaths(target.dataDir, target.walDir);
     this.#target = target;
     this.#ports = ports;
@@ -132,8 +135,10 @@ class Swap {
     const staged = { database: join(this.#snap, stageName, "db"), log: join(this.#log, stageName) };
     this.#create(dirname(staged.database));
     this.#create(staged.log);
-    await etcd.writeTo(staged, (_, share) =>
-      onProgress?.({ step: "copying the database", percent: Math.floor(share * 100), bytes }),
+    await etcd.writeTo(
+      staged,
+      (_, share) => onProgress?.({ step: "copying the database", percent: Math.floor(share * 100), bytes }),
+      this.#target.cacheBytes,
     );
     this.#ports.beforeChange?.();
     writeMigration(staged.database, { etcdReleases: [] });

@@ -20,6 +20,8 @@ export type EtcdSnapshot = Readonly<{
   learners: readonly MemberId[];
   /** The JSON of the v2 store; may be empty. */
   v2Store: Uint8Array;
+  /** Sizes the buffers of the conversion. */
+  cacheBytes?: number;
 }>;
 
 /** From this minor version on, etcd takes members and cluster version from the database. */
@@ -31,7 +33,7 @@ const firstMinorWithoutV2 = 6;
  * @throws DatadirError, MvccError. The caller removes both files.
  */
 export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
-  const { from, to, applied } = snapshot;
+  const { from, to, applied, cacheBytes } = snapshot;
   const source = new BoltFileDatabase(from);
   try {
     source.check();
@@ -43,7 +45,7 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
     }
     const membership = membershipIn(snapshot, membershipOf(source, from));
     checkSpaceForOwn(source, dirname(to));
-    buildOwnDatabase(source, { from, to }, { applied, membership });
+    buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes });
   } finally {
     source.close();
   }
@@ -51,12 +53,10 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
 
 /** Raft's configuration says who is a member and who votes. The two tables only add names and URLs. */
 function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored: Membership): Membership {
-  const tree = parseV2Tree(v2Store);
-  const keys = v2KeysOfTree(tree);
+  const { keys, v2 } = readV2Store(v2Store, from);
   if (keys.length > 0) {
     throw new DatadirError({ code: "datadir/v2-keys", path: from, count: keys.length, examples: keys.slice(0, 3) });
   }
-  const v2 = membersOfV2Tree(tree);
   const isV2Authoritative = v2.members.length > 0 && (minorOf(v2.clusterVersion) ?? 0) < firstMinorWithoutV2;
   const [first, second] = isV2Authoritative ? [v2, stored] : [stored, v2];
   const members = [...voters, ...learners].map((id) => {
@@ -65,6 +65,15 @@ function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored:
     return { ...member, isLearner: learners.includes(id) };
   });
   return { ...first, members };
+}
+
+function readV2Store(json: Uint8Array, path: string): { keys: readonly string[]; v2: Membership } {
+  try {
+    const tree = parseV2Tree(json);
+    return { keys: v2KeysOfTree(tree), v2: membersOfV2Tree(tree) };
+  } catch (error) {
+    throw corrupt(path, `the v2 store in its message cannot be read: ${(error as Error).message}`);
+  }
 }
 
 const corrupt = (path: string, reason: string): Error => new DatadirError({ code: "datadir/corrupt", path, reason });

@@ -9,10 +9,10 @@ import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../recor
 import { encodeRun, type RunChange, RunMemory } from "../record/run.js";
 import type { StoredRecord } from "./stored-record.js";
 
+const cacheBytesDefault = 32 * 1024 * 1024;
 /** Records that are sorted and written together: the more, the fewer pages are visited twice. */
-const batchBytesMax = 8 * 1024 * 1024;
+const batchShareOfCache = 1 / 4;
 const batchRecordsMax = 25_000;
-const cacheBytes = 32 * 1024 * 1024;
 /** What a record takes in memory beside its own bytes, about. */
 const recordOverheadBytes = 200;
 
@@ -31,6 +31,7 @@ export type BuiltState = Readonly<{
  */
 export class DatabaseBuilder {
   readonly #path: string;
+  readonly #batchBytesMax: number;
   readonly #db: Connection;
   readonly #writer: BodyWriter;
   readonly #latest: Statement;
@@ -41,8 +42,12 @@ export class DatabaseBuilder {
   #lastSeq = 0;
   #last: StoredRecord | undefined;
 
-  /** @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made. */
-  constructor(path: string) {
+  /**
+   * @param options `cacheBytes` is the size of the page cache, 32 MiB by default. Buffers grow with it.
+   * @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made.
+   */
+  constructor(path: string, { cacheBytes = cacheBytesDefault }: { cacheBytes?: number | undefined } = {}) {
+    this.#batchBytesMax = cacheBytes * batchShareOfCache;
     this.#path = path;
     this.#db = openForBuilding({ path, pageBytes: 4096, cacheBytes });
     this.#writer = new BodyWriter(this.#db);
@@ -62,7 +67,7 @@ export class DatabaseBuilder {
     this.#last = record;
     this.#batch.push(record);
     this.#batchBytes += record.record.length + recordOverheadBytes;
-    if (this.#batchBytes >= batchBytesMax || this.#batch.length >= batchRecordsMax) this.#write();
+    if (this.#batchBytes >= this.#batchBytesMax || this.#batch.length >= batchRecordsMax) this.#write();
   }
 
   /** Sets an entry of a side table. @param key latin1. */

@@ -177,7 +177,7 @@ export class SnapshotSender {
     const source = {
       header: encodeSnapshotHeader({ token: copy.token, message }),
       sizeBytes: backup.sizeBytes,
-      path: "path" in backup ? String(backup.path) : undefined,
+      path: backup.path,
       chunks: (fromByte: number) => this.#paced(backup.chunks(pieceBytes, fromByte), backup.sizeBytes),
       close: () => {},
     };

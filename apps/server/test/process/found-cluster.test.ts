@@ -8,9 +8,12 @@ type World = Readonly<{
   /** What peers answer, by URL: the body, and the id of their cluster. */
   peers?: Readonly<Record<string, string>>;
   cluster?: string;
+  /** So many requests time out first. */
+  timeouts?: number;
 }>;
 
-async function founding(argv: readonly string[], { hosts = {}, peers = {}, cluster = "c1" }: World = {}) {
+async function founding(argv: readonly string[], { hosts = {}, peers = {}, cluster = "c1", timeouts = 0 }: World = {}) {
+  let asked = 0;
   const runtime = { version: "v24", platform: "linux", architecture: "x64" };
   const result = readConfig({ argv, environment: {}, readFile: () => new Uint8Array(), runtime });
   if (result.kind === "exit") throw new Error(JSON.stringify(result));
@@ -21,6 +24,7 @@ async function founding(argv: readonly string[], { hosts = {}, peers = {}, clust
       return address;
     },
     ask: async (url) => {
+      if (++asked <= timeouts) throw new Error("aborted", { cause: new DOMException("too late", "TimeoutError") });
       const body = peers[url];
       if (body === undefined) throw new Error("connection refused");
       return { body, header: (name) => (name === "x-etcd-cluster-id" ? cluster : undefined) };
@@ -176,6 +180,41 @@ describe("foundCluster, joining", () => {
         "PeerURLs: no match found for existing member (20000000000001, [http://127.0.0.1:2399]), last resolver error (",
       ),
     );
+  });
+
+  it("repeats requests that time out, five times at most", async () => {
+    const peers = { [`${url}/members`]: `[${a},${b}]`, [`${url}/version`]: version };
+    expect(await founding(argv, { peers, timeouts: 4 })).toMatchObject({ isJoining: true });
+    expect(await found(argv, {}, { peers, timeouts: 5 })).toContainEqual(expect.stringContaining("cannot fetch"));
+  });
+
+  const migrate = "--migrate-from-etcd";
+  const answering = (told: object, more: Record<string, string> = {}) => ({
+    peers: { [`${url}/members`]: `[${a},${b}]`, [`${url}/version`]: JSON.stringify(told), ...more },
+  });
+
+  it.each([
+    ["etcd 3.4", answering({ etcdserver: "3.4.23", etcdcluster: "3.4.0" }), ["3.4.23"]],
+    ["etcd 3.7", answering(JSON.parse(version), { [`${url}/raft/probing`]: "{}" }), ["3.7.1"]],
+    ["a migrating member", answering({ etcdserver: "3.5.0", etcdcluster: "3.5.0", migrating: true }), []],
+  ])("joins %s only with the setting, and bootstraps nothing with it", async (_, world, etcdReleases) => {
+    expect(await founding([...argv, migrate], world)).toMatchObject({ migration: { etcdReleases } });
+    expect(await found(argv, {}, world)).toContainEqual(expect.stringContaining(`${migrate} is not set`));
+    expect(await found([...argv.slice(0, -1), migrate], {}, world)).toContainEqual(
+      expect.stringContaining("a new cluster cannot be bootstrapped"),
+    );
+  });
+
+  it("does not migrate in a Quorate cluster, or a new one, whatever the setting says", async () => {
+    expect(await founding([...argv, migrate], answering(JSON.parse(version)))).toMatchObject({ migration: undefined });
+    expect(await founding([migrate])).not.toHaveProperty("migration");
+  });
+
+  it.each([
+    ["3.4 or later", answering({ etcdserver: "3.3.27", etcdcluster: "3.3.0" })],
+    ["downgrade", answering({ etcdserver: "3.6.1", etcdcluster: "3.5.0" }, { [`${url}/downgrade/enabled`]: "true" })],
+  ])("refuses an etcd cluster with the reason %s", async (reason, world) => {
+    expect(await found([...argv, migrate], {}, world)).toContainEqual(expect.stringContaining(reason));
   });
 
   it("joins no cluster of another version", async () => {

@@ -52,6 +52,7 @@ export {
   type PeerNetworkPorts,
   type PeerNetworkStats,
 } from "./peers/peer-network.js";
+export type { AppendFrame } from "./rafthttp/append-frames.js";
 export type { MessageWay, RafthttpOwner } from "./rafthttp/link-host.js";
 export { loadRafthttp } from "./rafthttp/load-rafthttp.js";
 export type { Rafthttp } from "./rafthttp/rafthttp.js";

@@ -23,6 +23,7 @@ import type { Config } from "../config/config.js";
 import type { MemberState } from "../core/state/replicated-state.js";
 import type { EtcdPages } from "../http/peer-pages.js";
 import type { Member } from "../member/member.js";
+import { appendExpander } from "./append-stream.js";
 import type { QuestionTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
 import { installParts } from "./install-parts.js";
 import { RaftExchange } from "./raft-exchange.js";
@@ -232,6 +233,7 @@ export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
         );
       },
       message: (from, message, way) => this.direct.receive(from, message, way),
+      appendExpander: (from) => appendExpander({ from, to: state.member }),
       snapshot: (from, bytes) => {
         const message = RaftpbMessage.decode(bytes);
         if (message.type !== RaftpbMessageType.MsgSnap) throw new Error("wrong raft message type");

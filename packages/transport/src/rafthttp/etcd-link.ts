@@ -1,6 +1,8 @@
+import type { IncomingMessage } from "node:http";
 import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
 import { Prober, probeAnswer } from "../peers/prober.js";
+import { AppendCutter } from "./append-frames.js";
 import { withoutStalls } from "./bodies.js";
 import { appendStreamHeartbeat, FrameCutter, messageStreamHeartbeat } from "./frames.js";
 import { HttpClient, type RafthttpRequest, type RafthttpResponse, RequestTimeout } from "./http-client.js";
@@ -8,18 +10,11 @@ import { type LinkHost, type PeerProgram, quorateHeader } from "./link-host.js";
 import { OutboundStream } from "./outbound-stream.js";
 import { Pipeline } from "./pipeline.js";
 
-/** etcd's two streams. Its compact format for appends is optional, so `msgapp` carries only heartbeats here. */
+/** etcd's two streams. Its compact format for appends is optional, so this member sends only heartbeats on `msgapp`. */
 export type StreamKind = "message" | "msgapp";
 
 /** etcd sends a heartbeat every 5/3 s, so a shorter timeout would cut healthy streams. */
 const silenceMsMin = 5000;
-
-/**
- * After a swap, etcd still holds the `msgapp` stream that this member's predecessor dialled. When its
- * second heartbeat there fails, it marks this member inactive, and refuses membership changes until
- * some stream is opened again. Ending the stream that etcd dialled, after this long, causes that.
- */
-const reactivateAfterMs = 4000;
 
 /**
  * The way to one peer in etcd's protocol. Members are swapped in place, so whenever there is no
@@ -40,7 +35,6 @@ export class EtcdLink {
   private reported: PeerProgram | undefined;
   private prober: Prober | undefined;
   private timer: Timer | undefined;
-  private reactivation: Timer | undefined;
   private activeSinceMs: number | undefined;
   private requests = 0;
   private isClosed = false;
@@ -155,38 +149,60 @@ export class EtcdLink {
 
   /** Ends only with an error, unless the peer runs Quorate. */
   private async dial(): Promise<void> {
-    const { limits, self, owner, clock } = this.host;
+    const { limits, owner } = this.host;
     const program = programOf(
       await this.client.request({ method: "GET", path: "/version", timeoutMs: limits.connectMs }),
     );
     if (this.isClosed) return;
     this.found(program);
     if (program.kind === "quorate") return;
-    const response = await this.client.open({
-      method: "GET",
-      path: `/raft/stream/message/${hex(self)}`,
-      headers: { ...this.host.headers(), "x-raft-to": hex(this.member) },
-      timeoutMs: limits.connectMs,
-    });
+    const responses: IncomingMessage[] = [];
     try {
+      // Both are needed. After a swap etcd still holds the streams that this member's predecessor
+      // has dialed, and would lose appends in one that is not replaced.
+      const messages = await this.openStream("message", responses);
+      const appends = await this.openStream("msgapp", responses);
       if (this.isClosed) return;
-      const cluster = response.headers["x-etcd-cluster-id"];
-      if (cluster !== undefined && cluster !== hex(this.host.cluster)) throw new Error("cluster ID mismatch");
-      if (response.statusCode === 410 && cluster !== undefined) owner.wasRemoved(this.member);
-      if (response.statusCode !== 200 || cluster === undefined) {
-        throw new Error(`the stream was refused with status ${response.statusCode}`);
-      }
       this.up();
-      const frames = new FrameCutter(limits.messageBytesMax);
-      for await (const chunk of withoutStalls(response, Math.max(limits.keepAliveTimeoutMs, silenceMsMin), clock)) {
-        frames.push(chunk);
-        for (let message = frames.next(); message !== undefined && !this.isClosed; message = frames.next()) {
-          this.host.deliver(this.member, message, "stream");
-        }
-      }
+      await Promise.race([
+        this.read(messages, new FrameCutter(limits.messageBytesMax), (message) => message),
+        this.read(appends, new AppendCutter(limits.messageBytesMax), owner.appendExpander(this.member)),
+      ]);
       throw new Error("the stream has ended");
     } finally {
-      response.destroy();
+      for (const response of responses) response.destroy();
+    }
+  }
+
+  /** @param opened gets the response, also one that refuses. */
+  private async openStream(kind: StreamKind, opened: IncomingMessage[]): Promise<IncomingMessage> {
+    const response = await this.client.open({
+      method: "GET",
+      path: `/raft/stream/${kind}/${hex(this.host.self)}`,
+      headers: { ...this.host.headers(), "x-raft-to": hex(this.member) },
+      timeoutMs: this.host.limits.connectMs,
+    });
+    opened.push(response);
+    const { statusCode, headers } = response;
+    const cluster = headers["x-etcd-cluster-id"];
+    const isOwnCluster = cluster === hex(this.host.cluster);
+    if (statusCode === 200 && isOwnCluster) return response;
+    if (statusCode === 410 && isOwnCluster && !this.isClosed) this.host.owner.wasRemoved(this.member);
+    const isMismatch = cluster !== undefined && !isOwnCluster;
+    throw new Error(isMismatch ? "cluster ID mismatch" : `the stream was refused with status ${statusCode}`);
+  }
+
+  private async read<Frame>(
+    response: IncomingMessage,
+    frames: { push(chunk: Uint8Array): void; next(): Frame | undefined },
+    messageOf: (frame: Frame) => Uint8Array,
+  ): Promise<void> {
+    const { limits, clock } = this.host;
+    for await (const chunk of withoutStalls(response, Math.max(limits.keepAliveTimeoutMs, silenceMsMin), clock)) {
+      frames.push(chunk);
+      for (let frame = frames.next(); frame !== undefined && !this.isClosed; frame = frames.next()) {
+        this.host.deliver(this.member, messageOf(frame), "stream");
+      }
     }
   }
 
@@ -211,14 +227,12 @@ export class EtcdLink {
     logger.info("peer became active", { "peer-id": hex(this.member) });
     this.prober = new Prober({ member: this.member, limits, ask: (timeoutMs) => this.probe(timeoutMs) }, this.host);
     void this.prober.probe();
-    this.reactivation = clock.after(reactivateAfterMs, () => this.streams.get("msgapp")?.close());
   }
 
   private down(reason: string): void {
     if (this.activeSinceMs === undefined) return;
     const { self, metrics, logger, owner } = this.host;
     this.activeSinceMs = undefined;
-    this.reactivation?.cancel();
     this.prober?.stop();
     this.prober = undefined;
     metrics.linked(self, this.member, false);

@@ -33,8 +33,8 @@ export class FrameCutter {
   /** @returns a copy of the next message, or undefined until it is complete. @throws RangeError when it is too long. */
   next(): Uint8Array | undefined {
     if (this.length === undefined) {
-      if (this.bytes < lengthBytes) return undefined;
-      const length = new DataView(this.take(lengthBytes).buffer).getBigUint64(0);
+      const length = this.number();
+      if (length === undefined) return undefined;
       if (length > this.messageBytesMax) {
         throw new RangeError(`a message of ${length} bytes exceeds the limit of ${this.messageBytesMax}`);
       }
@@ -44,6 +44,17 @@ export class FrameCutter {
     const message = this.take(this.length);
     this.length = undefined;
     return message;
+  }
+
+  /** Takes that many bytes, once they have arrived. */
+  exactly(length: number): Uint8Array | undefined {
+    return this.bytes < length ? undefined : this.take(length);
+  }
+
+  /** Takes a number in the form of a length, once it has arrived. */
+  number(): bigint | undefined {
+    const bytes = this.exactly(lengthBytes);
+    return bytes && new DataView(bytes.buffer).getBigUint64(0);
   }
 
   /** Takes the bytes that follow the last message. */

@@ -2,6 +2,7 @@ import type { Clock, ClusterId, Logger, MemberId } from "@quorate/common";
 import type { PeerTls } from "../peers/peer-client.js";
 import type { PeerLimits } from "../peers/peer-limits.js";
 import type { PeerMetrics } from "../peers/peer-metrics.js";
+import type { AppendFrame } from "./append-frames.js";
 
 /** What a peer's `/version` says. */
 export type PeerProgram = Readonly<{ kind: "etcd" | "quorate"; version: string; clusterVersion: string }>;
@@ -22,6 +23,8 @@ export interface RafthttpOwner {
   programFound(member: MemberId, program: PeerProgram): void;
   /** @param message an encoded raftpb.Message, which the owner may keep. @returns why it is refused, if it is. */
   message(from: MemberId, message: Uint8Array, way: MessageWay): string | undefined;
+  /** @returns what turns the frames of a new `msgapp` stream into encoded messages. That throws for a malformed one. */
+  appendExpander(from: MemberId): (frame: AppendFrame) => Uint8Array;
   /** @returns what stores the snapshot's file. @throws when the message is refused. */
   snapshot(from: MemberId, message: Uint8Array): (file: AsyncIterable<Uint8Array>) => Promise<void>;
   /** Messages to that peer may have been lost. */

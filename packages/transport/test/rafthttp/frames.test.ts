@@ -1,5 +1,6 @@
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
+import { AppendCutter, type AppendFrame } from "../../src/rafthttp/append-frames.js";
 import { FrameCutter, lengthPrefix, messageStreamHeartbeat } from "../../src/rafthttp/frames.js";
 import { OutboundStream } from "../../src/rafthttp/outbound-stream.js";
 import { Pipeline } from "../../src/rafthttp/pipeline.js";
@@ -33,6 +34,52 @@ describe("FrameCutter", () => {
       frames.push(prefix);
       expect(() => frames.next()).toThrow(/exceeds the limit of 255/);
     }
+  });
+});
+
+describe("AppendCutter", () => {
+  const framed = (bytes: Uint8Array) => [lengthPrefix(bytes.length), bytes];
+  const encode = (frame: AppendFrame): Uint8Array[] =>
+    frame.kind === "message"
+      ? [Uint8Array.of(0, 2), ...framed(frame.message)]
+      : [
+          Uint8Array.of(1),
+          lengthPrefix(frame.entries.length),
+          ...frame.entries.flatMap(framed),
+          lengthPrefix(Number(frame.commit)),
+        ];
+
+  it(`finds the same frames however the stream is split (SEED=${seed})`, () => {
+    const random = new SimulatedRandom(seed);
+    const some = <T>(make: () => T): T[] => Array.from({ length: random.integer(0, 5) }, make);
+    const bytes = () => random.bytes(random.integer(0, 20));
+    for (let round = 0; round < 300; round++) {
+      const frames = some(
+        (): AppendFrame =>
+          random.integer(0, 1) === 0
+            ? { kind: "message", message: bytes() }
+            : { kind: "entries", entries: some(bytes), commit: BigInt(round) },
+      );
+      const stream = Buffer.concat(frames.flatMap(encode));
+      const cutter = new AppendCutter(140);
+      const found: AppendFrame[] = [];
+      for (let at = 0; at < stream.length; ) {
+        const end = at + random.integer(0, 30);
+        cutter.push(stream.subarray(at, end));
+        at = end;
+        for (let frame = cutter.next(); frame !== undefined; frame = cutter.next()) found.push(frame);
+      }
+      expect(found).toEqual(frames);
+    }
+  });
+
+  it.each([
+    ["an unknown type", Uint8Array.of(3), /unknown type 3/],
+    ["endless empty entries", Buffer.concat([Uint8Array.of(1), Buffer.alloc(8, 255), Buffer.alloc(200)]), /limit/],
+  ])("refuses %s", (_, bytes, reason) => {
+    const cutter = new AppendCutter(140);
+    cutter.push(bytes);
+    expect(() => cutter.next()).toThrow(reason);
   });
 });
 

@@ -24,6 +24,7 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
   const server = createServer((request, response) => {
     if (request.url === "/version") response.writeHead(200, remote.headers).end('{"etcdserver":"3.4.23"}');
     else if (request.url === "/raft/probing") response.end(JSON.stringify({ OK: true, Now: new Date() }));
+    else if (request.url === "/raft/stream/msgapp/1") response.writeHead(200, etcdHeaders).write("\0");
     else handle(request, response);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -44,6 +45,7 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
       for await (const chunk of file) chunks.push(chunk);
       events.push(`snapshot ${Buffer.from(message)}:${Buffer.concat(chunks)}`);
     },
+    appendExpander: () => () => new Uint8Array(0),
     linkLost: () => void events.push("lost"),
   };
   const limits = { messageBytesMax: 1000, reconnectMinMs: 5 };

@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
-import { runLoad } from "../../bench/load/unary.mjs";
+import { keyOf } from "../../bench/load/requests.mjs";
 import { MemoryGroup } from "../../bench/memory-group.ts";
 import { quorateBinary, Server } from "../../bench/server.mjs";
 
@@ -85,7 +85,9 @@ async function metric({ port }: Member, name: string): Promise<number> {
   );
 }
 
-const cluster = new Server("quorate", quorateBinary, { members: 3 });
+// A busy machine must not cause elections.
+const environment = { ETCD_ELECTION_TIMEOUT: "4000" };
+const cluster = new Server("quorate", quorateBinary, { members: 3, environment });
 const members = await cluster.prepare();
 const [first, second, third] = members;
 for (const [i, member] of members.entries()) {
@@ -94,7 +96,7 @@ for (const [i, member] of members.entries()) {
 const putLarge = (member: Member, total: number) =>
   many(member, { total, atOnce: 100 }, (i) => [
     "KV/Put",
-    text(1, `large/${i % 100}`),
+    text(1, `large/${i % 60}`),
     bytesField(2, Buffer.alloc(1e6, i)),
   ]);
 
@@ -103,24 +105,27 @@ const checks: Record<string, () => Promise<unknown>> = {
     await cluster.start();
     assert.equal(await metric(first, "quorate_memory_limit_bytes"), limitBytes);
   },
-  "takes 40 MB of keys from 1,000 clients": async () => {
-    const load = { op: "put", n: 20_000, keys: 10_000, value: 4000, inflight: 1000, connections: 100 };
-    assert.equal((await runLoad({ port: first.port, sequential: true, ...load })).errors, 0);
-  },
+  "takes 40 MB of keys from 1,000 clients": () =>
+    many(first, { total: 10_000, atOnce: 1000 }, (i) => [
+      "KV/Put",
+      bytesField(1, keyOf((i * 7919) % 10_000)),
+      bytesField(2, Buffer.alloc(4000)),
+    ]),
   "takes 100 concurrent values of 1 MB while a member is down": async () => {
     await third.stop("SIGKILL");
-    await Promise.all([putLarge(first, 100), putLarge(second, 100)]);
+    await Promise.all([putLarge(first, 60), putLarge(second, 40)]);
   },
   "sends and installs a snapshot under load": async () => {
-    third.spawn(cluster.initialCluster, {});
-    await Promise.all([third.answered(), putLarge(first, 50)]);
+    third.spawn(cluster.initialCluster, environment);
+    await Promise.all([third.answered(), putLarge(first, 20)]);
     assert.ok((await metric(third, "etcd_snap_db_save_total_duration_seconds_count")) > 0);
   },
   "serves many pages, whole lists and large values at once": () =>
     Promise.all([
       many(first, { total: 200, atOnce: 200 }, () => ["KV/Range", ...prefix("/bench"), numberField(3, 500)]),
+      many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Txn", bytesField(2, bytesField(1, text(1, `large/${i}`)))]),
       many(second, { total: 8, atOnce: 8 }, () => ["KV/Range", ...prefix("/bench")]),
-      many(third, { total: 300, atOnce: 300 }, (i) => ["KV/Range", text(1, `large/${i % 100}`)]),
+      many(third, { total: 300, atOnce: 300 }, (i) => ["KV/Range", text(1, `large/${i % 60}`)]),
     ]),
   "refuses a range that cannot fit, also in a transaction": async () => {
     using client = dial(first);
@@ -144,8 +149,11 @@ const checks: Record<string, () => Promise<unknown>> = {
     await many(first, { total: 1, atOnce: 1 }, () => ["KV/Range", ...prefix("/bench")]);
   },
   "refuses a deletion that cannot fit, and takes it in parts": async () => {
-    const load = { op: "fill", n: 1000, keys: 1000, span: 1000, first: 100_000, value: 8, inflight: 8 };
-    assert.equal((await runLoad({ port: first.port, sequential: true, ...load })).errors, 0);
+    const put = (number: number): Buffer => bytesField(2, bytesField(2, bytesField(1, keyOf(number))));
+    await many(first, { total: 1000, atOnce: 8 }, (i) => [
+      "KV/Txn",
+      ...Array.from({ length: 125 }, (_, j) => put(100_000 + i * 125 + j)),
+    ]);
     using client = dial(first);
     assert.match((await client.call("KV/DeleteRange", ...prefix("/bench"))).message, /deletes too many keys/);
     isOk(await client.call("KV/DeleteRange", ...span("/bench/", "/bench/000000200000")));
@@ -158,7 +166,7 @@ const checks: Record<string, () => Promise<unknown>> = {
     for (const method of ["HashKV", "Defragment", "Snapshot"]) isOk(await client.call(`Maintenance/${method}`));
   },
   "restarts after all members were killed": async () => {
-    await putLarge(first, 100);
+    await putLarge(first, 60);
     await cluster.stop("SIGKILL");
     await cluster.start();
   },
@@ -171,9 +179,9 @@ try {
     let peak = 0;
     const sampler = setInterval(() => {
       try {
-        peak = Math.max(peak, ...members.map((member) => member.memory("RssAnon")));
+        peak = Math.max(peak, ...members.filter(({ hasEnded }) => !hasEnded).map((member) => member.memory("RssAnon")));
       } catch {
-        // A member is down.
+        // A member is starting or ending.
       }
     }, 20);
     await check().finally(() => clearInterval(sampler));

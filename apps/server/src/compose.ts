@@ -186,7 +186,11 @@ class ServingMember implements RunningMember {
       confirmForce: prepared.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       hasRoom: () => prepared.room.hasRoom(),
-      memoryGauge: { pressure: () => this.#guard?.pressure ?? "none", unsentBytes: () => this.#clients.unsentBytes() },
+      memoryGauge: {
+        pressure: () => this.#guard?.pressure ?? "none",
+        unsentBytes: () => this.#clients.unsentBytes(),
+        allocated: (bytes) => this.#guard?.allocated(bytes),
+      },
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
       flush,
       // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.

@@ -35,12 +35,12 @@ export function limitsTable(repository: Repository): string {
       ],
       ["Learners (`--max-learners`)", count(settings["max-learners"].default), error("server/too-many-learners")],
       [
-        "Size of a range response",
+        "Size of a range response (less under a small `--memory-limit`)",
         bytes(server("core/read/range-jobs", "answerBytesMax")),
         "ResourceExhausted; paginate or use RangeStream",
       ],
       [
-        "Size of all range results of a transaction",
+        "Size of all range results of a transaction (less under a small `--memory-limit`)",
         bytes(server("core/apply/txn-execute", "answerBytesMax")),
         "ResourceExhausted; **the transaction's writes are applied**",
       ],

@@ -1,4 +1,5 @@
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
+import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
 import { WatchedPrefixes } from "../../../apps/server/dist/metrics/watched-prefixes.js";
 import { MvccTelemetry } from "../../../packages/mvcc/dist/jobs/telemetry.js";
@@ -52,6 +53,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   const unused = undefined as never;
   const meter = createMeter(metrics);
   collectLoad(metrics, unused);
+  collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });
   new WatchedPrefixes([], metrics);

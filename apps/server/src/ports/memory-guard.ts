@@ -22,9 +22,11 @@ const criticalFrom = 0.8;
 const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
-/** Reclaiming is repeated after this much growth, as a fraction of the limit, or after this time. */
+/** Reclaiming is repeated after this much growth, as a fraction of the limit, or under pressure after this time. */
 const regrowth = 0.05;
 const repeatMs = 2000;
+/** Reported allocations of this fraction of the limit cause a check. */
+const checkAfter = 0.01;
 const warnEveryMs = 10_000;
 
 /**
@@ -41,6 +43,7 @@ export class MemoryGuard {
   readonly #ports: { clock: Clock; logger: Logger };
   #timer: Timer | undefined;
   #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
+  #allocatedBytes = 0;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(limitBytes: number, memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
@@ -52,9 +55,19 @@ export class MemoryGuard {
 
   stop(): void {
     this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Checks at once after much was allocated: one event loop iteration can serve hundreds of large reads. */
+  allocated(bytes: number): void {
+    this.#allocatedBytes += bytes;
+    if (this.#timer === undefined || this.#allocatedBytes < this.#limitBytes * checkAfter) return;
+    this.#timer.cancel();
+    this.#check();
   }
 
   #check(): void {
+    this.#allocatedBytes = 0;
     const { clock } = this.#ports;
     const limit = this.#limitBytes;
     let used = this.#memory.usedBytes();
@@ -63,7 +76,7 @@ export class MemoryGuard {
       this.#reclaimed.usedBytes = 0;
     } else if (
       used >= this.#reclaimed.usedBytes + limit * regrowth ||
-      clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs
+      (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
     ) {
       if (this.pressure !== "none") this.#memory.evict();
       this.#memory.reclaim();

@@ -32,4 +32,7 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   expect(step({}, 2000)).toEqual(["high", 3, 0]);
   expect(step({ live: 850 })).toEqual(["critical", 4, 0]);
   expect(step({ live: 300, garbage: 550 }, 2000)).toEqual(["none", 5, 0]);
+  memory.garbage = 600;
+  guard.allocated(600);
+  expect([guard.reclaims, memory.garbage]).toEqual([6, 0]);
 });

@@ -124,6 +124,8 @@ export interface MemoryGauge {
   pressure(): MemoryPressure;
   /** Bytes of responses that wait for their clients. */
   unsentBytes(): number;
+  /** A read has allocated this much. Caches may be emptied before this returns. */
+  allocated(bytes: number): void;
 }
 
 /** What a change of the members may do. */

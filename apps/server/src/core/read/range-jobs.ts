@@ -102,7 +102,9 @@ export class RangeJobs implements RequestOwner {
       const isSingle = query.range.kind === "key" || query.countOnly === true;
       if (isSingle) {
         const result = this.#mvcc.range(query, answer.trace);
-        if ((result.records[0]?.length ?? 0) <= tightSlice.maxBytes || !this.#isTight()) {
+        const bytes = result.records[0]?.length ?? 0;
+        if (bytes > tightSlice.maxBytes) this.#gauge?.allocated(bytes);
+        if (bytes <= tightSlice.maxBytes || !this.#isTight()) {
           return answer.reply(encodeRangeReply(this.#headers.at(result.revision), result));
         }
       }
@@ -152,12 +154,12 @@ export class RangeJobs implements RequestOwner {
   #slice(serial: number, job: Job): void {
     if (this.#running.get(serial) !== job) return; // cancelled
     const isTight = this.#isTight();
-    const isProbe = isTight && job.taken === 0 && !job.isBig && this.#bytes < this.#bounds.responseBytes;
+    const isProbe = isTight && job.taken === 0 && !job.isBig && this.#queuedBytes() < this.#bounds.responseBytes / 3;
     if (this.#large === serial || job.bytes > largeBytes || (isTight && !isProbe)) {
       this.#requests.enter(serial, this);
       if (this.#large !== undefined && this.#large !== serial) return void this.#waiting.push(serial);
       this.#large = serial;
-      if (this.#isFull(job)) return this.#awaitMemory(serial, job);
+      if (this.isFull(job.bytes)) return this.#awaitMemory(serial, job);
       this.#blockedSinceMs = undefined;
     }
     try {
@@ -182,18 +184,22 @@ export class RangeJobs implements RequestOwner {
     }
   }
 
+  #queuedBytes(): number {
+    return this.#bytes - (this.#large === undefined ? 0 : (this.#running.get(this.#large)?.bytes ?? 0));
+  }
+
   #isTight(): boolean {
     const gauge = this.#gauge;
     if (gauge === undefined) return false;
     return this.#bytes + gauge.unsentBytes() > this.#bounds.responseBytes / 4 || gauge.pressure() !== "none";
   }
 
-  /** Only memory that is freed without this range counts: those that queue behind it wait for it. */
-  #isFull(job: Job): boolean {
+  /** True when a response of `bytes` may not grow. Ranges that queue do not count: they wait for this one. */
+  isFull(bytes: number): boolean {
     const gauge = this.#gauge;
     if (gauge === undefined) return false;
     const unsent = gauge.unsentBytes();
-    return job.bytes + unsent > this.#bounds.responseBytes || gauge.pressure() === "critical";
+    return bytes + unsent > this.#bounds.responseBytes || gauge.pressure() === "critical";
   }
 
   #awaitMemory(serial: number, job: Job): void {
@@ -234,6 +240,7 @@ export class RangeJobs implements RequestOwner {
     for (const record of records) bytes += record.length;
     job.bytes += bytes;
     this.#bytes += bytes;
+    this.#gauge?.allocated(bytes);
     if (job.kept === undefined) encodeRecords(job.parts, records);
     else job.kept.push(...records);
   }

@@ -1,5 +1,5 @@
 import { type Clock, RefusalLog, type SpanContext, type Timer } from "@quorate/common";
-import { type MirrorState, MvccError, type RangeQuery } from "@quorate/mvcc";
+import { type MirrorState, MvccError, type RangeQuery, type RangeResult } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Access } from "../access/access.js";
@@ -17,6 +17,7 @@ import type { ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
 import { MessageBuilder } from "../wire/message-builder.js";
+import { lengthOf } from "../wire/range-reply.js";
 import { RangeJobs } from "./range-jobs.js";
 import { RangeStreams } from "./range-streams.js";
 
@@ -36,6 +37,9 @@ type ReadParts = Readonly<{
 /** Reads that may wait for the leader's answer at once; more are refused. */
 const waitingMax = 100_000;
 
+/** A transaction may read this much while there is no memory for responses. */
+const smallBytesMax = 16_384;
+
 /** How long a serializable read waits at most for a revision that is not here yet. */
 const catchUpMsMax = 1000;
 
@@ -50,7 +54,7 @@ const noKeys = { get: () => undefined };
  */
 export class Reads {
   readonly #parts: ReadParts;
-  readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
+  readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal" | "memoryGauge">;
   readonly #timeouts: RefusalLog;
   readonly #ranges: RangeJobs;
   readonly #streams: RangeStreams;
@@ -183,6 +187,8 @@ export class Reads {
   }
 
   #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>): void {
+    if (this.#ranges.isFull(this.#ranges.bytes))
+      return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
     // The check is repeated for each chunk; only the first one has spans.
     const untraced = { ...request, trace: undefined };
     this.#streams.start(request.serial, request.query, () => this.#findRefusal(untraced), ifSampled(request.trace));
@@ -191,12 +197,19 @@ export class Reads {
   #readTxn({ serial, request }: Extract<ReadRequest, { kind: "read-txn" }>, trace: SpanContext | undefined): void {
     const { state, requests, headers } = this.#parts;
     try {
-      const view = { revision: state.mvcc.revision, range: (query: RangeQuery) => state.mvcc.range(query, trace) };
+      const range = (query: RangeQuery): RangeResult => {
+        const result = state.mvcc.range(query, trace);
+        this.#ports.memoryGauge?.allocated(lengthOf(result.records));
+        return result;
+      };
+      const view = { revision: state.mvcc.revision, range };
       const plan = planTxn(TxnRequest.decode(request), view);
       const fault = findPlanFault(state, noKeys, plan);
       if (fault !== undefined) return requests.fail(serial, fault);
-      const body = readPlan(view, plan, state.txnBytesMax);
-      if (body === undefined) return requests.fail(serial, tooLargeFault(state));
+      const isFull = this.#ranges.isFull(this.#ranges.bytes);
+      const body = readPlan(view, plan, isFull ? smallBytesMax : state.txnBytesMax);
+      if (body === undefined)
+        return requests.fail(serial, isFull ? { code: "server/too-many-requests" } : tooLargeFault(state));
       requests.reply(serial, [headers.now(), body]);
     } catch (error) {
       if (error instanceof MvccError) requests.fail(serial, error.fault);

@@ -1,3 +1,4 @@
+import { collectBackup } from "../../../apps/server/dist/metrics/collect-backup.js";
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
@@ -53,6 +54,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   const unused = undefined as never;
   const meter = createMeter(metrics);
   collectLoad(metrics, unused);
+  collectBackup(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });

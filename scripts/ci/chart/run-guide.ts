@@ -12,7 +12,7 @@ const limitMs = 600_000;
 /** `kubectl exec` needs a kubelet, so it is replaced. One line, to keep the guide's line numbers. */
 const prelude = [
   'guide_block() { echo "--- line $1, $SECONDS s"; }',
-  'kubectl() { if [ "$1" = exec ]; then sh "$TMPDIR/exec-$2" "${@:4}"; else command kubectl "$@"; fi; }',
+  'kubectl() { if [ "$1" = exec ]; then local pod=$2; shift 3; sh "$TMPDIR/exec-$pod" "$@"; else command kubectl "$@"; fi; }',
   "trap 'echo \"failed at line $LINENO\"' ERR; ",
 ].join("; ");
 

@@ -13,3 +13,4 @@ export {
   loadRafthttp,
   type Rafthttp,
 } from "@quorate/transport";
+export type { AppendFrame } from "@quorate/transport";

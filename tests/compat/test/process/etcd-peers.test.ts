@@ -318,5 +318,7 @@ it("loads etcd's peer protocol only with the setting", { timeout: testMs }, asyn
   const [ordinary, withSetting] = await Promise.all([loadedSources([]), loadedSources(["--migrate-from-etcd"])]);
   expect(ordinary.some((source) => source.includes("/compose."))).toBe(true);
   expect(ordinary.filter(isEtcdSide)).toEqual([]);
+  // Nor does an ordinary member load continuous backup or the S3 SDK.
+  expect(ordinary.filter((source) => /\/backup\/|@aws-sdk|@smithy/.test(source))).toEqual([]);
   expect(withSetting.filter(isEtcdSide).join()).toMatch(/mixed-network/);
 });

@@ -125,7 +125,7 @@ export const floors = {
     "core/state",
     "core/wire",
     "ports",
-    "listen/certificates",
+    "certificates",
     "public-errors.ts",
     "server-fault.ts",
   ],

@@ -40,7 +40,7 @@ import { createPeerHandler } from "./http/peer-pages.js";
 import type { Wait } from "./http/profiles.js";
 import { viewMember } from "./http/show-member.js";
 import { type ConnectionRooms, connectionRooms } from "./listen/connection-rooms.js";
-import { ensureOwnCertificate } from "./listen/certificates/self-signed.js";
+import { ensureOwnCertificate } from "./certificates/self-signed.js";
 import { type OpenListener, openListeners, tlsOptionsOf } from "./listen/open-listeners.js";
 import { peerTlsOf } from "./listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";

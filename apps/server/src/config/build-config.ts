@@ -2,7 +2,7 @@ import { assert } from "@quorate/common";
 import type { MaintenanceOptions } from "../core/contract/core-options.js";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir";
 import { join } from "node:path";
-import { type OwnCertificate, ownCertificateFiles } from "../listen/certificates/self-signed.js";
+import { type OwnCertificate, ownCertificateFiles } from "../certificates/self-signed.js";
 import { backupSettings } from "./backup-settings.js";
 import type { Config, ListenerPlan, PeerTlsSettings, RegistrySettings, TlsSettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";

@@ -7,7 +7,7 @@ import type {
 } from "../core/contract/core-options.js";
 import type { TracingOptions } from "@quorate/telemetry";
 import type { MemberUrl } from "@quorate/datadir";
-import type { OwnCertificate } from "../listen/certificates/self-signed.js";
+import type { OwnCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
 import type { BackupSettings } from "./backup-settings.js";

@@ -1,5 +1,5 @@
 import type { TlsFile, TlsFiles } from "@quorate/common";
-import { readRevokedSerials } from "../listen/certificates/revocation-list.js";
+import { readRevokedSerials } from "../certificates/revocation-list.js";
 import { fileError, type ReadFile } from "./config-file.js";
 
 /** The files of one end of TLS connections, by their paths. */

@@ -10,7 +10,7 @@ import {
   withoutZone,
 } from "@quorate/common";
 import type { TlsSettings } from "../config/config.js";
-import { serialOf } from "./certificates/revocation-list.js";
+import { serialOf } from "../certificates/revocation-list.js";
 import { revocationReader } from "./revocations.js";
 
 /** How names and addresses are looked up. */

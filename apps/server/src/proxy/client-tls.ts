@@ -6,7 +6,7 @@ import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
 import { openSslSuite, parseTlsVersion, type TlsVersion, usualSuites } from "../config/tls-settings.js";
-import { ownCertificateFiles } from "../listen/certificates/self-signed.js";
+import { ownCertificateFiles } from "../certificates/self-signed.js";
 import { CannotStart, checked } from "./cannot-start.js";
 import type { MemberTls } from "./members/member-transport.js";
 import type { FlagValues } from "./words/flag-table.js";

@@ -5,7 +5,7 @@ import { createListener, GrpcServices, type Listener, type ListenerOptions } fro
 import type { ListenerPlan } from "../config/config.js";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { reasonOf } from "../failure/system-error.js";
-import { ensureOwnCertificate } from "../listen/certificates/self-signed.js";
+import { ensureOwnCertificate } from "../certificates/self-signed.js";
 import { tlsOptionsOf } from "../listen/open-listeners.js";
 import { countedMethods } from "../metrics/daemon-metrics.js";
 import { countCalls } from "../metrics/count-calls.js";

@@ -13,8 +13,8 @@ import {
 } from "@quorate/transport";
 import { afterEach, describe, expect, it } from "vitest";
 import { makeRevocationList } from "../support/revocation-lists.js";
-import { type CertificateWish, makeCertificate } from "../../src/listen/certificates/make-certificate.js";
-import { ensureOwnCertificate, ownCertificateFiles } from "../../src/listen/certificates/self-signed.js";
+import { type CertificateWish, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { ensureOwnCertificate, ownCertificateFiles } from "../../src/certificates/self-signed.js";
 import type { ListenerPlan, PeerTlsSettings } from "../../src/config/config.js";
 import { usualSuites } from "../../src/config/tls-settings.js";
 import { type NameService, whyElsewhere } from "../../src/listen/client-certificate.js";

@@ -1,4 +1,4 @@
-import { makeCertificate } from "../../src/listen/certificates/make-certificate.js";
+import { makeCertificate } from "../../src/certificates/make-certificate.js";
 
 const made = await makeCertificate({
   commonName: "test",

@@ -1,7 +1,7 @@
 import "reflect-metadata";
 import { createPrivateKey } from "node:crypto";
 import { X509CrlGenerator } from "@peculiar/x509";
-import type { Issuer } from "../../src/listen/certificates/make-certificate.js";
+import type { Issuer } from "../../src/certificates/make-certificate.js";
 
 /** A revocation list as PEM, which was to be renewed long ago. @param serials of the revoked certificates, in hexadecimal digits. */
 export async function makeRevocationList({ made, wish }: Issuer, serials: readonly string[]): Promise<string> {

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { type CertificateWish, makeCertificate } from "../../../src/listen/certificates/make-certificate.js";
+import { type CertificateWish, makeCertificate } from "../../src/certificates/make-certificate.js";
 
 const wish: CertificateWish = {
   commonName: "member",

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { type CertificateWish, makeCertificate } from "../../../src/listen/certificates/make-certificate.js";
-import { readRevokedSerials, serialOf } from "../../../src/listen/certificates/revocation-list.js";
-import { makeRevocationList } from "../../support/revocation-lists.js";
+import { type CertificateWish, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { readRevokedSerials, serialOf } from "../../src/certificates/revocation-list.js";
+import { makeRevocationList } from "../support/revocation-lists.js";
 
 const wish: CertificateWish = {
   commonName: "authority",

@@ -70,7 +70,7 @@ export async function goBack(cluster: MixedCluster, seed: number): Promise<void>
   await steps.inject("kill-all");
 }
 
-/** Finishing is refused while etcd remains, then lasts, also for a member that missed it. */
+/** Finishing is refused while etcd remains or a member is down, and then lasts. */
 export async function finishing(cluster: MixedCluster, seed: number): Promise<void> {
   const [m1, m2, m3] = cluster.members as Three;
   const status = async (member: ChaosMember) => JSON.parse(await succeeds(cluster, member, "status", "-w", "json"));
@@ -93,14 +93,16 @@ export async function finishing(cluster: MixedCluster, seed: number): Promise<vo
   }
   await steps.step("swap the last", () => cluster.swap(m3));
   await cluster.lead(m1);
-  await steps.step("finish while a member is down", async () => {
+  await steps.step("finish after a member was down", async () => {
     await until("finishing to be possible", async () => (await status(m1)).can_finish);
     await cluster.chaos.kill(m3);
-    // A member that is down could have been replaced by etcd, so this may be refused.
-    const { code } = await cluster.migration(m1, "finish");
+    // A member that is down could have been replaced by etcd, so this is refused.
+    const refused = await cluster.migration(m1, "finish");
+    notEqual(refused.code, 0);
+    match(refused.output, /m3/);
     m3.process.start();
     await cluster.chaos.waitUntilServing(m3);
-    if (code !== 0) await until("the finish", () => succeeds(cluster, m2, "finish"));
+    await until("the finish", () => succeeds(cluster, m2, "finish"));
   });
   await steps.inject("kill-all");
   cluster.removeSetting();

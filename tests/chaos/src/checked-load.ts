@@ -1,5 +1,6 @@
 import { CrashModel, type MemberClient, NoAnswer, observe, SeededRandom, Worker } from "@quorate/tests-crash";
 import type { ChaosCluster, ChaosMember } from "./chaos-cluster.js";
+import { PacedClient } from "./paced-client.js";
 import { Reader } from "./reader.js";
 
 const keysPerWorker = 20;
@@ -12,6 +13,8 @@ export type LoadOptions = Readonly<{
   workersPerMember?: number;
   /** How often the check asks until it gets a response. Default 1. Without pre-vote, a member that returns forces an election. */
   attempts?: number;
+  /** How long a client waits before each read and put. Default: not at all. */
+  pauseMs?: number;
 }>;
 
 /** Writers and readers, and the model that checks a cluster against every response they got. */
@@ -22,10 +25,12 @@ export class CheckedLoad {
   readonly #workers: readonly Worker[];
   readonly #readers: readonly Reader[];
   readonly #attempts: number;
+  readonly #pauseMs: number | undefined;
 
   constructor(cluster: ChaosCluster, random: SeededRandom, seed: number, options: LoadOptions = {}) {
     const { workersPerMember = 4, attempts = 1 } = options;
     this.#attempts = attempts;
+    this.#pauseMs = options.pauseMs;
     const size = cluster.members.length;
     this.#cluster = cluster;
     this.#random = random;
@@ -71,7 +76,11 @@ export class CheckedLoad {
   #start(members: readonly ChaosMember[], workers: readonly Worker[], readers: readonly Reader[]): RunningLoad {
     let isStopped = false;
     const isOver = (): boolean => isStopped;
-    const clients = members.map((member) => this.#cluster.clientOf(member));
+    const clients = members.map((member) =>
+      this.#pauseMs === undefined
+        ? this.#cluster.clientOf(member)
+        : new PacedClient(member.process.clientPort, this.#pauseMs),
+    );
     const at = (index: number): MemberClient => clients[index % clients.length] as MemberClient;
     const told = (): number => this.model.highestSeen;
     const done = Promise.all([

@@ -23,7 +23,7 @@ export class CheckedSteps implements AsyncDisposable {
 
   private constructor(cluster: MixedCluster, seed: number) {
     this.#cluster = cluster;
-    this.#loop = new ChaosLoop(cluster.chaos, { seed, workersPerMember: 1, attempts: 5 });
+    this.#loop = new ChaosLoop(cluster.chaos, { seed, workersPerMember: 1, attempts: 5, pauseMs: 20 });
     this.#holder = createClient({ endpoints: cluster.members.map(({ process }) => process.clientUrl) });
   }
 

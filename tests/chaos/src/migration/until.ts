@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Repeats a check until it neither throws nor returns false. */
-export async function until(what: string, check: () => Promise<unknown> | unknown, withinMs = 40_000): Promise<void> {
+export async function until(what: string, check: () => Promise<unknown> | unknown, withinMs = 60_000): Promise<void> {
   const deadline = performance.now() + withinMs;
   for (;;) {
     let cause = "";

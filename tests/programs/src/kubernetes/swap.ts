@@ -36,7 +36,9 @@ async function quoratectl(member: MemberProcess, ...words: string[]): Promise<vo
 
 async function swapUnderLoad(directory: string, members: readonly MemberProcess[]): Promise<void> {
   const identity = makeIdentity(directory, makeCertificates(directory));
-  await using server = await ApiServer.launch(identity, { urls: members.map(({ clientUrl }) => clientUrl) });
+  // With these flags the API server needs no default route.
+  const flags = ["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"];
+  await using server = await ApiServer.launch(identity, { urls: members.map(({ clientUrl }) => clientUrl) }, flags);
   const maps = await ConfigMaps.make(server.client, "swap");
   using watch = new Watch(server.client, maps.path, versionOf(await maps.list()));
   const stream = new CreateStream(maps);

@@ -63,7 +63,10 @@ async function measureGap(members: readonly Member[], turn: number): Promise<num
     const counts = phase === "after";
     const signal = AbortSignal.any([over.signal]);
     if (phase === "before") post(leader, "kv/range", { key }, signal).catch(ignore);
-    post(follower, "kv/put", { key, value: key }, signal).then(() => counts && served.resolve(performance.now()), ignore);
+    post(follower, "kv/put", { key, value: key }, signal).then(
+      () => counts && served.resolve(performance.now()),
+      ignore,
+    );
   }, writeEveryMs);
   const limit = setTimeout(() => served.reject(new Error(`no write within ${gapMsMax} ms`)), warmUpMs + gapMsMax);
   try {
@@ -80,7 +83,11 @@ async function measureGap(members: readonly Member[], turn: number): Promise<num
   }
 }
 
-async function sample({ side, binary }: Side, turn: number, options: { members: number; peerTls: boolean }): Promise<number> {
+async function sample(
+  { side, binary }: Side,
+  turn: number,
+  options: { members: number; peerTls: boolean },
+): Promise<number> {
   const server = new Server(side, binary, options);
   const interrupted = (): void => {
     server.destroyNow();

@@ -170,7 +170,15 @@ export class Server {
         this.ways.push(way);
         ports.farPort = way.port;
       }
-      processes.push(new Process(`bench${i + 1}`, { binary: this.binary, directory, ...ports, tls: this.tls, peerTls: this.peerTls }));
+      processes.push(
+        new Process(`bench${i + 1}`, {
+          binary: this.binary,
+          directory,
+          ...ports,
+          tls: this.tls,
+          peerTls: this.peerTls,
+        }),
+      );
     }
     return processes;
   }

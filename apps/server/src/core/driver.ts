@@ -21,11 +21,13 @@ import type { CoreObserver } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
 import type { DiskStall } from "./lead/disk-stall.js";
+import type { Failover } from "./lead/failover.js";
 import type { LeaderLease } from "./lead/leader-lease.js";
 import type { ReadGate } from "./lead/read-gate.js";
-import type { RestartVotes } from "./lead/restart-votes.js";
+import type { VoteDelay } from "./peers/vote-delay.js";
 import type { Milestones } from "./milestones.js";
 import type { Peers } from "./peers/peers.js";
+import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { InstallSnapshot } from "./snapshot/install-snapshot.js";
@@ -69,7 +71,9 @@ type DriverParts = Readonly<{
   stages: Stages;
   gate: ReadGate;
   leaderLease: LeaderLease;
-  restartVotes: RestartVotes;
+  voteDelay: VoteDelay;
+  failover: Failover;
+  forwarded: ForwardedProposals;
   stall: DiskStall;
   proposals: Proposals;
   peers: Peers;
@@ -122,13 +126,20 @@ export class Driver {
 
   #stepAll(inputs: readonly RaftInput[]): void {
     if (inputs.length > 0) this.#parts.stages.turn();
-    this.#parts.spans.stepping(inputs);
+    const { spans, voteDelay, failover } = this.#parts;
+    spans.stepping(inputs);
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
-      else if (this.#parts.restartVotes.delays(input) || this.#isOverflowing(input)) continue;
-      else if (isRetryable(this.#raft.step(input))) this.#parts.proposals.hold([input as HeldInput]);
+      else if (voteDelay.delays(input) || failover.drops(input) || this.#isOverflowing(input)) continue;
+      else this.#step(input);
     }
+  }
+
+  #step(input: RaftInput): void {
+    const fault = this.#raft.step(input);
+    if (fault === undefined) this.#parts.forwarded.stepped(input);
+    else if (isRetryable(fault)) this.#parts.proposals.hold([input as HeldInput]);
   }
 
   /**
@@ -158,7 +169,10 @@ export class Driver {
       proposals.push(input);
       bytes += input.data.length;
     }
-    if (isRetryable(this.#raft.step({ kind: "propose-batch", proposals }))) this.#parts.proposals.hold(proposals);
+    const fault = this.#raft.step({ kind: "propose-batch", proposals });
+    if (isRetryable(fault)) this.#parts.proposals.hold(proposals);
+    else if (fault === undefined && !this.#raft.isLeader)
+      for (const one of proposals) this.#parts.forwarded.stepped(one);
     return at - 1;
   }
 
@@ -208,6 +222,7 @@ export class Driver {
       return; // It comes with every write, so it is not logged.
     }
     if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
+    this.#parts.failover.noted(event);
     this.#eventLog.write(event);
   }
 

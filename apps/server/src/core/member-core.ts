@@ -14,14 +14,15 @@ import { Progress } from "./contract/progress.js";
 import { Requests } from "./contract/requests.js";
 import { Driver } from "./driver.js";
 import { DiskStall, type StallCause } from "./lead/disk-stall.js";
+import { Failover } from "./lead/failover.js";
 import { FirstElection } from "./lead/first-election.js";
 import { FrontReport } from "./lead/front-report.js";
 import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import { LeaderLease } from "./lead/leader-lease.js";
 import { Leadership } from "./lead/leadership.js";
 import { ReadGate } from "./lead/read-gate.js";
-import { RestartVotes } from "./lead/restart-votes.js";
 import { StalledLeader } from "./lead/stalled-leader.js";
+import { VoteDelay } from "./peers/vote-delay.js";
 import { type CoreLoad, coreLoad } from "./insight/core-load.js";
 import { attachBackup } from "./insight/attach-backup.js";
 import { ChangeAnswers } from "./insight/change-answers.js";
@@ -51,6 +52,7 @@ import { Milestones } from "./milestones.js";
 import { OtherMembers } from "./peers/other-members.js";
 import { PeerQuestions } from "./peers/peer-questions.js";
 import { Peers } from "./peers/peers.js";
+import { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { Logins } from "./propose/logins.js";
 import { Proposals } from "./propose/proposals.js";
 import { SpaceAlarm } from "./propose/space-alarm.js";
@@ -171,7 +173,14 @@ export class MemberCore implements CoreLink {
     const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
     const leadership = new Leadership({ member, raft, inbox }, options, ports);
     const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
-    const restartVotes = new RestartVotes({ raft, inbox }, options.raft, ports);
+    const questions = new PeerQuestions();
+    const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);
+    const failover = new Failover({ raft, log, inbox, voteDelay }, options.raft, ports);
+    const forwarded = new ForwardedProposals(
+      { raft, lost: (serial) => this.#proposals.lost(serial) },
+      options.raft,
+      ports,
+    );
     const stall = new DiskStall({ progress }, options.raft, ports);
     const heartbeats = new HeartbeatWatch(options.raft, ports);
     const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
@@ -182,7 +191,7 @@ export class MemberCore implements CoreLink {
     );
 
     const proposals = new Proposals(
-      { ids, inbox, requests, leadership, spans },
+      { ids, inbox, requests, leadership, spans, forwarded },
       { ...options.limits, heldBytes: options.memory?.requestBytes },
       ports,
     );
@@ -198,17 +207,28 @@ export class MemberCore implements CoreLink {
       options.memory,
     );
 
-    const questions = new PeerQuestions();
     const others = new OtherMembers(state, ports);
     const origins = new OriginCheck({ state, log, progress, proposals, others, origin: given.origin }, options, ports);
     const peers = new Peers(
-      { state, raft, inbox, proposals, questions, origins, spans, heartbeats, snapshotSender, snapshotReceiver },
+      {
+        state,
+        raft,
+        inbox,
+        proposals,
+        questions,
+        origins,
+        spans,
+        heartbeats,
+        failover,
+        snapshotSender,
+        snapshotReceiver,
+      },
       ports,
     );
 
     const changeMembers = new ChangeMembers({ state, proposals, requests }, options.bootstrap, ports);
     const promoteLearner = new PromoteLearner(
-      { state, raft, ids, progress, requests, leadership, questions, changeMembers },
+      { state, raft, ids, progress, requests, leadership, questions, changeMembers, forwarded },
       options,
       ports,
     );
@@ -298,6 +318,7 @@ export class MemberCore implements CoreLink {
         firstElection,
         report,
         proposals,
+        forwarded,
         spaceAlarm,
         leaseExpiry,
         publishMember,
@@ -316,6 +337,7 @@ export class MemberCore implements CoreLink {
         progress,
         requests,
         proposals,
+        forwarded,
         spans,
         stages,
         notes,
@@ -349,7 +371,9 @@ export class MemberCore implements CoreLink {
         stages,
         gate,
         leaderLease,
-        restartVotes,
+        voteDelay,
+        failover,
+        forwarded,
         stall,
         proposals,
         peers,
@@ -410,6 +434,8 @@ export class MemberCore implements CoreLink {
       leadership,
       witness,
       leaderLease,
+      failover,
+      forwarded,
       stalledLeader,
       gate,
       reads,

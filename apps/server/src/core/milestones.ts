@@ -14,6 +14,7 @@ import type { StalledLeader } from "./lead/stalled-leader.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
+import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { SpaceAlarm } from "./propose/space-alarm.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
@@ -33,6 +34,7 @@ type MilestoneParts = Readonly<{
   firstElection: FirstElection;
   report: FrontReport;
   proposals: Proposals;
+  forwarded: ForwardedProposals;
   spaceAlarm: SpaceAlarm;
   leaseExpiry: LeaseExpiry;
   publishMember: PublishMember;
@@ -108,6 +110,7 @@ export class Milestones {
     clusterVersion.applied();
     publishMember.applied();
     gate.applied();
+    this.#parts.forwarded.applied(progress.applied.term);
     progress.tell();
     report.tell();
   }

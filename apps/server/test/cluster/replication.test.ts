@@ -156,17 +156,15 @@ describe("a cluster without a leader, or without a majority", () => {
     expect(failure).toBe("etcdserver: request timed out, possibly due to connection lost");
   });
 
-  it("tells a proposal that got lost with the old leader, at the member that leads since, that this may be to blame", async () => {
+  it("tells a proposal that got lost with the old leader that this may be to blame", async () => {
     const harness = await mustStart();
     const leader = await harness.led();
     const [one, two] = others(harness, leader) as [MemberId, MemberId];
     harness.cluster.crash(leader, "process");
     const calls = [one, two].map((at) => ({ at, call: harness.begin(at, "KV/Put", { key: "a" }) }));
     await harness.cluster.until(() => calls.every(({ call }) => call.isOver));
-    const next = await harness.led();
-    for (const { at, call } of calls) {
-      const because = at === next ? ", possibly due to previous leader failure" : "";
-      expect(call.status?.message).toBe(`etcdserver: request timed out${because}`);
+    for (const { call } of calls) {
+      expect(call.status?.message).toBe("etcdserver: request timed out, possibly due to previous leader failure");
     }
   });
 

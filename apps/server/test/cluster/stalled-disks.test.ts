@@ -247,7 +247,7 @@ describe("renewals", () => {
     const { harness, leader } = await withLease(200n);
     await renew(harness, leader);
     for (let i = 0; i < 40; i++) {
-      await harness.cluster.advance(50);
+      await harness.cluster.advance(20); // the leader lease lasts 50 ms, and is extended after half of that
       expect(keepAlive(harness, leader).sentMessages).toBe(1);
     }
   });

@@ -1,5 +1,13 @@
 import { join } from "node:path";
-import { type Clock, type MemberId, silentLogger, silentMeter, type Logger, type Tracer } from "@quorate/common";
+import {
+  type Clock,
+  type MemberId,
+  type PeerNetwork,
+  silentLogger,
+  silentMeter,
+  type Logger,
+  type Tracer,
+} from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, type SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
@@ -43,6 +51,8 @@ const founder = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs
 export class ClusterHarness {
   readonly cluster: SimulatedCluster<ServerProcess>;
   readonly founders: readonly MemberId[];
+  /** The network of each member's latest process, for tests that intercept its calls. */
+  readonly networks = new Map<MemberId, PeerNetwork>();
   readonly #given: ClusterHarnessOptions;
   /** Members that came later, and who was there when they did. */
   readonly #joiners = new Map<MemberId, readonly MemberRecord[]>();
@@ -165,6 +175,7 @@ export class ClusterHarness {
     const { options = {}, logger, observe, tracer } = this.#given;
     const initialMembers = this.founders.map(founder);
     const known = this.#joiners.get(id);
+    this.networks.set(id, network);
     network.setPeers(initialMembers.filter((peer) => peer.id !== id).map((peer) => ({ member: peer.id, urls: [] })));
     const member = await openMember(
       {

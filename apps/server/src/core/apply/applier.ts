@@ -11,6 +11,7 @@ import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
 import type { Migration } from "../members/migration.js";
 import type { Peers } from "../peers/peers.js";
+import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { Logins } from "../propose/logins.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
@@ -43,6 +44,7 @@ type ApplierParts = Readonly<{
   progress: Progress;
   requests: Requests;
   proposals: Proposals;
+  forwarded: ForwardedProposals;
   spans: ProposalSpans;
   stages: Stages;
   notes: ChangeNotes;
@@ -162,6 +164,7 @@ export class Applier {
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
       this.#lastOwn = view.serial;
+      this.#parts.forwarded.delete(view.serial);
     }
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs);
     if (outcome.kind === "refused") {

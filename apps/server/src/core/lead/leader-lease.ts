@@ -17,15 +17,15 @@ type Waiter = (isConfirmed: boolean) => void;
 /** One read index request. Raft returns the same `context` object with its answer. */
 type Round = Readonly<{ context: Uint8Array; askedAtMs: number; waiters: readonly Waiter[] }>;
 
-/** How long a quorum's confirmation is reused: well within the time for which a follower ignores candidates. */
-export function leaderLeaseMs({ heartbeatMs, electionTicks }: Options): number {
-  return Math.min(3, (electionTicks - 1) / 2) * heartbeatMs;
+/** How long a quorum's confirmation is reused. It is short because a failover has to wait for it. */
+export function leaderLeaseMs({ heartbeatMs }: Options): number {
+  return heartbeatMs / 2;
 }
 
 /**
  * Tells whether this member is certainly the only leader, for answers that do not go through the
- * log. A follower that has confirmed its leader votes for no other member for an election timeout,
- * so one confirmation by a quorum serves all requests of the next few heartbeats. It is timed from
+ * log. A follower that has confirmed its leader votes for no other member while the lease lasts
+ * (`VoteDelay`), so one confirmation by a quorum serves all requests of that time. It is timed from
  * when it was requested, so it also lapses in a paused or partitioned process.
  * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.1.
  */

@@ -2,17 +2,12 @@ import { type Clock, type Logger, type MemberId, PeerError, type PeerNetwork, ty
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import { type Fault, publicError } from "../../public-errors.js";
-import {
-  type CoreObserver,
-  type RaftOptions,
-  type Limits,
-  type ReconfigOptions,
-  electionTimeoutMs,
-} from "../contract/core-options.js";
+import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { MemberState, Outcome } from "../state/replicated-state.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import type { RequestIds } from "../wire/request-ids.js";
@@ -36,6 +31,7 @@ type PromoteParts = Readonly<{
   leadership: Leadership;
   questions: PeerQuestions;
   changeMembers: ChangeMembers;
+  forwarded: ForwardedProposals;
 }>;
 type Options = Readonly<{ raft: RaftOptions; limits: Limits; bootstrap: ReconfigOptions }>;
 type Ports = Readonly<{
@@ -87,7 +83,7 @@ export class PromoteLearner implements RequestOwner {
    */
   #try(serial: number, learner: MemberId, deadlineMs: number, token: string | undefined): void {
     if (this.#isStopped) return;
-    const { requests, leadership, changeMembers, state, raft } = this.#parts;
+    const { requests, leadership, changeMembers, forwarded, state, raft } = this.#parts;
     const { clock, network } = this.#ports;
     if (leadership.isLeader) {
       return this.#promote(serial, learner, (outcome) => changeMembers.answer(serial, outcome));
@@ -98,22 +94,26 @@ export class PromoteLearner implements RequestOwner {
       return requests.fail(serial, { code: leader === undefined ? "server/no-leader" : "server/timed-out" });
     }
     const retry = (): void => {
-      const waitMs = Math.min(electionTimeoutMs(this.#options.raft), leftMs);
+      const waitMs = Math.min(this.#options.raft.heartbeatMs, leftMs);
       const timer = clock.after(waitMs, () => {
         this.#retries.delete(serial);
         this.#try(serial, learner, deadlineMs, token);
       });
       this.#retries.set(serial, timer);
     };
-    if (leader === undefined || network === undefined) return retry();
+    if (leader === undefined || network === undefined || network.status(leader)?.isConnected === false) return retry();
     const question = encodeQuestion(PeerQuestion.memberPromote, encodeId(learner));
+    forwarded.add(serial);
     network.ask(leader, question, { timeoutMs: leftMs, token }).then(
       (members) => {
+        forwarded.delete(serial);
         const header = state.headers.field(0, raft.term);
         requests.reply(serial, [new MessageBuilder().raw(header).raw(members).take()]);
       },
       (error: unknown) => {
+        const isAwaited = forwarded.delete(serial);
         const fault = refusalOf(error);
+        if (!isAwaited) return;
         if (fault === undefined) retry();
         else requests.fail(serial, fault);
       },
@@ -197,9 +197,12 @@ const finalFaults = [
   "server/promote-at-leader",
 ] as const;
 
-/** The leader's refusal, or undefined when the request may succeed another time. */
+/** Why the request has failed, or undefined when it is safe to try again. */
 function refusalOf(error: unknown): Fault | undefined {
-  if (!(error instanceof PeerError) || error.fault.code !== "peer/refused") return undefined;
+  if (!(error instanceof PeerError) || error.fault.code === "peer/unknown") return undefined;
+  // The leader may have proposed the promotion, so it is not requested again.
+  if (error.fault.code === "peer/timeout") return { code: "server/timed-out" };
+  if (error.fault.code === "peer/unreachable") return { code: "server/timed-out-connection-lost" };
   const told = error.fault.reason.split(promotionRefused)[1];
   const code = finalFaults.find((known) => known === told);
   return code === undefined ? undefined : { code };

@@ -12,6 +12,7 @@ import {
 import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
+import type { Failover } from "../lead/failover.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
@@ -44,6 +45,7 @@ export type MailParts = Readonly<{
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
+  failover?: Pick<Failover, "connectionRefused">;
   origins?: OriginJudge;
   spans: Pick<ProposalSpans, "isQuiet" | "leaving" | "arrived">;
   snapshotSender: {
@@ -196,6 +198,10 @@ export class PeerMail implements PeerReceiver {
 
   linkLost(member: MemberId): void {
     if (!this.#isStopped) this.#parts.inbox.pushAll([{ kind: "unreachable", peer: member }]);
+  }
+
+  connectionRefused(member: MemberId): void {
+    if (!this.#isStopped) this.#parts.failover?.connectionRefused(member);
   }
 
   snapshot(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {

@@ -9,6 +9,7 @@ import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
 import { encodeEntry, type RequestId } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
+import type { ForwardedProposals } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
 import { ReturningWriters } from "./returning-writers.js";
 
@@ -24,6 +25,7 @@ type ProposalParts = Readonly<{
   requests: Requests;
   leadership: Leadership;
   spans: ProposalSpans;
+  forwarded: ForwardedProposals;
 }>;
 
 /**
@@ -118,6 +120,7 @@ export class Proposals {
    * applied.
    */
   cancel(serial: number): void {
+    this.#parts.forwarded.delete(serial);
     this.#held.giveUp(serial);
     this.#changes.get(serial)?.retry?.cancel();
     this.#changes.delete(serial);
@@ -125,8 +128,15 @@ export class Proposals {
 
   /** The caller of a proposal has waited as long as it may. */
   giveUp(serial: number, waitedMs: number): void {
+    this.#parts.forwarded.delete(serial);
     if (this.#held.giveUp(serial)) return this.#fail(serial, { code: "server/deadline" });
     this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
+  }
+
+  /** A request went to a leader that has been replaced. It may still be applied. */
+  lost(serial: number): void {
+    this.#parts.requests.cancel(serial);
+    this.#fail(serial, { code: "server/timed-out-leader-failed" });
   }
 
   /**
@@ -135,6 +145,7 @@ export class Proposals {
    */
   hold(inputs: readonly HeldInput[]): void {
     for (const input of inputs) {
+      this.#parts.forwarded.held(input);
       if (this.#held.hold(input) || input.kind === "message" || input.proposalId === undefined) continue;
       this.#fail(input.proposalId, { code: "server/too-many-requests" });
     }

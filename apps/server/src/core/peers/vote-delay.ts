@@ -1,0 +1,133 @@
+import { type Clock, type MemberId, PeerError, type PeerNetwork, type Term } from "@quorate/common";
+import type { RaftInput, RaftNode } from "@quorate/raft";
+import type { RaftOptions } from "../contract/core-options.js";
+import type { Inbox } from "../contract/inbox.js";
+import { encodeQuestion, PeerQuestion, type PeerQuestions } from "./peer-questions.js";
+import { leaderLeaseMs } from "../lead/leader-lease.js";
+
+/** Further messages are dropped, as the network may drop any. */
+const delayedMax = 64;
+/** The leader's clock may run this much slower than a follower's. */
+const driftFactor = 1.25;
+const askTimeoutMs = 1000;
+
+type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
+type Parts = Readonly<{
+  raft: Pick<RaftNode, "term" | "leader" | "isLeader">;
+  inbox: Pick<Inbox, "pushAll">;
+  questions: Pick<PeerQuestions, "register">;
+}>;
+/** This member's last confirmation of the leader of a term, and how long that leader relies on it. */
+type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isAsked: boolean };
+
+/**
+ * Keeps this member from electing a leader while the previous one may rely on its confirmation
+ * (`LeaderLease`). Raft ignores candidates while it knows a leader; this covers a member that has
+ * restarted or has forgotten its leader early. Delaying vote responses withholds its own vote too.
+ */
+export class VoteDelay {
+  readonly #parts: Parts;
+  readonly #clock: Clock;
+  readonly #network: PeerNetwork | undefined;
+  /** Assumed of a leader that has not stated its lease. Earlier releases use this and cannot state it. */
+  readonly #longestLeaseMs: number;
+  readonly #restartUntilMs: number;
+  #confirmation: Confirmation | undefined;
+  #delayed: RaftInput[] = [];
+
+  constructor(parts: Parts, options: Options, ports: { clock: Clock; network?: PeerNetwork | undefined }) {
+    this.#parts = parts;
+    this.#clock = ports.clock;
+    this.#network = ports.network;
+    this.#longestLeaseMs = Math.min(3, (options.electionTicks - 1) / 2) * options.heartbeatMs;
+    // A new cluster begins in term 1, which has no leader.
+    const isRestart = parts.raft.term > 1;
+    this.#restartUntilMs = isRestart ? ports.clock.monotonicMs() + this.#longestLeaseMs : Number.NEGATIVE_INFINITY;
+    parts.questions.register(PeerQuestion.leaderLease, async () => {
+      return encodeLease(parts.raft.isLeader ? parts.raft.term : 0, leaderLeaseMs(options));
+    });
+  }
+
+  /** How long this member still withholds its vote once it has no leader. */
+  get remainingMs(): number {
+    return Math.max(0, Math.max(this.#restartUntilMs, this.#leaseUntilMs) - this.#clock.monotonicMs());
+  }
+
+  /** @returns true when the input is not to be stepped now. It comes back through the inbox. */
+  delays(input: RaftInput): boolean {
+    if (input.kind !== "message") return false;
+    const { message } = input;
+    const { raft } = this.#parts;
+    switch (message.kind) {
+      case "heartbeat":
+        if (message.read !== undefined && message.term >= raft.term) this.#confirmed(input.from, message.term);
+        return false;
+      case "timeout-now":
+        // A leader gives up its lease when it starts a transfer.
+        if (message.term === this.#confirmation?.term) this.#confirmation.atMs = Number.NEGATIVE_INFINITY;
+        return false;
+      case "vote":
+      case "vote-response": {
+        const isExempt = raft.leader !== undefined || (message.kind === "vote" && message.isTransfer);
+        return this.#delay(input, isExempt ? this.#restartUntilMs - this.#clock.monotonicMs() : this.remainingMs);
+      }
+      default:
+        return false;
+    }
+  }
+
+  get #leaseUntilMs(): number {
+    const last = this.#confirmation;
+    return last === undefined ? Number.NEGATIVE_INFINITY : last.atMs + last.leaseMs * driftFactor;
+  }
+
+  #delay(input: RaftInput, restMs: number): boolean {
+    if (restMs <= 0) return false;
+    if (this.#delayed.length === 0)
+      this.#clock.after(restMs + 1, () => this.#parts.inbox.pushAll(this.#delayed.splice(0)));
+    if (this.#delayed.length < delayedMax) this.#delayed.push(input);
+    return true;
+  }
+
+  /** A leader of a later term was elected after all earlier leases had ended, so only the last one counts. */
+  #confirmed(leader: MemberId, term: Term): void {
+    if (this.#confirmation?.term !== term) {
+      this.#confirmation = { term, atMs: 0, leaseMs: this.#longestLeaseMs, isAsked: false };
+    }
+    this.#confirmation.atMs = this.#clock.monotonicMs();
+    if (!this.#confirmation.isAsked) this.#askForLease(leader, this.#confirmation);
+  }
+
+  #askForLease(leader: MemberId, confirmation: Confirmation): void {
+    confirmation.isAsked = true;
+    const question = encodeQuestion(PeerQuestion.leaderLease, new Uint8Array(0));
+    this.#network?.ask(leader, question, { timeoutMs: askTimeoutMs }).then(
+      (answer) => {
+        confirmation.leaseMs = decodeLease(answer, confirmation.term) ?? confirmation.leaseMs;
+      },
+      (error: unknown) => {
+        // An earlier release refuses the question. After any other failure it is asked again.
+        if (error instanceof PeerError && error.fault.code === "peer/refused") return;
+        this.#clock.after(askTimeoutMs, () => {
+          confirmation.isAsked = false;
+        });
+      },
+    );
+  }
+}
+
+/** @param term in which the member leads; 0 when it does not. */
+function encodeLease(term: number, leaseMs: number): Uint8Array {
+  const view = new DataView(new ArrayBuffer(16));
+  view.setFloat64(0, term);
+  view.setFloat64(8, leaseMs);
+  return new Uint8Array(view.buffer);
+}
+
+/** Undefined unless the response comes from the leader of `term`: a restarted process may have another lease. */
+function decodeLease(bytes: Uint8Array, term: Term): number | undefined {
+  if (bytes.length < 16) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const leaseMs = view.getFloat64(8);
+  return view.getFloat64(0) === term && Number.isFinite(leaseMs) && leaseMs >= 0 ? leaseMs : undefined;
+}

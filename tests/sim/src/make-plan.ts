@@ -8,8 +8,8 @@ export type PlanOptions = Readonly<{ faultsMs?: number | undefined; hasMembershi
 const keyCount = 8;
 const leaseCount = 6;
 
-/** Bad disks are drawn apart from these. */
-type FaultKind = Exclude<WorldAction["kind"], "bad-disk">;
+/** Bad disks and refused connections are drawn apart from these. */
+type FaultKind = Exclude<WorldAction["kind"], "bad-disk" | "reject" | "kill-leader">;
 
 /** Chances of what happens in one run, drawn for each run anew: a run with few kinds of trouble finds other bugs than one with all. */
 type Mood = Readonly<{
@@ -86,6 +86,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   steps.push(...rooms);
   if (disks !== "healthy") steps.push(...makeDiskSteps(diskRandom, faultsMs));
   if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
+  if (!isHunt && disks !== "alone") steps.push(...makeRefusalSteps(seed, faultsMs));
   steps.sort((a, b) => a.atMs - b.atMs);
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
@@ -115,6 +116,31 @@ function makeDiskSteps(random: SimulatedRandom, faultsMs: number): Step[] {
     };
     return { atMs: random.integer(0, Math.floor(faultsMs * random.pick([0.2, 0.2, 0.8]))), who: "world", action };
   });
+}
+
+/** In half of the runs, leaders refuse connections: because they were killed, or although they run. */
+function makeRefusalSteps(seed: number, faultsMs: number): Step[] {
+  const random = new SimulatedRandom(seed + 3_000_017);
+  const steps: Step[] = [];
+  if (!random.chance(0.5)) return steps;
+  for (let atMs = wait(random, 0.5); atMs < faultsMs; atMs += wait(random, 0.5)) {
+    const action: WorldAction = random.chance(0.3)
+      ? { kind: "kill-leader", downMs: random.pick([0, 20, 200, 2000]) }
+      : {
+          kind: "reject",
+          members: random.pick([31, 1 << random.integer(0, 4), random.integer(1, 30)]),
+          isOneWay: random.chance(0.3),
+          forMs: random.pick([10, 60, 400, 1500]),
+          times: random.pick([1, 1, 4]),
+        };
+    steps.push({ atMs, who: "world", action });
+    // Lease requests around that moment meet the old leader while it may still rely on its lease.
+    for (const offsetMs of [-30, -10, 10, 30]) {
+      const at = random.integer(0, 59);
+      steps.push({ atMs: Math.max(0, atMs + offsetMs), who: "client", at, action: { kind: "revoke-and-renew" } });
+    }
+  }
+  return steps;
 }
 
 function makeRevocations(random: SimulatedRandom, faultsMs: number): Step[] {

@@ -72,6 +72,13 @@ export class Nemesis {
         cluster.network.cut(this.#world.pick(action.from), this.#world.pick(action.to));
         this.#healLater(action.forMs);
         return;
+      case "reject":
+        return this.#reject(action);
+      case "kill-leader": {
+        const leader = this.#world.leader();
+        if (leader !== undefined) this.#crash(leader, "process", action.downMs);
+        return;
+      }
       case "network":
         cluster.network.setFaults({
           dropChance: action.drop,
@@ -194,6 +201,19 @@ export class Nemesis {
     this.counts.partitions += 1;
     this.#world.cluster.network.partition([side]);
     this.#healLater(forMs);
+  }
+
+  #reject(action: Extract<WorldAction, { kind: "reject" }>): void {
+    const { cluster } = this.#world;
+    const leader = this.#world.leader();
+    if (this.#isOver || leader === undefined) return;
+    this.counts.partitions += 1;
+    for (const [at, member] of cluster.members.entries()) {
+      if (member !== leader && ((action.members >> at) & 1) === 1) cluster.network.reject(member, leader, action);
+    }
+    this.#healLater(action.forMs);
+    const times = action.times - 1;
+    if (times > 0) cluster.clock.after(2 * action.forMs, () => this.#reject({ ...action, times }));
   }
 
   /** Another cut meanwhile takes this one's place, and lasts as long as it is meant to. */

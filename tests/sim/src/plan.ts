@@ -41,6 +41,12 @@ export type WorldAction = Readonly<
   /** Bit n says on which side the nth member is. */
   | { kind: "partition"; sides: number; forMs: number }
   | { kind: "cut"; from: number; to: number; forMs: number }
+  /**
+   * Some members find their connections to the running leader refused, `times` times for `forMs`
+   * with equally long breaks. Bit n of `members` selects the nth member.
+   */
+  | { kind: "reject"; members: number; isOneWay: boolean; forMs: number; times: number }
+  | { kind: "kill-leader"; downMs: number }
   | { kind: "network"; drop: number; repeat: number; delayMsMax: number; late: number; forMs: number }
   | { kind: "slow-disk"; member: number; syncMs: number; forMs: number }
   /** The disk under the log, under the database or under both stalls or is full. */

@@ -3,6 +3,8 @@ import { rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";
 import { type BackupCondition, BackupResponse, type MemberCondition } from "@quorate/proto";
 import { defineCommand } from "../frame/command.js";
+import { CommandFailure } from "../command-failure.js";
+import { ExitCode } from "../exit-codes.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
@@ -15,12 +17,13 @@ const status = defineCommand({
   long: `Shows the uploading member, the last archived revision, the lag, the newest base snapshot and any error.
 It fails if no member uploads, if a member reports an error, or if the lag exceeds --backup-max-lag.`,
   async run(context) {
+    refuseArguments(context.args);
     const session = await context.connect();
     const answer = await session.call(rpcs.backupStatus, {}, { timeoutMs: context.timeoutMs });
     const problem = problemOf(answer);
     if (problem === undefined) return formsOf(answer);
     context.print(formsOf(answer));
-    throw new Error(problem);
+    throw new CommandFailure(ExitCode.Error, problem);
   },
 });
 
@@ -28,6 +31,7 @@ const now = defineCommand({
   name: "now",
   short: "Uploads a base snapshot and waits until it is in the archive",
   async run(context) {
+    refuseArguments(context.args);
     const options = { timeoutMs: context.timeoutMs };
     const session = await context.connect();
     let answer = await session.call(rpcs.backupNow, {}, options);
@@ -39,11 +43,14 @@ const now = defineCommand({
         uploader.memberId !== first?.memberId ||
         uploader.raftTerm !== first.raftTerm
       ) {
-        throw new Error("the uploading member has changed before the base snapshot was complete; try again");
+        throw new CommandFailure(
+          ExitCode.Error,
+          "the uploading member has changed before the base snapshot was complete; try again",
+        );
       }
       const { basePending, error } = uploader.backup;
       if (!basePending) return formsOf(answer);
-      if (error !== "") throw new Error(`the backup fails: ${harmless(error)}`);
+      if (error !== "") throw new CommandFailure(ExitCode.Error, `the backup fails: ${harmless(error)}`);
       await delay(pollMs);
       answer = await session.call(rpcs.backupStatus, {}, options);
     }
@@ -56,6 +63,10 @@ export const backup = defineCommand({
   group: "Cluster maintenance commands",
   commands: [status, now],
 });
+
+function refuseArguments(args: readonly string[]): void {
+  if (args.length > 0) throw new CommandFailure(ExitCode.BadArguments, "the command takes no arguments");
+}
 
 function uploaderOf({ members }: BackupResponse): MemberCondition | undefined {
   const uploaders = members.filter(({ backup }) => backup?.uploader === true);

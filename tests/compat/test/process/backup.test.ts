@@ -52,6 +52,7 @@ describe("a member with --backup-url", () => {
         text: expect.stringContaining("not a directory"),
       });
     }
+    expect((await ctl(member, "backup", "status")).text).toMatch(/^Error: the backup fails at member \S+$/m);
     expect((await ctl(member, "diagnose")).text).toContain("not a directory");
   });
 

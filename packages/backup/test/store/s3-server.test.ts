@@ -6,6 +6,7 @@ import { hasSeaweedFs, s3Environment, startSeaweedFs } from "./seaweedfs.js";
 const isInstalled = hasSeaweedFs();
 if (!isInstalled) console.log("SKIPPED the S3 conformance suite: SeaweedFS (weed) is not installed");
 
+// It needs SeaweedFS, which `.ci/run tools` installs.
 describe.skipIf(!isInstalled)("S3Store against SeaweedFS", () => {
   let server: Awaited<ReturnType<typeof startSeaweedFs>>;
   let count = 0;

@@ -8,7 +8,13 @@ import type { WalEntry } from "./wal.js";
 export type ScanPlace = Readonly<{ sequence: number; offset: number; chain: number }>;
 
 /** The entries of one batch. One whose index does not follow the previous one replaces the log from there on. */
-export type ScannedBatch = Readonly<{ place: ScanPlace; bytes: number; entries: readonly WalEntry[] }>;
+export type ScannedBatch = Readonly<{
+  place: ScanPlace;
+  bytes: number;
+  /** A snapshot has replaced all earlier entries, which may never have been committed. */
+  isReset: boolean;
+  entries: readonly WalEntry[];
+}>;
 
 /**
  * Reads the batches of a log that may be in use, in bounded memory. It begins in the segment that
@@ -37,11 +43,16 @@ export function* scanEntries(
         if (batch.kind === "broken") return;
         if (batch.kind === "end") break;
         const entries: WalEntry[] = [];
+        let isReset = false;
         for (let record = 0; record < found.length; record++) {
+          if (found.typeAt(record) === RecordType.reset) {
+            isReset = true;
+            entries.length = 0;
+          }
           if (found.typeAt(record) !== RecordType.entry) continue;
           entries.push({ index: found.indexAt(record), data: found.dataAt(record) });
         }
-        yield { place: at, bytes: batch.end - at.offset, entries };
+        yield { place: at, bytes: batch.end - at.offset, isReset, entries };
         at = { sequence, offset: batch.end, chain: batch.chain };
       }
     } finally {

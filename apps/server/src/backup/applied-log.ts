@@ -70,7 +70,8 @@ export class AppliedLog {
 
   /**
    * The WAL also holds entries that were replaced later. Once it reaches `end`, which is applied,
-   * the entries before it are the committed ones, by Raft's log matching property.
+   * the entries before it are the committed ones, by Raft's log matching property. That does not
+   * hold across a snapshot from the leader.
    */
   async #readWal(
     from: number,
@@ -82,6 +83,7 @@ export class AppliedLog {
     const entries: Entry[] = [];
     let [bytes, sliced, reached] = [0, 0, Number.POSITIVE_INFINITY];
     for (const batch of scanEntries({ directory: this.#directory, from, place }, this.#ports)) {
+      if (batch.isReset) entries.length = 0;
       for (const { index, data } of batch.entries) {
         reached = index;
         entries.length = Math.min(entries.length, Math.max(0, index - from));

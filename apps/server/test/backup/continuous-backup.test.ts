@@ -75,6 +75,36 @@ describe("continuous backup", () => {
     expect(batches.filter(({ data }) => Buffer.from(data).includes("never committed"))).toEqual([]);
   });
 
+  it("archives no entry that a snapshot has replaced in the WAL", async () => {
+    const options = { ...shortMemory.options, snapshotCount: 10 };
+    const { harness, target, put, pass } = await backedUpCluster({ ...shortMemory, options });
+    const before = await put();
+    await pass(2000);
+    const first = await harness.led();
+    target.fault = () => "fails";
+    harness.cluster.network.partition([[first], harness.founders.filter((id) => id !== first)]);
+    // These reach beyond the snapshot's index, so the WAL has no hole that would reveal the snapshot.
+    for (let n = 0; n < 60; n++) harness.begin(first, "KV/Put", { key: "lost", value: "never committed" });
+    await pass(4000);
+    await put(30, large);
+    await pass(5100);
+    harness.cluster.network.heal();
+    await pass(3000);
+    await harness.must(await harness.led(), "Maintenance/MoveLeader", { targetID: String(first) });
+    await pass(500);
+    const after = await put(5, large);
+    target.fault = () => undefined;
+    await pass(5000);
+    const batches = vi.mocked(ArchiveWriter.prototype.append).mock.calls.flatMap(([{ entries }]) => entries);
+    expect(batches.filter(({ data }) => Buffer.from(data).includes("never committed")).length).toBe(0);
+    expect(await target.ranges()).toEqual([
+      [
+        [1, before],
+        [after, after],
+      ],
+    ]);
+  });
+
   it("continues its timeline without a gap after a single member is killed", async () => {
     const { harness, target, put, pass } = await backedUpCluster({ ...shortMemory, members: 1 });
     target.fault = () => "fails";

@@ -9,7 +9,7 @@ import { inTurns } from "./turns.mjs";
 type Member = { client: string; stop(signal: string): Promise<void> };
 type Side = { side: string; binary: string };
 
-const writeEveryMs = 5;
+const writeEveryMs = 10;
 const warmUpMs = 1000;
 const gapMsMax = 15_000;
 

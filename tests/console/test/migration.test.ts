@@ -4,6 +4,7 @@ import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../
 
 const patiently = { timeout: 60_000, interval: 200 };
 
+// It needs Chromium and etcd, which `.ci/run tools` installs.
 it.skipIf(chromiumPath === undefined || !isInstalled("etcd"))(
   "shows who runs what during a migration (needs Chromium and etcd)",
   async () => {

@@ -63,11 +63,6 @@ export const etcdDifference = {
 /** The known differences, by row. */
 export const etcdDifferences: readonly EtcdDifference[] = Object.values(etcdDifference);
 
-/** The differences in which a release, such as `3.4.23`, has the older behaviour. */
-export function differencesOf(release: string): readonly EtcdDifference[] {
-  return etcdDifferences.filter((difference) => fixedIn(difference, release) !== undefined);
-}
-
 /** The nearest upgrade of a release that ends a difference; undefined when the release does not have it. */
 export function fixedIn({ changedIn }: EtcdDifference, release: string): string | undefined {
   const [minor, patch] = partsOf(release);

@@ -84,4 +84,4 @@ export type { SamplingTracer } from "./sampling-tracer.js";
 export { grpcCodes } from "./grpc-codes.js";
 export { varintLength, writeVarint } from "./varint.js";
 export { free, giveAway } from "./spent-memory.js";
-export { differencesOf, type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";
+export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";

@@ -10,7 +10,6 @@ export { type DatabaseStatus, statusOf } from "./database-status.js";
 export { DatadirError, type DatadirFault } from "./datadir-error.js";
 export { etcdCopy } from "./etcd-copy.js";
 export { type BucketEntry, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
-export { differencesOf, type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "@quorate/common";
 export { whyFatalToEtcd, whyUnsafeProposal } from "./etcd-log/fatal-entry.js";
 export { readFormerRequest, readV2Request, readV2Write } from "./etcd-log/former-request.js";
 export { type EtcdLog, readEtcdLog } from "./etcd-log/read-etcd-log.js";

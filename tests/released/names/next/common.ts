@@ -31,7 +31,6 @@ export {
   type SamplingTracer,
 } from "@quorate/common";
 export {
-  differencesOf,
   type EtcdDifference,
   etcdDifference,
   etcdDifferences,

@@ -9,11 +9,6 @@ export {
   readablePath,
 } from "@quorate/datadir";
 export {
-  differencesOf,
-  type EtcdDifference,
-  etcdDifference,
-  etcdDifferences,
-  fixedIn,
   whyFatalToEtcd,
   whyUnsafeProposal,
   readV2Write,

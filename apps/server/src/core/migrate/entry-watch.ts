@@ -1,5 +1,5 @@
-import type { LogIndex } from "@quorate/common";
-import { type EtcdDifference, etcdDifference, fixedIn, readV2Write, whyUnsafeProposal } from "@quorate/datadir";
+import { type EtcdDifference, etcdDifference, fixedIn, type LogIndex } from "@quorate/common";
+import { readV2Write, whyUnsafeProposal } from "@quorate/datadir";
 import { AlarmType, InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";

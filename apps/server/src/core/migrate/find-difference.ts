@@ -1,6 +1,5 @@
 import { type Identity, isGrantable } from "@quorate/auth";
-import type { LeaseId } from "@quorate/common";
-import { type EtcdDifference, etcdDifference } from "@quorate/datadir";
+import { type EtcdDifference, etcdDifference, type LeaseId } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";

@@ -1,5 +1,5 @@
-import { compareBytes } from "@quorate/common";
-import { etcdDifference, parseUrls, whyFatalToEtcd } from "@quorate/datadir";
+import { compareBytes, etcdDifference } from "@quorate/common";
+import { parseUrls, whyFatalToEtcd } from "@quorate/datadir";
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,

@@ -1,5 +1,5 @@
-import type { MemberId } from "@quorate/common";
-import { type EtcdDifference, etcdDifference, fixedIn, type MigrationRecord } from "@quorate/datadir";
+import { type EtcdDifference, etcdDifference, fixedIn, type MemberId } from "@quorate/common";
+import type { MigrationRecord } from "@quorate/datadir";
 import type { Membership, MembershipStore, MembershipWriter } from "./membership.js";
 
 /** No file in etcd's format has this bucket. */

@@ -130,7 +130,7 @@ try {
   await server.start();
   await post(members[0] as Member, "kv/put", { key: btoa("first") });
   for (const member of members) await serving(member);
-  await server.stop();
+  for (const member of await leaderLast(members)) await member.stop();
   const keys = fillEtcdFiles(members.map(databaseOf), { bytes, valueBytes });
   const etcdMb = rounded(statSync(databaseOf(members[0] as Member)).size / 1e6);
   await Promise.all(members.map(restart));

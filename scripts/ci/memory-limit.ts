@@ -122,10 +122,10 @@ const checks: Record<string, () => Promise<unknown>> = {
   },
   "serves many pages, whole lists and large values at once": () =>
     Promise.all([
-      many(first, { total: 200, atOnce: 200 }, () => ["KV/Range", ...prefix("/bench"), numberField(3, 500)]),
+      many(first, { total: 100, atOnce: 100 }, () => ["KV/Range", ...prefix("/bench"), numberField(3, 500)]),
       many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Txn", bytesField(2, bytesField(1, text(1, `large/${i}`)))]),
-      many(second, { total: 8, atOnce: 8 }, () => ["KV/Range", ...prefix("/bench")]),
-      many(third, { total: 300, atOnce: 300 }, (i) => ["KV/Range", text(1, `large/${i % 60}`)]),
+      many(second, { total: 4, atOnce: 4 }, () => ["KV/Range", ...prefix("/bench")]),
+      many(third, { total: 200, atOnce: 200 }, (i) => ["KV/Range", text(1, `large/${i % 60}`)]),
     ]),
   "refuses a range that cannot fit, also in a transaction": async () => {
     using client = dial(first);

@@ -54,13 +54,13 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     /** Requests that have been received in part, or wait for a leader. */
     requestBytes: share(8, 512),
     /** One range response. */
-    rangeBytes: share(5, 1024),
+    rangeBytes: share(6, 1024),
     /** The response to a transaction or a deletion, which is copied several times. */
     txnBytes: share(16, 512),
     /** The keys that one request deletes. */
     deletionBytes: Math.floor(shared / 4),
     /** Responses that are being built or wait for their clients. */
-    responseBytes: share(4, 1280),
+    responseBytes: share(5, 1280),
     /** Applied entries that wait for the backup target. Beyond this they are read from the WAL. */
     backupBytes: share(32, 16),
     watchBytes: share(32, 128),

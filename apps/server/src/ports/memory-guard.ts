@@ -23,7 +23,7 @@ const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
 /** Reclaiming is repeated after this much growth, as a fraction of the limit, or under pressure after this time. */
-const regrowth = 0.05;
+const regrowth = { none: 0.05, high: 0.025, critical: 0.025 } as const;
 const repeatMs = 2000;
 /** Reported allocations of this fraction of the limit cause a check. */
 const checkAfter = 0.01;
@@ -75,7 +75,7 @@ export class MemoryGuard {
       this.pressure = "none";
       this.#reclaimed.usedBytes = 0;
     } else if (
-      used >= this.#reclaimed.usedBytes + limit * regrowth ||
+      used >= this.#reclaimed.usedBytes + limit * regrowth[this.pressure] ||
       (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
     ) {
       if (this.pressure !== "none") this.#memory.evict();

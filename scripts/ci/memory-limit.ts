@@ -150,20 +150,23 @@ const checks: Record<string, () => Promise<unknown>> = {
   },
   "refuses a deletion that cannot fit, and takes it in parts": async () => {
     const put = (number: number): Buffer => bytesField(2, bytesField(2, bytesField(1, keyOf(number))));
-    await many(first, { total: 1000, atOnce: 8 }, (i) => [
+    await many(first, { total: 500, atOnce: 8 }, (i) => [
       "KV/Txn",
       ...Array.from({ length: 125 }, (_, j) => put(100_000 + i * 125 + j)),
     ]);
     using client = dial(first);
     assert.match((await client.call("KV/DeleteRange", ...prefix("/bench"))).message, /deletes too many keys/);
-    isOk(await client.call("KV/DeleteRange", ...span("/bench/", "/bench/000000200000")));
-    isOk(await client.call("KV/DeleteRange", ...prefix("/bench")));
+    await many(first, { total: 1, atOnce: 1 }, () => ["KV/DeleteRange", ...span("/bench/", "/bench/000000140000")]);
+    await many(first, { total: 1, atOnce: 1 }, () => ["KV/DeleteRange", ...prefix("/bench")]);
   },
   "compacts, hashes, defragments and saves a snapshot": async () => {
     using client = dial(second);
     const revision = await metric(second, "etcd_debugging_mvcc_current_revision");
     isOk(await client.call("KV/Compact", numberField(1, revision), numberField(2, 1)));
-    for (const method of ["HashKV", "Defragment", "Snapshot"]) isOk(await client.call(`Maintenance/${method}`));
+    for (const method of ["HashKV", "Defragment", "Snapshot"]) {
+      const { status, message } = await client.call(`Maintenance/${method}`);
+      assert.equal(status, "0", `${method}: ${message}`);
+    }
   },
   "restarts after all members were killed": async () => {
     await putLarge(first, 60);

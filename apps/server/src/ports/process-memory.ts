@@ -25,12 +25,12 @@ export function collectGarbage(): void {
   if (collect === undefined) {
     // Contexts that are made after the flag was set have the function.
     setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as () => void;
+    collect = runInNewContext("globalThis.gc") as typeof collect;
     setFlagsFromString("--no-expose-gc");
   }
-  collect();
+  collect?.();
   // Another thread frees the dead buffers. The next collection waits for it.
-  collect({ type: "minor" });
+  collect?.({ type: "minor" });
 }
 
 /** Has the C library return its free memory to the system. */

@@ -15,7 +15,11 @@ export class CopyThread {
   readonly #worker: Worker;
 
   constructor(thread: URL, request: CopyRequest) {
-    this.#worker = new Worker(thread, { workerData: request, name: "mvcc-copy" });
+    this.#worker = new Worker(thread, {
+      workerData: request,
+      name: "mvcc-copy",
+      resourceLimits: { maxYoungGenerationSizeMb: 6 },
+    });
   }
 
   /** Resolves when the copy is complete. @throws what went wrong, or the signal's reason once the thread has stopped. */

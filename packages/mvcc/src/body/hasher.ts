@@ -7,12 +7,13 @@ import { isStandIn, join, joinedRecord } from "./large-records.js";
 import { type Connection, givenLimit, rowKind } from "./schema.js";
 import { seqOfRevision } from "./seq-search.js";
 import { SeqSet } from "./seq-set.js";
+import { noteGarbage } from "./garbage.js";
 
 const keyBucket = Buffer.from("key");
 const underscore = 0x5f;
 const deletionMark = 0x74;
 /** Bytes that one slice hashes at most, but for its last record: a few milliseconds. */
-const sliceBytesMax = 8 * 1024 * 1024;
+const sliceBytesMax = 2 * 1024 * 1024;
 
 /** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
 export function emptyHash(): number {
@@ -81,6 +82,7 @@ export class Hasher {
     const records = splitRecords(bytes);
     this.#averageBytes = Math.max(1, bytes.length / records.length);
     this.#hashRows(records, text.split(";"), bytes.length);
+    noteGarbage(2 * bytes.length);
     return undefined;
   }
 
@@ -103,6 +105,7 @@ export class Hasher {
         const large = this.#record.get(seq) as Uint8Array;
         this.#hash = crc32c(large, crc32c(input.subarray(0, at), this.#hash));
         largeBytes += large.length;
+        noteGarbage(large.length);
         at = 0;
       } else {
         input.set(record, at);

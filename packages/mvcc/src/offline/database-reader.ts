@@ -4,8 +4,9 @@ import { type Connection, openForReading, openWhole, rowKind, withOpenFaults } f
 import { type DatabaseFacts, factsOf } from "./inspect-database.js";
 import { isBlank } from "../record/record.js";
 import type { StoredRecord } from "./stored-record.js";
+import { noteGarbage } from "../body/garbage.js";
 
-const cacheBytes = 8 * 1024 * 1024;
+const cacheBytes = 2 * 1024 * 1024;
 const noRecord = new Uint8Array(0);
 
 /**
@@ -49,6 +50,7 @@ export class DatabaseReader {
     const rows = this.#db.prepare("SELECT main, sub, kind, record FROM history ORDER BY seq").raw().iterate();
     for (const row of rows) {
       const [main, sub, kind, record] = row as [number, number, number, Uint8Array];
+      noteGarbage(record.length);
       yield { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
     }
   }

@@ -3,7 +3,7 @@ import { DeleteRangeRequest, TxnRequest } from "@quorate/proto";
 import { EntryField, viewEntry } from "../wire/entry-codec.js";
 
 /** What a deleted key takes until it is flushed, measured with short keys. */
-const deletedKeyBytes = 600;
+const deletedKeyBytes = 1200;
 /** No key takes less of the database than this. */
 const storedKeyBytesMin = 32;
 

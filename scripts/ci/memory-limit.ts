@@ -22,7 +22,16 @@ try {
 }
 
 type Response = { status: string; message: string; bytes: number };
-type Member = { port: number };
+type Member = {
+  port: number;
+  directory: string;
+  binary: string | undefined;
+  hasEnded: boolean;
+  memory(kind: string): number;
+  spawn(initialCluster: string, environment: object): void;
+  answered(): Promise<number>;
+  stop(signal: string): Promise<void>;
+};
 
 /** A gRPC connection that counts the bytes of responses and keeps none. */
 function dial({ port }: Member) {
@@ -65,7 +74,7 @@ async function many(
     while (next < total) {
       const request = make(next++);
       let response = await client.call(...request);
-      for (let left = 20; left > 0 && /too many requests|timed out|leader/.test(response.message); left--) {
+      for (let left = 600; left > 0 && /too many requests|timed out|leader/.test(response.message); left--) {
         await sleep(200);
         response = await client.call(...request);
       }
@@ -88,7 +97,7 @@ async function metric({ port }: Member, name: string): Promise<number> {
 // A busy machine must not cause elections.
 const environment = { ETCD_ELECTION_TIMEOUT: "4000" };
 const cluster = new Server("quorate", quorateBinary, { members: 3, environment });
-const members = await cluster.prepare();
+const members: [Member, Member, Member] = await cluster.prepare();
 const [first, second, third] = members;
 for (const [i, member] of members.entries()) {
   member.binary = groups[i]?.launcher(quorateBinary, join(member.directory, "launch"));

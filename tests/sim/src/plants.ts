@@ -59,7 +59,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "this.#raft.loneReadIndex !== undefined",
     to: "true",
     why: "a leader serves leases without knowing that it still leads",
-    firstSeed: 16,
+    firstSeed: 40,
   },
   "expire-while-stalled": {
     file: "/packages/lease/dist/lease-time.js",

@@ -92,6 +92,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: ".window.take(head.life, head.number))",
     to: ".window.take(head.life, head.number) && false)",
     why: "a forwarded write that the network repeats is carried out twice",
+    firstSeed: 33,
   },
 };
 

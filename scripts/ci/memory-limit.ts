@@ -132,10 +132,11 @@ const checks: Record<string, () => Promise<unknown>> = {
   "serves many pages, whole lists and large values at once": () =>
     Promise.all([
       many(first, { total: 100, atOnce: 100 }, () => ["KV/Range", ...prefix("/bench"), numberField(3, 500)]),
-      many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Txn", bytesField(2, bytesField(1, text(1, `large/${i}`)))]),
       many(second, { total: 4, atOnce: 4 }, () => ["KV/Range", ...prefix("/bench")]),
       many(third, { total: 200, atOnce: 200 }, (i) => ["KV/Range", text(1, `large/${i % 60}`)]),
     ]),
+  "serves many transactions that read large values": () =>
+    many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Txn", bytesField(2, bytesField(1, text(1, `large/${i}`)))]),
   "refuses a range that cannot fit, also in a transaction": async () => {
     using client = dial(first);
     assert.match(

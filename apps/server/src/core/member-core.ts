@@ -198,7 +198,10 @@ export class MemberCore implements CoreLink {
     const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core: this }, options, ports);
     const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
 
-    const snapshotSender = new SnapshotSender({ state, log, raft, inbox }, ports);
+    const snapshotSender = new SnapshotSender(
+      { state, log, raft, inbox, delivered: (to) => migration.snapshotDelivered(to) },
+      ports,
+    );
     const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
     const logCompaction = new LogCompaction(
       { state, wal, log, raft, markedIndex, snapshotSender },
@@ -243,7 +246,7 @@ export class MemberCore implements CoreLink {
     );
     const { openMigration: open } = given;
     const { published } = publishMember;
-    const migration = new Migration(
+    const migration: Migration = new Migration(
       { state, raft, log, ids, requests, headers, gate, leadership, proposals, questions, others, published, open },
       options,
       ports,

@@ -1,4 +1,4 @@
-import type { LogIndex, Revision } from "@quorate/common";
+import type { LogIndex, MemberId, Revision } from "@quorate/common";
 import {
   MigrationFinishResponse,
   MigrationMember,
@@ -46,6 +46,7 @@ export interface MigrationWork {
   admit(message: ToCore): ToCore | undefined;
   examine(entry: Entry): Fault | undefined;
   vouchesFor(revision: Revision | undefined): Promise<boolean>;
+  snapshotDelivered(to: MemberId): void;
 }
 
 /** Builds that work. Its code is loaded only for a member that is migrating. */
@@ -100,6 +101,11 @@ export class Migration {
    */
   async vouchesFor(revision: Revision | number | undefined): Promise<boolean> {
     return (await this.#work?.vouchesFor(revision as Revision | undefined)) ?? false;
+  }
+
+  /** Another member has received this member's snapshot. */
+  snapshotDelivered(to: MemberId): void {
+    this.#work?.snapshotDelivered(to);
   }
 
   /** Responds while no migration is in progress. */

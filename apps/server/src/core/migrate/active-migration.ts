@@ -1,5 +1,7 @@
 import type { MemberId, Revision, Timer } from "@quorate/common";
 import {
+  AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
   AuthStatusResponse,
   MigrationFinishResponse,
   MigrationStatusResponse,
@@ -71,6 +73,15 @@ export class ActiveMigration implements MigrationWork {
     const { members } = await this.#divergence.check(revision || undefined).finally(() => this.#vouching--);
     const reference = [...members].filter(([id]) => this.#isEtcd(id));
     return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
+  }
+
+  /**
+   * etcd 3.6 and 3.7 do not count a snapshot as applied, and refuse all proposals as "too many
+   * requests" until they apply an entry. An idle cluster would have none, so this lists the alarms.
+   */
+  snapshotDelivered(to: MemberId): void {
+    if (!this.#isEtcd(to)) return;
+    this.#parts.proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
   }
 
   admit(message: ToCore): ToCore | undefined {

@@ -46,6 +46,7 @@ type SenderParts = Readonly<{
   log: MemoryLog;
   raft: { readonly term: Term; readonly confState: ConfState };
   inbox: Pick<Inbox, "push">;
+  delivered?(to: MemberId): void;
 }>;
 
 /** One copy of the database, for all members that need one while it is fresh enough. */
@@ -186,6 +187,7 @@ export class SnapshotSender {
       if (isDelivered) this.#logger.info("sent merged snapshot", { ...fields, took });
       else this.#logger.warn("failed to send snapshot", { ...fields, took });
       this.#end(to, copy, { isMade: true, isDelivered });
+      if (isDelivered) this.#parts.delivered?.(to);
     });
   }
 

@@ -7,29 +7,19 @@ import type { Turn } from "../../ports/turn.js";
  */
 const earlyInputs = 100;
 
-/**
- * So many proposals in a row have come alone in their turns before the next one is stepped as it comes: a client that waits
- * for each answer, alone, has nobody to share a sync with.
- */
-const loneProposalsMin = 8;
-
 /** Rounds of one run before other work gets the thread. */
 const roundsMax = 64;
 
 /**
  * What is to be stepped into the consensus core. Everything that comes in one turn of the event
  * loop is handed over together at its end, so that proposals that arrive together share one write
- * and one sync. What can be foreseen to come alone is handed over at once.
+ * and one sync.
  */
 export class Inbox {
   readonly #turn: Turn;
   #take: ((inputs: readonly RaftInput[]) => boolean) | undefined;
   #mayStepEarly: () => boolean = () => false;
   #inputs: RaftInput[] = [];
-  /** Proposals that came in this turn. */
-  #proposals = 0;
-  /** Proposals in a row that were the only ones of their turns. */
-  #loneProposals = 0;
   #isScheduled = false;
   #isRunning = false;
   #isStopped = false;
@@ -54,8 +44,7 @@ export class Inbox {
     if (this.#isStopped) return;
     this.#inputs.push(input);
     if (this.#isRunning) return;
-    if (input.kind === "propose") this.#proposals++;
-    if (this.#isWorthAStep(input) && this.#mayStepEarly()) this.#run();
+    if (this.#inputs.length === earlyInputs && this.#mayStepEarly()) this.#run();
     if (!this.#isScheduled) this.#schedule();
   }
 
@@ -84,17 +73,10 @@ export class Inbox {
     this.#isStopped = true;
   }
 
-  #isWorthAStep({ kind }: RaftInput): boolean {
-    if (this.#inputs.length === earlyInputs) return true;
-    return kind === "propose" && this.#proposals === 1 && this.#loneProposals >= loneProposalsMin;
-  }
-
   #schedule(after?: "read"): void {
     this.#isScheduled = true;
     this.#turn(() => {
       this.#isScheduled = false;
-      if (this.#proposals > 0) this.#loneProposals = this.#proposals === 1 ? this.#loneProposals + 1 : 0;
-      this.#proposals = 0;
       this.#run();
     }, after);
   }

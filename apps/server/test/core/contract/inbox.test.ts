@@ -74,37 +74,6 @@ describe("Inbox", () => {
     }
   });
 
-  it("steps a proposal as it comes once proposals have come alone for a while, until one has company", () => {
-    const { inbox, turns, rounds, take } = buildInbox();
-    inbox.open(take, () => true);
-    /** What had been stepped before the turn was over. */
-    const pushTurn = (...inputs: RaftInput[]): string[] => {
-      rounds.length = 0;
-      for (const input of inputs) inbox.push(input);
-      const early = rounds.flat();
-      for (const turn of turns.splice(0)) turn();
-      expect(rounds.flat()).toEqual(inputs.map(({ kind }) => kind));
-      return early;
-    };
-    for (let i = 0; i < 20; i++) expect(pushTurn(tick)).toEqual([]);
-    for (let i = 0; i < 8; i++) expect(pushTurn(proposal)).toEqual([]);
-    expect(pushTurn(proposal)).toEqual(["propose"]);
-    expect(pushTurn(tick)).toEqual([]);
-    expect(pushTurn(tick, proposal)).toEqual(["tick", "propose"]);
-    expect(pushTurn(proposal, proposal, tick)).toEqual(["propose"]);
-    expect(pushTurn(proposal)).toEqual([]);
-  });
-
-  it("waits for the end of the turn where it may not be early, however lonely proposals are", () => {
-    const { inbox, turns, rounds, take } = buildInbox();
-    inbox.open(take);
-    for (let i = 0; i < 20; i++) {
-      inbox.push(proposal);
-      expect(rounds.flat()).toHaveLength(i);
-      for (const turn of turns.splice(0)) turn();
-    }
-  });
-
   it("takes nothing after it has stopped", () => {
     const { inbox, turns, rounds, take } = buildInbox();
     inbox.open(take);

@@ -26,7 +26,13 @@ const settings = {
   disableExperimentalSEAWarning: true,
   // As in bin/quorate. Node reads no other options: neither arguments nor NODE_OPTIONS. Without the
   // final `--` it would still look for --env-file among the arguments.
-  execArgv: ["--disable-sigusr1", "--max-semi-space-size=8", "--disable-warning=ExperimentalWarning", "--"],
+  execArgv: [
+    "--disable-sigusr1",
+    "--max-semi-space-size=8",
+    "--v8-pool-size=1",
+    "--disable-warning=ExperimentalWarning",
+    "--",
+  ],
   execArgvExtension: "none",
 };
 writeFileSync(join(work, "sea.json"), JSON.stringify(settings));

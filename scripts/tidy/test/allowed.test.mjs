@@ -12,7 +12,8 @@ describe("edges", () => {
   it("has no ring and names only packages of the table", () => {
     const reach = (directory, path) => {
       assert.ok(!path.includes(directory), `ring: ${[...path, directory].join(" → ")}`);
-      for (const name of edges[directory]) reach(`packages/${name}`, [...path, directory]);
+      for (const name of edges[directory])
+        reach(`${name === "server" ? "apps" : "packages"}/${name}`, [...path, directory]);
     };
     for (const directory of Object.keys(edges)) reach(directory, []);
     for (const directory of Object.keys(testEdges)) assert.ok(edges[directory], directory);

@@ -21,7 +21,12 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "@quorate/transport";
-import { type CoreObserver, type PasswordWork, silentObserver } from "../../src/core/contract/core-options.js";
+import {
+  type CoreObserver,
+  type MemoryGauge,
+  type PasswordWork,
+  silentObserver,
+} from "../../src/core/contract/core-options.js";
 import { registerInterceptors } from "../../src/front/interceptors.js";
 import type { Member } from "../../src/member/member.js";
 import { openMember, type MemberOptions } from "../../src/member/open-member.js";
@@ -41,6 +46,7 @@ export type HarnessOptions = Readonly<{
   logger?: Logger;
   observe?: Partial<CoreObserver>;
   passwords?: PasswordWork;
+  memoryGauge?: MemoryGauge;
   /** How long a turn takes: 0, unless the machine is busy. */
   turnMs?: () => number;
   /** How long a sync takes. */
@@ -181,6 +187,7 @@ export class Harness {
         meter: meter ?? silentMeter,
         observe: { ...silentObserver, ...observe },
         disk: this.disk,
+        memoryGauge: this.#given.memoryGauge,
         passwords: this.#given.passwords ?? plainPasswords,
         fatal: (error) => {
           // A machine without power runs nothing, so it is not a mistake that the member cannot go on.

@@ -35,9 +35,6 @@ export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts
     return request === "nothing" ? undefined : whyClusterRequestRefused(request, cluster);
   }
   const request = InternalRaftRequest.decode(data);
-  // Besides the header. Of several, etcd would apply the first and Quorate the last.
-  if (Object.values(request).filter((part) => typeof part === "object").length !== 2) return "it has several requests";
-  if (request.leaseGrant?.ID === 0n) return "its lease has no ID";
   if (request.leaseCheckpoint?.checkpoints.some(({ remainingTTL }) => remainingTTL < 0n)) return "a TTL is negative";
   return keyFault(data, view) ?? whyClusterRequestRefused(request, cluster);
 }

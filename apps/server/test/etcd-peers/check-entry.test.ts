@@ -24,12 +24,12 @@ describe("whyRefused", () => {
   });
 
   it.each([
-    ["a put without a key", request({ put: {} }), /empty-key/],
+    ["a put without a key", request({ put: {} }), /puts an empty key/],
     ["a transaction that writes a key twice", request({ txn: { success: [put, put] } }), /duplicate/],
-    ["a lease without an ID", request({ leaseGrant: { TTL: 5n } }), /no ID/],
-    ["two requests", request({ put: { key }, deleteRange: { key } }), /several/],
-    ["Quorate's finish entry beside a put", beside("8ae20900"), /not one of etcd's/],
-    ["a padded length", Buffer.from("a206020801" + "2285000a036b6579", "hex"), /not one of etcd's/],
+    ["a lease without an ID", request({ leaseGrant: { TTL: 5n } }), /grants the lease 0/],
+    ["two requests", request({ put: { key }, deleteRange: { key } }), /exactly one request/],
+    ["Quorate's finish entry beside a put", beside("8ae20900"), /exactly one request/],
+    ["a padded length", Buffer.from("a206020801" + "2285000a036b6579", "hex"), /encoding is not etcd's/],
     ["another cluster version", request({ clusterVersionSet: { ver: "3.7.0" } }), /cannot change/],
     ["a malformed version", request({ clusterVersionSet: { ver: "new" } }), /malformed/],
     ["attributes of a stranger", request({ clusterMemberAttrSet: { memberID: 2n, memberAttributes: {} } }), /unknown/],

@@ -5,6 +5,7 @@ import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../member/member.js";
 
 const paths: readonly string[] = ["/version", "/members", "/health"];
+const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
 
 /** The routes of etcd's peer protocol, which a migrating member serves. */
 export interface EtcdPages {
@@ -35,9 +36,11 @@ export function createPeerHandler(ports: HealthPorts, member: () => Member | und
     if (!paths.includes(path)) {
       const served = migration?.serve(request, body);
       if (served !== undefined) return served;
+      if (pages === "starting") return errorText(503, "not started\n");
+      // etcd reads any 404 here as "lease not found" and passes that on to the lease's holder.
+      if (info.method === "POST" && leasePaths.includes(path)) return errorText(503, "not serving etcd members\n");
       const caller = request.headers.get("x-server-from");
       if (caller === null || !path.startsWith("/raft")) return notFound();
-      if (pages === "starting") return errorText(503, "not started\n");
       etcd?.refused(caller);
       return errorText(404, `${etcdRefusal}\n`);
     }

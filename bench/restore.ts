@@ -1,10 +1,12 @@
 // Time and peak memory of a base backup and of a restore: `node bench/restore.ts [--sizes 200,2000] [--json FILE]`.
 // Sizes are megabytes of random values, so nothing is gained by compression. The target is a directory.
+import { equal } from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { type ClientOptions, createClient } from "../packages/client/dist/index.js";
 import { quorateBinary, Server } from "./server.mjs";
@@ -34,7 +36,8 @@ function watchMemory(pid: number | undefined): () => number {
 /** Runs a command. The memory is its own, or that of the process `pid`. */
 async function measure(program: string, words: readonly string[], pid?: number) {
   const beganMs = performance.now();
-  const child = spawn(join(dirname(quorateBinary), program), words, { stdio: ["ignore", "ignore", "pipe"] });
+  const child = spawn(join(dirname(quorateBinary), program), words, { stdio: ["ignore", "pipe", "pipe"] });
+  const output = text(child.stdout);
   const peak = watchMemory(pid ?? child.pid);
   let said = "";
   child.stderr.on("data", (chunk) => {
@@ -43,10 +46,12 @@ async function measure(program: string, words: readonly string[], pid?: number) 
   const [code] = await once(child, "exit");
   const memoryMb = peak();
   if (code !== 0) throw new Error(`${program} ${words.join(" ")} ended with ${code}: ${said}`);
-  return { seconds: Math.round((performance.now() - beganMs) / 100) / 10, memoryMb };
+  const seconds = Math.round((performance.now() - beganMs) / 100) / 10;
+  return { figures: { seconds, memoryMb }, output: await output };
 }
 
-async function fill(options: ClientOptions, megabytes: number): Promise<void> {
+/** @returns the last revision. */
+async function fill(options: ClientOptions, megabytes: number): Promise<number> {
   await using client = createClient(options);
   const { bytes } = client;
   let next = 0;
@@ -59,16 +64,20 @@ async function fill(options: ClientOptions, megabytes: number): Promise<void> {
     }
   };
   await Promise.all([write(), write(), write()]);
+  return Number((await client.text.read("any")).header.revision);
 }
 
 async function measureSize(megabytes: number) {
   const server = new Server("restore", quorateBinary);
   const url = `file://${server.directory}/archive`;
   const keyFile = join(server.directory, "key");
-  const restore = async (...point: string[]) => {
+  const restore = async (revision: number) => {
     const dataDir = join(server.directory, "restored");
-    const words = ["backup", "restore", url, `--key-file=${keyFile}`, `--data-dir=${dataDir}`, ...point];
-    return measure("quorateutl", words).finally(() => rmSync(dataDir, { recursive: true, force: true }));
+    const words = ["backup", "restore", url, `--key-file=${keyFile}`, `--data-dir=${dataDir}`, "-w", "json"];
+    const { figures, output } = await measure("quorateutl", words);
+    rmSync(dataDir, { recursive: true });
+    equal(JSON.parse(output).revision, revision, "the archive lacks acknowledged writes");
+    return figures;
   };
   try {
     writeFileSync(keyFile, randomBytes(32));
@@ -78,16 +87,16 @@ async function measureSize(megabytes: number) {
     const [member] = await server.prepare();
     const backUp = () => measure("quoratectl", [`--endpoints=127.0.0.1:${server.port}`, "backup", "now"], server.pid);
     await backUp();
-    await fill({ endpoints: [`127.0.0.1:${server.port}`] }, megabytes);
+    const revision = await fill({ endpoints: [`127.0.0.1:${server.port}`] }, megabytes);
     // The stop uploads the rest of the log, and what filling has left in memory is no part of a backup.
     await server.stop("SIGTERM");
-    const restoreFromLog = await restore();
+    const restoreFromLog = await restore(revision);
     member?.spawn(server.initialCluster, environment);
     await member?.answered();
     const memoryBeforeMb = Math.round(server.memory());
-    const backup = { ...(await backUp()), memoryBeforeMb };
+    const backup = { ...(await backUp()).figures, memoryBeforeMb };
     await server.stop("SIGTERM");
-    return { megabytes, backup, restoreFromBase: await restore(), restoreFromLog };
+    return { megabytes, backup, restoreFromBase: await restore(revision), restoreFromLog };
   } finally {
     await server.destroy();
   }

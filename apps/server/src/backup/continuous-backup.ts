@@ -22,8 +22,9 @@ type Answer = Readonly<{ isUploader: boolean; checkpoint?: WriterCheckpoint | un
 const tickMsMax = 100;
 const askEveryMs = 1000;
 const probeEveryMs = 30_000;
-/** How long a stop waits for the rest to be uploaded. */
-const stopMsMax = 5000;
+/** A stop waits this long for the rest to be uploaded, and again as long as segments reach the target. */
+const stopWaitMs = 5000;
+const stopWaitsMax = 12;
 
 /**
  * Continuous backup at one member. The leader uploads. A follower keeps the leader's position in
@@ -114,13 +115,7 @@ export class ContinuousBackup implements MemberBackup {
       archived === undefined ? source.leadership.isLeader : journal.firstChangeAfter(archived) !== undefined;
     const uploader = this.#uploader ?? (isBehind ? new Uploader(this.#context) : undefined);
     if (uploader !== undefined) {
-      let timer: Timer | undefined;
-      const isDone = await new Promise<boolean>((resolve) => {
-        timer = ports.clock.after(stopMsMax, () => resolve(false));
-        void uploader.drain().then(resolve);
-      });
-      timer?.cancel();
-      if (!isDone) {
+      if (!(await this.#drain(uploader))) {
         const error = uploader.condition().error || "the time limit has passed";
         ports.logger.warn("stopping before the backup is complete; the next uploader continues from its log", {
           error,
@@ -130,6 +125,23 @@ export class ContinuousBackup implements MemberBackup {
     }
     this.#uploader = undefined;
     ports.store.close?.();
+  }
+
+  /** @returns whether the rest was uploaded in time. */
+  async #drain(uploader: Uploader): Promise<boolean> {
+    let timer: Timer | undefined;
+    const isDone = await new Promise<boolean>((resolve) => {
+      const wait = (count: number): void => {
+        const { segments } = this.totals;
+        timer = this.#context.ports.clock.after(stopWaitMs, () =>
+          this.totals.segments > segments && count < stopWaitsMax ? wait(count + 1) : resolve(false),
+        );
+      };
+      wait(1);
+      void uploader.drain().then(resolve);
+    });
+    timer?.cancel();
+    return isDone;
   }
 
   #standBy(): void {

@@ -30,12 +30,13 @@ export class RetriedJob {
     this.#clock = ports.clock;
   }
 
-  /** Does nothing while an attempt runs or its delay lasts. */
-  attempt(work: Work): void {
-    if (this.running !== undefined || this.#isStopped || this.#clock.monotonicMs() < this.#dueMs) return;
+  /** Does nothing while an attempt runs or its delay lasts. @returns the end of the attempt that it starts. */
+  attempt(work: Work): Promise<void> | undefined {
+    if (this.running !== undefined || this.#isStopped || this.#clock.monotonicMs() < this.#dueMs) return undefined;
     this.running = this.#run(work).finally(() => {
       this.running = undefined;
     });
+    return this.running;
   }
 
   /** Lets the next attempt start at once. */

@@ -28,7 +28,8 @@ export class Uploader {
   #basesServed = 0;
   #checkDueMs = 0;
   #pruneDueMs = 0;
-  #isDraining = false;
+  /** During a stop: the last entry to upload. Later ones are the next leader's. */
+  #drainIndex: number | undefined;
 
   constructor(context: BackupContext) {
     this.#context = context;
@@ -44,9 +45,9 @@ export class Uploader {
   /** Starts what is due. */
   tick(): void {
     const writer = this.#writer;
-    if (writer === undefined) return this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
+    if (writer === undefined) return void this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
     this.#remember(writer);
-    if (this.#isLogDue(writer)) this.#logJob.attempt((signal) => this.#append(writer, signal));
+    this.#uploadLog();
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
     if (this.#isBaseDue(writer))
@@ -86,7 +87,7 @@ export class Uploader {
 
   /** Uploads what is applied, until that is done, fails, or `stop` is called. @returns whether it is done. */
   async drain(): Promise<boolean> {
-    this.#isDraining = true;
+    this.#drainIndex = this.#context.journal.last.index;
     this.#logJob.skipDelay();
     this.#baseJob.skipDelay();
     for (;;) {
@@ -102,6 +103,17 @@ export class Uploader {
   stop(): void {
     for (const job of [this.#logJob, this.#baseJob, this.#pruneJob]) job.stop();
     this.#context.journal.hold(0);
+  }
+
+  get #isDraining(): boolean {
+    return this.#drainIndex !== undefined;
+  }
+
+  /** The segments of a backlog follow each other at once. One per tick would be slower than a bulk load. */
+  #uploadLog(): void {
+    const writer = this.#writer;
+    if (writer === undefined || this.#logJob.running !== undefined || !this.#isLogDue(writer)) return;
+    this.#logJob.attempt((signal) => this.#append(writer, signal))?.then(() => this.#uploadLog());
   }
 
   async #open(signal: AbortSignal, progressed: () => void): Promise<void> {
@@ -160,7 +172,7 @@ export class Uploader {
     if (last === undefined) return journal.last.index > 0;
     if (isIncomplete(writer) && journal.last.index > last.index) return true;
     const waiting = journal.firstChangeAfter(last.index);
-    if (this.#isDraining) return waiting !== undefined;
+    if (this.#drainIndex !== undefined) return waiting !== undefined && last.index < this.#drainIndex;
     if (journal.bytesAfter(last.index) >= flushBytes && journal.last.index > last.index) return true;
     if (waiting === undefined) return false;
     return (

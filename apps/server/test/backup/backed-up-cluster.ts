@@ -14,6 +14,8 @@ export class FakeTarget implements ObjectStore {
   /** Calls that wait for their signal. */
   hanging = 0;
   fullListings = 0;
+  /** Delays each upload. */
+  delay: (() => Promise<void>) | undefined;
 
   async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     await this.#enter(name, signal);
@@ -52,9 +54,12 @@ export class FakeTarget implements ObjectStore {
     const fault = this.fault(name);
     if (fault === "fails")
       throw new StoreError({ code: "store/failed", operation: "write", name, reason: "disk full" });
-    if (fault === undefined) return;
+    if (fault === undefined && this.delay === undefined) return;
     this.hanging++;
-    await new Promise((resolve) => signal?.addEventListener("abort", resolve));
+    await new Promise((resolve) => {
+      signal?.addEventListener("abort", resolve);
+      if (fault === undefined) void this.delay?.().then(resolve);
+    });
     this.hanging--;
     signal?.throwIfAborted();
   }

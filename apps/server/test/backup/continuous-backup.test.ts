@@ -138,6 +138,35 @@ describe("continuous backup", () => {
     });
   }
 
+  describe("with a backlog of several segments", () => {
+    async function behind() {
+      const made = await backedUpCluster({ members: 1, settings: { heldBytesMax: 64 << 20 } });
+      made.target.fault = () => "fails";
+      let revision = 0;
+      for (let n = 0; n < 16; n++) {
+        revision = await made.put(1, "v".repeat(1_000_000));
+        await made.pass(100);
+      }
+      made.target.fault = () => undefined;
+      return { ...made, revision };
+    }
+
+    it("uploads one segment after the other without a pause", async () => {
+      const { target, pass, revision } = await behind();
+      const before = target.count("log");
+      while (target.count("log") === before) await pass(100);
+      expect(target.count("log") - before).toBeGreaterThan(2);
+      expect(await target.ranges()).toEqual([[[1, revision]]]);
+    });
+
+    it("delays a stop for as long as a slow target makes progress", async () => {
+      const { harness, target, stop, revision } = await behind();
+      target.delay = () => new Promise((resolve) => harness.cluster.clock.after(4000, resolve));
+      expect(await stop(...harness.founders)).toBeGreaterThan(12_000);
+      expect(await target.ranges()).toEqual([[[1, revision]]]);
+    });
+  });
+
   it("serves and stops while the target hangs, and reports the lag", async () => {
     const { harness, target, put, pass, stop, condition, findings } = await backedUpCluster({ members: 1 });
     target.fault = () => "hangs";

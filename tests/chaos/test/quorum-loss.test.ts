@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { ChaosCluster } from "../src/index.js";
 
 const put = (key: string, value: string) => [{ key, value, lease: "0" }];
@@ -41,8 +41,11 @@ it("refuses writes without a majority, reads what it has, and goes on when one m
   const revision = await client.put(put("a", "before"));
   await Promise.all([cluster.kill(two), cluster.kill(three)]);
 
+  // A write that arrives before the member has lost its leader gets another error.
+  await vi.waitFor(async () => expect((await client.status()).leader).toBe("0"), { timeout: 30_000 });
+
   // One request of each kind, while nobody leads; the deadline of this client is later than that of the member.
-  await expect(client.put(put("a", "lost"))).rejects.toThrow(/etcdserver: (request timed out|no leader)/);
+  await expect(client.put(put("a", "lost"))).rejects.toThrow("4 DEADLINE_EXCEEDED: context deadline exceeded");
   await expect(client.get("a")).rejects.toThrow(/etcdserver: (request timed out|leader changed|no leader)/);
   expect(await client.get("a", { isSerializable: true })).toMatchObject({ revision, state: { value: "before" } });
 

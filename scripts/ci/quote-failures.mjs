@@ -1,9 +1,10 @@
-// Repeats what has failed, for the end of a log of which often only the end is kept. Usage: quote-failures.mjs FILE...
+// Repeats what has failed, for the end of a log of which often only the end is kept. Usage: quote-failures.mjs [--brief] FILE...
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { outputLines } from "./output-lines.mjs";
 
 const linesInAll = 140;
+const briefLinesInAll = 8;
 const columnsMax = 240;
 
 /** How vitest, node's own runner, turbo, the compiler and plain programs begin to tell of a failure. */
@@ -34,9 +35,11 @@ export function quoteFailures(output, linesMax) {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  const paths = process.argv.slice(2);
+  const isBrief = process.argv[2] === "--brief";
+  const paths = process.argv.slice(isBrief ? 3 : 2);
   for (const path of paths) {
-    const quoted = quoteFailures(readFileSync(path, "utf8"), Math.ceil(linesInAll / paths.length));
+    const lines = Math.ceil((isBrief ? briefLinesInAll : linesInAll) / paths.length);
+    const quoted = quoteFailures(readFileSync(path, "utf8"), lines);
     console.log([`\n=== failed in ${basename(path)}`, ...quoted].join("\n"));
   }
 }

@@ -1,7 +1,7 @@
 import type { WriterCheckpoint } from "@quorate/backup";
 import type { Timer } from "@quorate/common";
 import { BackupCondition } from "@quorate/proto";
-import type { BackupSource, MemberBackup } from "../core/contract/backup-port.js";
+import { type BackupSource, backupStopMsMax, type MemberBackup } from "../core/contract/backup-port.js";
 import { AppliedLog } from "./applied-log.js";
 import {
   type BackupContext,
@@ -24,7 +24,6 @@ const askEveryMs = 1000;
 const probeEveryMs = 30_000;
 /** A stop waits this long for the rest to be uploaded, and again as long as segments reach the target. */
 const stopWaitMs = 5000;
-const stopWaitsMax = 12;
 
 /**
  * Continuous backup at one member. The leader uploads. A follower keeps the leader's position in
@@ -134,7 +133,7 @@ export class ContinuousBackup implements MemberBackup {
       const wait = (count: number): void => {
         const { segments } = this.totals;
         timer = this.#context.ports.clock.after(stopWaitMs, () =>
-          this.totals.segments > segments && count < stopWaitsMax ? wait(count + 1) : resolve(false),
+          this.totals.segments > segments && count * stopWaitMs < backupStopMsMax ? wait(count + 1) : resolve(false),
         );
       };
       wait(1);

@@ -16,6 +16,7 @@ import type { LogLine } from "../config/log-line.js";
 import type { LogSettings } from "../config/log-settings.js";
 import { withoutSecrets } from "../config/secrets.js";
 import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../config/read-config.js";
+import { backupStopMsMax } from "../core/contract/backup-port.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "./data-directory.js";
@@ -215,7 +216,8 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
     })();
     return stopped;
   };
-  const deadlineMs = config.limits.requestTimeoutMs + stopMarginMs;
+  const deadlineMs =
+    config.limits.requestTimeoutMs + stopMarginMs + (config.backup === undefined ? 0 : backupStopMsMax);
   // The last lines may still be queued behind a deferred write.
   const beforeEnd = (): void => (world.defersLog === true ? logger.close() : undefined);
   stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger, beforeEnd });

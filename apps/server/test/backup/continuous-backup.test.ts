@@ -161,8 +161,8 @@ describe("continuous backup", () => {
 
     it("delays a stop for as long as a slow target makes progress", async () => {
       const { harness, target, stop, revision } = await behind();
-      target.delay = () => new Promise((resolve) => harness.cluster.clock.after(4000, resolve));
-      expect(await stop(...harness.founders)).toBeGreaterThan(12_000);
+      target.delay = () => new Promise((resolve) => harness.cluster.clock.after(3000, resolve));
+      expect(await stop(...harness.founders)).toBeGreaterThan(9000);
       expect(await target.ranges()).toEqual([[[1, revision]]]);
     });
   });

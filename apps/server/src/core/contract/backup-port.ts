@@ -30,3 +30,6 @@ export interface MemberBackup {
   /** Uploads the rest, within a time limit. It never rejects. */
   stop(): Promise<void>;
 }
+
+/** The longest that an upload delays a stop. The whole stop then fits into the usual grace period of 30 seconds. */
+export const backupStopMsMax = 20_000;

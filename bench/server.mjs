@@ -16,13 +16,19 @@ const startMaxMs = 60_000;
 /** What cannot be measured here, and why: said in a line, and no failure of the run. */
 export class Skipped extends Error {}
 
+// Below the range that systems assign, where an outgoing connection could take a port before its member listens.
+let nextPort = 24_000 + (process.pid % 40) * 200;
+
 async function freePort() {
-  return new Promise((resolve) => {
-    const server = net.createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
+  while (nextPort < 32_768) {
+    const port = nextPort++;
+    const isFree = await new Promise((resolve) => {
+      const server = net.createServer().once("error", () => resolve(false));
+      server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
     });
-  });
+    if (isFree) return port;
+  }
+  throw new Error("no free port below 32768");
 }
 
 /** The last error that a log's JSON lines tell, else its last line. */

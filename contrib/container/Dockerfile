@@ -5,6 +5,8 @@ COPY LICENSES.txt /usr/share/doc/quorate/
 RUN for name in quoratectl quorateutl etcd etcdctl etcdutl; do ln -s quorate /usr/local/bin/$name; done \
  && useradd --system --home-dir /var/lib/quorate quorate \
  && install -d -m 700 -o quorate -g quorate /var/lib/quorate
+# Lowers the peak memory use; see docs/sizing.md.
+ENV MALLOC_ARENA_MAX=1
 USER quorate
 VOLUME /var/lib/quorate
 # Without --data-dir the data lies here, below the member's name, so a command of one's own keeps it in the volume, too.

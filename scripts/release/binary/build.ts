@@ -29,7 +29,7 @@ const settings = {
   execArgv: [
     "--disable-sigusr1",
     "--max-semi-space-size=8",
-    "--v8-pool-size=1",
+    "--v8-pool-size=2",
     "--disable-warning=ExperimentalWarning",
     "--",
   ],

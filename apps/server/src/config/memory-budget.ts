@@ -35,11 +35,11 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     readerPageCacheBytes: share(128, 4),
     /** The read replica of each front thread. */
     replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
-    writeBufferBytes: share(32, 32),
+    writeBufferBytes: share(32, 24),
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
     checkpointBytes: share(8, 96),
     /** Applied entries that no follower is known to need. */
-    logTailBytes: share(64, 16),
+    logTailBytes: share(64, 8),
     /** Entries for a follower that lags, and entries that a follower has not applied yet. */
     logBytes: share(16, 256),
     /** The same while a snapshot is being sent: its receiver needs all entries that follow. */

@@ -12,7 +12,7 @@ const batchBytes = 4_194_304;
  */
 const readBytesMax = 33_554_432;
 /** The event loop gets a turn after this much of the WAL. */
-const sliceBytes = 524_288;
+const sliceBytes = 2_097_152;
 /** How far a new log looks back for an entry with data. */
 const lookBackEntries = 256;
 

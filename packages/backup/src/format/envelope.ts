@@ -30,12 +30,14 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
   yield header;
   const sealer = new FrameSealer(name, header, key);
   const reader = new ChunkReader(content);
-  const options = { chunkSize: 1 << 18, params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+  const params = { [constants.ZSTD_c_compressionLevel]: 1 };
   try {
     for (let isLast = false; !isLast; ) {
       const plain = await reader.read(frameBytes);
       isLast = plain.length < frameBytes;
-      const compressed = await promisify(zstdCompress)(plain, options);
+      // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
+      const chunkSize = plain.length + (plain.length >> 6) + 1024;
+      const compressed = await promisify(zstdCompress)(plain, { chunkSize, params });
       const word = Buffer.alloc(4);
       word.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
       yield Buffer.concat([word, ...sealer.seal(word, compressed)]);

@@ -47,7 +47,7 @@ export class Uploader {
     const writer = this.#writer;
     if (writer === undefined) return void this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
     this.#remember(writer);
-    this.#uploadLog();
+    if (this.#isLogDue(writer)) this.#uploadLog(writer);
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
     if (this.#isBaseDue(writer))
@@ -110,10 +110,12 @@ export class Uploader {
   }
 
   /** The segments of a backlog follow each other at once. One per tick would be slower than a bulk load. */
-  #uploadLog(): void {
-    const writer = this.#writer;
-    if (writer === undefined || this.#logJob.running !== undefined || !this.#isLogDue(writer)) return;
-    this.#logJob.attempt((signal) => this.#append(writer, signal))?.then(() => this.#uploadLog());
+  #uploadLog(writer: ArchiveWriter): void {
+    const attempt = this.#logJob.attempt((signal) => this.#append(writer, signal));
+    void attempt?.then(() => {
+      const hasBacklog = this.#context.journal.bytesAfter(writer.last?.index ?? 0) >= flushBytes;
+      if (hasBacklog && writer === this.#writer && this.#isLogDue(writer)) this.#uploadLog(writer);
+    });
   }
 
   async #open(signal: AbortSignal, progressed: () => void): Promise<void> {

@@ -8,4 +8,9 @@ if (!process.argv.includes("--built")) {
     stdio: "inherit",
   });
 }
-await Promise.all([import("./binary/programs.ts"), import("./binary/confined.ts"), import("./binary/deployment.ts")]);
+await Promise.all([
+  import("./binary/programs.ts"),
+  import("./binary/confined.ts"),
+  import("./binary/deployment.ts"),
+  import("./binary/backup.ts"),
+]);

@@ -17,6 +17,8 @@ export function makeReport() {
   const headline = existsSync(join(root, "bench/results/headline.json")) ? results("headline") : undefined;
   const data = {
     bench: currentResults(results("bench"), headline),
+    goClient: [results("bench"), results("go-client")].sort((a, b) => b.date.localeCompare(a.date))[0],
+    failover: results("failover"),
     micro: results("micro"),
     profile: results("profile"),
     scale: results("scale"),

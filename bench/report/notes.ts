@@ -4,8 +4,10 @@ export const weakPoints = `## Known weak points
 
 The figures in this section come from separate runs, not from the stored results.
 
-- **Peak memory.** Under etcd's own \`benchmark\` tool, one member's anonymous memory peaked at 524 MB against etcd's 212 MB (commit b2d5f8c). Under random reads
-  over a million keys, a member can use 1 GB (recorded in commit 4107e70).
+- **The memory budget costs write throughput.** Against release b2d5f8c, concurrent puts reach 0.75 to 0.95 and concurrent gets about 1.0
+  (\`pnpm bench --peer RELEASE/bin/quorate --keys 100000 --seconds 3\`, at commits around ebd0ff5). The profile shows more full garbage collections and smaller flushes.
+- **A single client on a new member** waits for V8's compiler threads, which share the CPUs with it during the first seconds, and always for the hand-off to the WAL thread.
+  A lower priority for those threads, spinning for the sync, and other compiler settings each gained less than the noise.
 - **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease and
   every key attached to one. The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).

@@ -16,7 +16,7 @@ export interface Run {
   date: string;
   peer?: string;
   machine: { processors: number; processor: string; commit: string; isCommitClean: boolean };
-  settings: { valueBytes: number; isQuick: boolean };
+  settings: { valueBytes: number; seconds: number; isQuick: boolean };
   rows: Row[];
 }
 

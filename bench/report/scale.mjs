@@ -26,10 +26,9 @@ export function stepsTable(kinds) {
 
 /** By the kind's id. */
 const limits = {
-  watchers:
-    "One per 4 KiB of Node's heap limit (`--max-old-space-size`), or 262,144 per GiB; then `too many watchers`.",
+  watchers: "A [share of the memory budget](sizing.md#shares); then `too many watchers`.",
   leases:
-    "One per 2 KiB of the heap limit, or 524,288 per GiB; then `etcdserver: too many leases for the memory of this member`. With short TTLs, renewal throughput is the limit first.",
+    "A share of the memory budget; then `etcdserver: too many leases for the memory of this member`. With short TTLs, renewal throughput is the limit first.",
   connections:
     "The open file limit (`LimitNOFILE=`, `ulimit -n`) less a reserve of 150 plus an eighth (at most 1,000), and never more than 100,000; then `too many connections` (UNAVAILABLE or 503; a TLS connection is closed).",
   keys: "`--quota-backend-bytes`; then `etcdserver: mvcc: database space exceeded`.",

@@ -1,0 +1,40 @@
+// The sections of docs/performance.md on the official Go client and on failover.
+import { goTables } from "../go-client/table.ts";
+import { markdownTable, median, shown } from "../table.mjs";
+import { provenance, type Run } from "./runs.ts";
+
+/** What `bench/failover.ts --json` writes. */
+export interface FailoverRun {
+  date: string;
+  rounds: number;
+  rows: { members: number; peerTls: boolean; quorateMs: number[]; peerMs: number[]; ratio: number }[];
+}
+
+export function goClientText(run: Run): string {
+  return [
+    "## With the official Go client",
+    "",
+    `\`pnpm bench --rows go- --seconds ${run.settings.seconds}\` against ${run.peer}, ${provenance(run)}. The loads run in this order on new members (fresh), and then`,
+    "again (warm). Both sides get the same writes, random over 100,000 keys, in three interleaved bursts per row; percentiles are over all bursts. Connections are",
+    "spread over the members. Loads with a fixed rate are open-loop, so waiting for a free client counts as latency. Memory is `RssAnon`, sampled every 20 ms.",
+    "",
+    goTables(run.rows),
+  ].join("\n");
+}
+
+export function failoverText({ date, rounds, rows }: FailoverRun): string {
+  const lines = rows.map(({ members, peerTls, quorateMs, peerMs, ratio }) => [
+    `${members} members${peerTls ? ", peer TLS" : ""}`,
+    shown(median(quorateMs)),
+    shown(median(peerMs)),
+    ratio.toFixed(2),
+  ]);
+  return [
+    "## Failover",
+    "",
+    `Time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing (\`node bench/failover.ts\`, median of ${rounds} interleaved`,
+    `rounds, ${date.slice(0, 10)}). The target ratio is at most 0.25.`,
+    "",
+    markdownTable(["cluster", "Quorate ms", "peer ms", "ratio"], lines),
+  ].join("\n");
+}

@@ -17,7 +17,7 @@ export function makeReport() {
   const headline = existsSync(join(root, "bench/results/headline.json")) ? results("headline") : undefined;
   const data = {
     bench: currentResults(results("bench"), headline),
-    goClient: [results("bench"), results("go-client")].sort((a, b) => b.date.localeCompare(a.date))[0],
+    goClient: results("bench"),
     failover: results("failover"),
     micro: results("micro"),
     profile: results("profile"),

@@ -4,8 +4,8 @@ export const weakPoints = `## Known weak points
 
 The figures in this section come from separate runs, not from the stored results.
 
-- **The memory budget costs write throughput.** Against release b2d5f8c, concurrent puts reach 0.75 to 0.95 and concurrent gets about 1.0
-  (\`pnpm bench --peer RELEASE/bin/quorate --keys 100000 --seconds 3\`, at commits around ebd0ff5). The profile shows more full garbage collections and smaller flushes.
+- **The memory budget costs throughput.** Against release b2d5f8c, the loads with 400 requests in flight reach 0.76 to 0.98
+  (\`pnpm bench --peer RELEASE/bin/quorate --keys 100000 --seconds 3\`, at commit ee5292b). The profile shows more full garbage collections and smaller flushes.
 - **A single client on a new member** waits for V8's compiler threads, which share the CPUs with it during the first seconds, and always for the hand-off to the WAL thread.
   A lower priority for those threads, spinning for the sync, and other compiler settings each gained less than the noise.
 - **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.

@@ -31,7 +31,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     blockIndexBytes: share(64, 32),
     /** No smaller than the write buffer, or writes have to search that for their keys. */
     recentKeysBytes: share(32, 32),
-    writerPageCacheBytes: share(128, 8),
+    writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
     /** The read replica of each front thread. */
     replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),

@@ -8,11 +8,8 @@ import { sqliteAddon } from "./native-addons.js";
 
 // V8 complains about options that it does not have, so each is for the versions that are known to have it.
 const { v8 } = process.versions;
-/**
- * With gigabytes to spare V8 lets the heap grow to four times its live size before it collects. From
- * version 14 on, the same factor applies to buffers, which earlier versions limit separately.
- */
-const heapGrowingPercent = Number.parseInt(v8, 10) < 14 ? 150 : 50;
+/** Later ones do so by themselves. */
+const countsLargeValues = v8.startsWith("13.6.");
 const canOptimizeSooner = /^1[34]\.6\./.test(v8);
 
 /**
@@ -84,6 +81,9 @@ function preload(require: (id: string) => unknown, id: string): void {
 
 /** These flags come last because V8 takes no code that was compiled with other ones, Node's own included. */
 function tuneForServing(): void {
-  setFlagsFromString(`--heap-growing-percent=${heapGrowingPercent}`);
+  // Large values lie outside of the heap. Counted with it they have it collected when much is in use, and not for every few of them.
+  if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
+  // With gigabytes to spare V8 lets the heap, and the buffers it refers to, grow to four times what is live before it collects.
+  setFlagsFromString("--heap-growing-percent=50");
   if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
 }

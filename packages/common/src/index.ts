@@ -78,6 +78,7 @@ export {
   trustedBySystem,
 } from "./tls-files.js";
 export { RealClock } from "./real-clock.js";
+export { IdMap } from "./id-map.js";
 export { ByteSlab } from "./byte-slab.js";
 export { RpcConventions } from "./rpc-conventions.js";
 export type { SamplingTracer } from "./sampling-tracer.js";

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, RefusalLog, type Timer } from "@quorate/common";
+import { type Clock, IdMap, type Logger, RefusalLog, type Timer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { ProtoError } from "@quorate/proto";
 import { Code, type UnaryCall } from "@quorate/transport";
@@ -68,8 +68,8 @@ export class Front {
   readonly recorder: CallRecorder;
   readonly refusedLeases: RefusalLog;
   readonly #clock: Clock;
-  readonly #calls = new Map<number, Asker>();
-  readonly #chunkReaders = new Map<number, ChunkReader>();
+  readonly #calls = new IdMap<Asker>();
+  readonly #chunkReaders = new IdMap<ChunkReader>();
   readonly #watchReaders = new Map<number, WatchReader>();
   readonly #streams = new Set<{ end(fault: Fault): void }>();
   /** The oldest first. The last one takes the calls that come. */
@@ -251,7 +251,7 @@ export class Front {
     }
     for (const stream of [...this.#streams]) stream.end({ code: "server/stopped" });
     this.#streams.clear();
-    for (const [serial, reader] of [...this.#chunkReaders]) {
+    for (const [serial, reader] of this.#chunkReaders.entries()) {
       this.forgetChunks(serial);
       reader.fail({ code: "server/stopped" });
     }
@@ -262,10 +262,14 @@ export class Front {
     this.#sweeper?.cancel();
     this.#sweeper = undefined;
     this.leaderStreams.stop();
-    for (const call of this.#calls.values()) if (!call.isOver) this.fail(call, { code: "server/stopped" });
-    for (const reader of this.#chunkReaders.values()) reader.fail({ code: "server/stopped" });
-    this.#calls.clear();
-    this.#chunkReaders.clear();
+    // A caller inside the process may react to its failure with another request.
+    while (this.pending > 0) {
+      for (const [serial, call] of this.#calls.entries()) {
+        if (!call.isOver) this.fail(call, { code: "server/stopped" });
+        this.#calls.delete(serial);
+      }
+      for (const [serial] of this.#chunkReaders.entries()) this.#fail(serial, { code: "server/stopped" });
+    }
     this.#newest().serials = [];
   }
 

@@ -1,3 +1,4 @@
+import { IdMap } from "@quorate/common";
 import type { WheelEntry } from "../wheel.js";
 import { HpackDecoder } from "../hpack/hpack-decoder.js";
 import type { Limits } from "../limits.js";
@@ -44,7 +45,7 @@ export class Connection implements WheelEntry, StreamHost {
   readonly blocks: ReplyBlocks = new ReplyBlocks();
   readonly decoder: HpackDecoder;
   readonly cache: BlockCache = new BlockCache();
-  readonly streams: Map<number, Stream> = new Map();
+  readonly streams: IdMap<Stream> = new IdMap();
   readonly guard: AbuseGuard;
   readonly keepAlive: KeepAlive;
   phase: ConnectionPhase = "open";

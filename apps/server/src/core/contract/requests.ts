@@ -1,3 +1,4 @@
+import { IdMap } from "@quorate/common";
 import type { Fault } from "../../public-errors.js";
 import type { FromCore } from "./core-link.js";
 
@@ -22,7 +23,7 @@ export interface RequestOwner {
  * would be a twentieth of what the core does for a get. They are looked for when one is given up.
  */
 export class Requests {
-  readonly #owners = new Map<number, RequestOwner>();
+  readonly #owners = new IdMap<RequestOwner>();
   readonly #emit: (message: FromCore) => void;
 
   constructor(emit: (message: FromCore) => void) {

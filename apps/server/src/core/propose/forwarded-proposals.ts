@@ -1,4 +1,4 @@
-import type { Clock, Term, Timer } from "@quorate/common";
+import { type Clock, IdMap, type Term, type Timer } from "@quorate/common";
 import { decodeConfChange, type ProposedEntry, type RaftInput, type RaftNode } from "@quorate/raft";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import { readConfChange } from "../wire/conf-change-id.js";
@@ -19,7 +19,7 @@ export class ForwardedProposals {
   readonly #transferGraceMs: number;
   readonly #lost: (serial: number) => void;
   /** The term in which each was sent, by serial. */
-  readonly #sent = new Map<number, Term>();
+  readonly #sent = new IdMap<Term>();
   #appliedTerm = 0;
   /** The last term that began with a leadership transfer. */
   #transferTerm = 0;
@@ -80,7 +80,7 @@ export class ForwardedProposals {
   }
 
   #failBefore(term: Term): void {
-    for (const [serial, sentIn] of this.#sent) {
+    for (const [serial, sentIn] of this.#sent.entries()) {
       if (sentIn >= term) continue;
       this.#sent.delete(serial);
       this.#lost(serial);

@@ -1,0 +1,85 @@
+const slotsMin = 8;
+const slotsMax = 8192;
+/** Slots per entry below which a collision enlarges the table. Users may take only every second or third id. */
+const slotsPerEntry = 4;
+const noId = Number.NaN;
+
+/**
+ * A map from increasing integer ids to requests in flight. Adding and deleting allocate nothing.
+ *
+ * A `Map` replaces its table after every few deletions. Once it is in V8's old generation its
+ * replacements are too, and each discarded table keeps the requests it pointed to alive until the
+ * next full collection. Here an id has one slot, which is overwritten in place. Only an entry that
+ * is still present when a later id needs its slot moves to a `Map`.
+ */
+export class IdMap<Value extends NonNullable<unknown>> {
+  #ids: number[] = new Array(slotsMin).fill(noId);
+  #values: (Value | undefined)[] = new Array(slotsMin).fill(undefined);
+  #displaced: Map<number, Value> | undefined;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(id: number): Value | undefined {
+    const slot = id & (this.#ids.length - 1);
+    return this.#ids[slot] === id ? this.#values[slot] : this.#displaced?.get(id);
+  }
+
+  has(id: number): boolean {
+    return this.get(id) !== undefined;
+  }
+
+  set(id: number, value: Value): void {
+    this.delete(id);
+    const slots = this.#ids.length;
+    const isTaken = this.#values[id & (slots - 1)] !== undefined;
+    if (isTaken && slots < Math.min(this.#size * slotsPerEntry, slotsMax)) this.#grow();
+    this.#place(id, value);
+    this.#size++;
+  }
+
+  /** @returns false when the id was not present. */
+  delete(id: number): boolean {
+    const slot = id & (this.#ids.length - 1);
+    if (this.#ids[slot] === id) {
+      this.#ids[slot] = noId;
+      this.#values[slot] = undefined;
+    } else if (this.#displaced?.delete(id) !== true) return false;
+    this.#size--;
+    return true;
+  }
+
+  /** The entries in order of id. Those added during the iteration are left out, as are those deleted before their turn. */
+  *entries(): Generator<[number, Value]> {
+    if (this.#size === 0) return;
+    const ids = [...(this.#displaced?.keys() ?? []), ...this.#ids.filter((id) => !Number.isNaN(id))];
+    for (const id of ids.sort((one, other) => one - other)) {
+      const value = this.get(id);
+      if (value !== undefined) yield [id, value];
+    }
+  }
+
+  *values(): Generator<Value> {
+    for (const [, value] of this.entries()) yield value;
+  }
+
+  #place(id: number, value: Value): void {
+    const slot = id & (this.#ids.length - 1);
+    const occupant = this.#values[slot];
+    if (occupant !== undefined) {
+      this.#displaced ??= new Map();
+      this.#displaced.set(this.#ids[slot] as number, occupant);
+    }
+    this.#ids[slot] = id;
+    this.#values[slot] = value;
+  }
+
+  #grow(): void {
+    const [ids, values] = [this.#ids, this.#values];
+    this.#ids = new Array(2 * ids.length).fill(noId);
+    this.#values = new Array(2 * ids.length).fill(undefined);
+    for (const [slot, value] of values.entries()) if (value !== undefined) this.#place(ids[slot] as number, value);
+  }
+}

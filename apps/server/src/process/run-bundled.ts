@@ -10,6 +10,7 @@ import { sqliteAddon } from "./native-addons.js";
 const { v8 } = process.versions;
 /** Later ones do so by themselves. */
 const countsLargeValues = v8.startsWith("13.6.");
+const canBoundYoungBuffers = /^(12\.4|13\.6)\./.test(v8);
 const canOptimizeSooner = /^1[34]\.6\./.test(v8);
 
 /**
@@ -85,5 +86,7 @@ function tuneForServing(): void {
   if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
   // With gigabytes to spare V8 lets the heap, and the buffers it refers to, grow to four times what is live before it collects.
   setFlagsFromString("--heap-growing-percent=50");
+  // Starts a minor collection after 16 MiB of new buffers instead of 128 MiB. The young generation keeps its own size.
+  if (canBoundYoungBuffers) setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
 }

@@ -62,13 +62,12 @@ export class MessageBuilder {
     if (value === 0n) return this;
     this.#reserve(20);
     this.#length = writeVarint(this.#bytes, this.#length, field * 8);
-    for (let rest = BigInt.asUintN(64, value); ; rest >>= 7n) {
-      if (rest < 128n) {
-        this.#bytes[this.#length++] = Number(rest);
-        return this;
-      }
-      this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80;
-    }
+    // Two numbers, of 28 and 36 bits: each operation on a bigint allocates another.
+    const low = Number(BigInt.asUintN(28, value));
+    const high = Number(BigInt.asUintN(36, value >> 28n));
+    if (high > 0) for (let shift = 0; shift < 28; shift += 7) this.#bytes[this.#length++] = (low >>> shift) | 0x80;
+    this.#length = writeVarint(this.#bytes, this.#length, high > 0 ? high : low);
+    return this;
   }
 
   flag(field: number, value: boolean): this {
@@ -96,8 +95,8 @@ export class MessageBuilder {
   #reserve(more: number): void {
     const needed = this.#length + more;
     if (needed <= this.#bytes.length) return;
-    const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2, firstBytes));
-    grown.set(this.#bytes.subarray(0, this.#length));
+    const grown = slab.take(Math.max(needed, this.#bytes.length * 2, firstBytes));
+    if (this.#length > 0) grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
   }
 }

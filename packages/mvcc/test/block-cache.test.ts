@@ -1,4 +1,5 @@
 import { ByteSlab, type Revision } from "@quorate/common";
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
@@ -57,6 +58,21 @@ describe("Block", () => {
       [5, undefined],
       [6, undefined],
     ]);
+  });
+
+  it("finds the place of any key among keys with common prefixes", () => {
+    const key = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), minLength: 1, maxLength: 6 });
+    const prefix = fc.constantFrom("", "/registry/", "p".repeat(125));
+    fc.assert(
+      fc.property(prefix, fc.uniqueArray(key, { maxLength: 40, size: "max" }), key, (start, ends, other) => {
+        const keys = ends.map((end) => start + end).sort();
+        const block = new Block(Buffer.concat(keys.map((one) => recordOf(one, "v"))));
+        for (const wanted of [...keys, start + other, start, other]) {
+          expect(block.lowerBound(wanted)).toBe(keys.filter((one) => one < wanted).length);
+          expect(block.find(wanted) !== undefined).toBe(keys.includes(wanted));
+        }
+      }),
+    );
   });
 });
 

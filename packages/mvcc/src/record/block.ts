@@ -136,14 +136,26 @@ export class Block {
 
   /** The first place whose key is not below `key` (latin1). */
   lowerBound(key: string): number {
-    let low = 0;
-    let high = this.length;
-    while (low < high) {
+    if (this.length === 0) return 0;
+    let below = this.#compare(0, key, 0);
+    if (below >= 0) return 0;
+    let low = 1;
+    let high = this.length - 1;
+    let above = this.#compare(high, key, 0);
+    if (above < 0) return this.length;
+    while (low < high && above > 0) {
       const middle = (low + high) >>> 1;
-      if (this.#compare(middle, key) < 0) low = middle + 1;
-      else high = middle;
+      // Keys have long common prefixes. What both bounds share with the key, all keys between them do.
+      const order = this.#compare(middle, key, Math.min(-below, above) - 1);
+      if (order < 0) {
+        low = middle + 1;
+        below = order;
+      } else {
+        high = middle;
+        above = order;
+      }
     }
-    return low;
+    return high;
   }
 
   /** The record of a key. */
@@ -153,7 +165,7 @@ export class Block {
   }
 
   #hasAt(place: number, key: string): boolean {
-    return place < this.length && this.#compare(place, key) === 0;
+    return place < this.length && this.#compare(place, key, 0) === 0;
   }
 
   #sizeAt(place: number): number {
@@ -170,7 +182,11 @@ export class Block {
     target.at += end - start;
   }
 
-  #compare(place: number, key: string): number {
+  /**
+   * Compares a record's key with `key`, whose first `from` bytes are known to be equal.
+   * @returns 0 for equal keys, else one more than the length of their common prefix, negative when the record comes first.
+   */
+  #compare(place: number, key: string, from: number): number {
     const bytes = this.#bytes;
     const record = this.#starts[place] as number;
     const lengthByte = bytes[record + 1] as number;
@@ -182,11 +198,12 @@ export class Block {
       length = record + keyEndOf(whole) - at;
     }
     const common = Math.min(length, key.length);
-    for (let i = 0; i < common; i++) {
+    for (let i = from; i < common; i++) {
       const difference = (bytes[at + i] as number) - key.charCodeAt(i);
-      if (difference !== 0) return difference;
+      if (difference !== 0) return difference < 0 ? -i - 1 : i + 1;
     }
-    return length - key.length;
+    if (length === key.length) return 0;
+    return length < key.length ? -common - 1 : common + 1;
   }
 }
 

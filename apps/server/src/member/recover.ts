@@ -113,7 +113,7 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
         storeThread: settings.hasStoreThread,
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
-        ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 4 }),
+        ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),
         compactionBatchLimit: settings.store.compactionBatchLimit,
         compactionSleepMs: settings.store.compactionSleepMs,
       },

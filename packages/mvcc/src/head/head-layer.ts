@@ -165,8 +165,6 @@ export class HeadLayer {
   /** Versions of the log that `#order` knows of. */
   #orderedVersions = 0;
   readonly #memory: RunMemory;
-  #run: Uint8Array<ArrayBuffer> | undefined;
-  #isSealed = false;
 
   /** @param state before the layer's first entry. */
   constructor(state: LayerState, parts: { memory: RunMemory; source: PreviousRecords }) {
@@ -208,18 +206,9 @@ export class HeadLayer {
     this.bytes += change.key.length + (change.value?.length ?? 0) + versionOverheadBytes;
   }
 
-  /** Nothing is added any more. Packs the changes for the store thread now: one layer at a time takes some milliseconds. */
-  seal(): void {
-    this.#isSealed = true;
-    this.#run = encodeRun(this.log, this.#memory);
-  }
-
-  /** The packed changes. They are handed over, so they are packed once more when writing them has failed and is tried again. */
+  /** Packs the changes for the store thread. Layers that wait for their flush are not held twice. */
   takeRun(): Uint8Array<ArrayBuffer> {
-    assert(this.#isSealed, "a layer is sealed before it is written");
-    const run = this.#run ?? encodeRun(this.log, this.#memory);
-    this.#run = undefined;
-    return run;
+    return encodeRun(this.log, this.#memory);
   }
 
   /** The body has all of it. Whoever still holds one of its versions does not keep the others. */

@@ -7,7 +7,7 @@ import { RunMemory } from "../record/run.js";
 
 /** A layer that grows past this is sealed, so that no single run, sort or flush gets long. */
 const layerBytesMax = 8 * 1024 * 1024;
-/** Layers that are written together weigh no more than this: larger ones visit fewer pages per change, but take longer. */
+/** A flush takes no further layer beyond this: larger ones visit fewer pages per change, but take longer. */
 const flushBytesMax = 24 * 1024 * 1024;
 
 /**
@@ -18,15 +18,17 @@ export class Head {
   /** Comings and goings of keys, in the head and some time before. */
   readonly counts: CountLog;
   readonly #layerBytesMax: number;
+  readonly #flushBytesMax: number;
   readonly #layerParts: Readonly<{ memory: RunMemory; source: PreviousRecords }>;
   #layers: HeadLayer[];
 
   /**
    * @param state of the body.
-   * @param options `flushBytes`: what is worth a flush; a layer is no larger. `source`: finds what changes replaced.
+   * @param options `flushBytes`: what is worth a flush; a layer is at most half of that. `source`: finds what changes replaced.
    */
   constructor(state: LayerState, { flushBytes, source }: { flushBytes: number; source: PreviousRecords }) {
-    this.#layerBytesMax = Math.min(layerBytesMax, flushBytes);
+    this.#layerBytesMax = Math.min(layerBytesMax, flushBytes / 2);
+    this.#flushBytesMax = Math.min(flushBytesMax, Math.max(flushBytes, layerBytesMax));
     this.counts = new CountLog(state.revision);
     this.#layerParts = { memory: new RunMemory(), source };
     this.#layers = [new HeadLayer(state, this.#layerParts)];
@@ -69,16 +71,10 @@ export class Head {
   /** Call it between transactions only. */
   sealLarge(): void {
     this.counts.trim();
-    if (this.active.bytes >= this.#layerBytesMax) this.seal();
+    if (this.active.bytes >= this.#layerBytesMax) this.beginLayer();
   }
 
   /** Starts a new layer for what comes. */
-  seal(): void {
-    this.active.seal();
-    this.beginLayer();
-  }
-
-  /** As `seal`, where nobody is going to write what is there. */
   beginLayer(): void {
     this.#layers.push(new HeadLayer(this.active.state, this.#layerParts));
   }
@@ -88,11 +84,11 @@ export class Head {
     let bytes = 0;
     let count = 0;
     for (const layer of this.#layers) {
+      if (bytes >= this.#flushBytesMax) break;
       bytes += layer.bytes;
-      if (count > 0 && bytes > flushBytesMax) break;
       count++;
     }
-    if (count === this.#layers.length) this.seal();
+    if (count === this.#layers.length) this.beginLayer();
     return this.#layers.slice(0, count);
   }
 

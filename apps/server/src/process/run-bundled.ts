@@ -85,7 +85,7 @@ function tuneForServing(): void {
   // Large values lie outside of the heap. Counted with it they have it collected when much is in use, and not for every few of them.
   if (countsLargeValues) setFlagsFromString("--external-memory-accounted-in-global-limit");
   // With gigabytes to spare V8 lets the heap, and the buffers it refers to, grow to four times what is live before it collects.
-  setFlagsFromString("--heap-growing-percent=50");
+  setFlagsFromString("--heap-growing-percent=35");
   // Starts a minor collection after 16 MiB of new buffers instead of 128 MiB. The young generation keeps its own size.
   if (canBoundYoungBuffers) setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);

@@ -14,10 +14,12 @@ const results = (name) => JSON.parse(read(`bench/results/${name}.json`));
 
 /** The two files, as the committed results make them. */
 export function makeReport() {
-  const headline = existsSync(join(root, "bench/results/headline.json")) ? results("headline") : undefined;
+  const optional = (name) => (existsSync(join(root, `bench/results/${name}.json`)) ? results(name) : undefined);
+  const [full, goClient] = [results("bench"), optional("go-client")];
   const data = {
-    bench: currentResults(results("bench"), headline),
-    goClient: results("bench"),
+    bench: currentResults(full, optional("headline")),
+    goClient: goClient?.date > full.date ? goClient : full,
+    release: results("release"),
     failover: results("failover"),
     micro: results("micro"),
     profile: results("profile"),

@@ -14,7 +14,7 @@ export function goClientText(run: Run): string {
   return [
     "## With the official Go client",
     "",
-    `\`pnpm bench --rows go- --seconds ${run.settings.seconds}\` against ${run.peer}, ${provenance(run)}. The loads run in this order on new members (fresh), and then`,
+    `\`pnpm bench --rows go- --seconds ${run.settings.seconds}\` against ${run.peer}, ${provenance(run)}, on ${run.machine.processors} × ${run.machine.processor}. The loads run in this order on new members (fresh), and then`,
     "again (warm). Both sides get the same writes, random over 100,000 keys, in three interleaved bursts per row; percentiles are over all bursts. Connections are",
     "spread over the members. Loads with a fixed rate are open-loop, so waiting for a free client counts as latency. Memory is `RssAnon`, sampled every 20 ms.",
     "",

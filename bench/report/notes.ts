@@ -4,10 +4,10 @@ export const weakPoints = `## Known weak points
 
 The figures in this section come from separate runs, not from the stored results.
 
-- **The memory budget costs throughput.** Against release b2d5f8c, the loads with 400 requests in flight reach 0.76 to 0.98
-  (\`pnpm bench --peer RELEASE/bin/quorate --keys 100000 --seconds 3\`, at commit ee5292b). The profile shows more full garbage collections and smaller flushes.
 - **A single client on a new member** waits for V8's compiler threads, which share the CPUs with it during the first seconds, and always for the hand-off to the WAL thread.
   A lower priority for those threads, spinning for the sync, and other compiler settings each gained less than the noise.
+- **Bulk writes on saturated CPUs.** The store thread has a lower priority, and writes pause when it falls a whole write buffer behind. With three members on two cores and
+  8 kB values, a checkpoint takes 0.7 s on average (\`quorate_mvcc_checkpoint_duration_seconds\`). Whether that explains the p99.9 of those rows is not known.
 - **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease and
   every key attached to one. The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
@@ -20,6 +20,7 @@ export const designNotes = `## Design notes
   of all keys would avoid that, at the cost of memory and start time ([storage](decisions/0005-head-and-body.md)).
 - Responses are combined into one socket write per connection and event loop iteration. The kernel often switches processes there, so a profile of a busy machine
   overstates these writes.
-- Objects that outlive their request cost the garbage collector most, so a buffered change is a single object.
+- Objects that outlive their request cost the garbage collector most, so a buffered change is a single object, and requests in flight are kept in an \`IdMap\`
+  instead of a \`Map\`, whose discarded tables would keep them alive.
 - See also the decisions on [bundling and the code cache](decisions/0014-bundled-daemon.md), [codecs](decisions/0001-own-protobuf-codecs.md), the
   [HTTP/2 engine](decisions/0002-own-http2-engine.md) and the [log format](decisions/0003-log-format.md).`;

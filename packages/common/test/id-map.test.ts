@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { IdMap } from "../src/index.js";
 
-const byId = (entries) => [...entries].sort(([one], [other]) => one - other);
+const byId = (entries: Map<number, number>) => [...entries].sort(([one], [other]) => one - other);
 
 describe("IdMap", () => {
   it("behaves like a Map for dense, colliding and 48-bit ids", () => {
@@ -10,7 +10,7 @@ describe("IdMap", () => {
     const strides = fc.constantFrom(1, 2, 3, 8, 8192, 2 ** 32);
     fc.assert(
       fc.property(fc.nat(2 ** 31 - 1), strides, fc.array(step, { size: "large" }), (start, stride, steps) => {
-        const [map, model] = [new IdMap(), new Map()];
+        const [map, model] = [new IdMap<number>(), new Map<number, number>()];
         for (const [value, [isSet, n]] of steps.entries()) {
           const id = start * 65_535 + n * stride;
           if (isSet) {
@@ -25,7 +25,7 @@ describe("IdMap", () => {
   });
 
   it("keeps a long-lived entry while later ids reuse its slot", () => {
-    const map = new IdMap();
+    const map = new IdMap<string>();
     map.set(1, "watch");
     for (let id = 3; id < 100_000; id += 2) {
       map.set(id, "put");
@@ -36,7 +36,7 @@ describe("IdMap", () => {
   });
 
   it("holds more entries than it has slots", () => {
-    const map = new IdMap();
+    const map = new IdMap<number>();
     const ids = Array.from({ length: 30_000 }, (_, id) => id);
     for (const id of ids) map.set(id, id);
     expect([...map.values()]).toEqual(ids);
@@ -45,9 +45,9 @@ describe("IdMap", () => {
   });
 
   it("leaves out entries that are deleted or added during an iteration", () => {
-    const map = new IdMap();
+    const map = new IdMap<number>();
     for (const id of [1, 2, 3]) map.set(id, id);
-    const seen = [];
+    const seen: number[] = [];
     for (const id of map.values()) {
       seen.push(id);
       map.delete(2);

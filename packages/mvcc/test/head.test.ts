@@ -1,12 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { Head } from "../src/head/head.js";
+import type { HeadLayer, LayerState } from "../src/head/head-layer.js";
 
 const mebibyte = 1024 * 1024;
-const state = { applied: { index: 0, term: 0 }, revision: 1, compacted: undefined, lastSeq: 0 };
+const state = { applied: { index: 0, term: 0 }, revision: 1, compacted: undefined, lastSeq: 0 } as LayerState;
 const source = { compactedRevision: undefined, recordAt: () => undefined };
 
 /** A write buffer after `count` transactions of 1 MiB each. */
-function filled(flushBytes, count) {
+function filled(flushBytes: number, count: number): Head {
   const head = new Head(state, { flushBytes, source });
   const value = new Uint8Array(mebibyte);
   for (let i = 0; i < count; i++) {
@@ -16,7 +17,7 @@ function filled(flushBytes, count) {
   return head;
 }
 
-const changesIn = (layers) => layers.map((layer) => layer.bucketChanges.length);
+const changesIn = (layers: readonly HeadLayer[]) => layers.map((layer) => layer.bucketChanges.length);
 
 describe("the layers of a flush", () => {
   it("hold about flushBytes when the store thread lags", () => {

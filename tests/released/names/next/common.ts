@@ -36,3 +36,4 @@ export {
   etcdDifferences,
   fixedIn,
 } from "@quorate/common";
+export { IdMap } from "@quorate/common";

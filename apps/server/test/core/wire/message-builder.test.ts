@@ -6,7 +6,7 @@ import { MessageBuilder } from "../../../src/core/wire/message-builder.js";
 describe("MessageBuilder", () => {
   it("encodes 64-bit numbers as the protobuf codec does", () => {
     const edges = Array.from({ length: 64 }, (_, bit) => 1n << BigInt(bit)).flatMap((one) => [one - 1n, one, -one]);
-    const check = (value) => {
+    const check = (value: bigint): void => {
       const ID = BigInt.asIntN(64, value);
       const expected = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID }));
       expect([...new MessageBuilder().wide(2, value).take()]).toEqual([...expected]);

@@ -5,7 +5,7 @@ const slotsPerEntry = 4;
 const noId = Number.NaN;
 
 /**
- * A map from increasing integer ids to requests in flight. Adding and deleting allocate nothing.
+ * A map from increasing integer ids to requests in flight. Adding and deleting usually allocate nothing.
  *
  * A `Map` replaces its table after every few deletions. Once it is in V8's old generation its
  * replacements are too, and each discarded table keeps the requests it pointed to alive until the

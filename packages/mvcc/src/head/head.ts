@@ -89,6 +89,7 @@ export class Head {
       count++;
     }
     if (count === this.#layers.length) this.beginLayer();
+    assert(count < this.#layers.length, "a layer is sealed before it is written");
     return this.#layers.slice(0, count);
   }
 

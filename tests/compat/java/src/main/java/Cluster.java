@@ -1,21 +1,17 @@
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
-import io.etcd.jetcd.options.WatchOption;
 import io.grpc.stub.StreamObserver;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -32,7 +28,6 @@ public final class Cluster {
 
   private final String[] words;
   private final BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-  private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final Client client;
 
   private Cluster(String[] words) throws Exception {
@@ -166,29 +161,20 @@ public final class Cluster {
       @Override public void onError(Throwable error) {}
       @Override public void onCompleted() {}
     });
-    var created = new CompletableFuture<Void>();
-    client.getWatchClient().watch(
-        key("watched/"),
-        WatchOption.builder().isPrefix(true).withCreateNotify(true).build(),
-        Watch.listener(
-            answer -> {
-              created.complete(null);
-              for (var event : answer.getEvents()) events.add(event.getKeyValue().getValue().toString());
-            },
-            error -> events.add(error.toString())));
-    get(created);
+    var watch = new ResumingWatch(client.getWatchClient(), key("watched/"));
+    get(watch.created);
     for (String member : new String[] {"1", "2", "3"}) {
       next(); // this member is killed
-      check("watch without member " + member, () -> putAndHear(member));
+      check("watch without member " + member, () -> putAndHear(watch, member));
       next(); // it is back
     }
     Thread.sleep((Long.parseLong(words[4]) + 3) * 1000); // members look for expired tokens once a second
-    check("expired token", () -> putAndHear("late"));
+    check("expired token", () -> putAndHear(watch, "late"));
     check("lease kept alive", () -> expect(valueOf("held"), "1"));
   }
 
   /** Puts a value, again when the member that was asked has gone, and waits for its event. */
-  private void putAndHear(String value) throws Exception {
+  private void putAndHear(ResumingWatch watch, String value) throws Exception {
     long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(CHECK_WITHIN_SECONDS);
     while (true) {
       try {
@@ -199,10 +185,6 @@ public final class Cluster {
         Thread.sleep(100);
       }
     }
-    String event;
-    do { // a put that was tried again may have been carried out twice
-      event = events.poll(CHECK_WITHIN_SECONDS, TimeUnit.SECONDS);
-      if (event == null) throw new AssertionError("the watch did not tell of the put");
-    } while (!event.equals(value));
+    watch.awaitValue(value, CHECK_WITHIN_SECONDS);
   }
 }

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { expect, it } from "vitest";
 import { MemberProcess } from "../../src/index.js";
@@ -10,6 +11,16 @@ function open(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, "127.0.0.1", () => resolve(socket));
     socket.on("error", reject);
+  });
+}
+
+/** The kernel completes a connection before the member accepts it. A response on a new one shows that all earlier ones were accepted. */
+function untilAccepted(clientUrl: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    get(`${clientUrl}/version`, { agent: false }, (response) => response.resume().on("end", resolve)).on(
+      "error",
+      reject,
+    );
   });
 }
 
@@ -29,6 +40,7 @@ it.skipIf(descriptorsMax < connections + 1000)(
     const sockets: Socket[] = [];
     while (sockets.length < connections) {
       sockets.push(...(await Promise.all(Array.from({ length: batch }, () => open(member.clientPort)))));
+      await untilAccepted(member.clientUrl);
     }
     expect(await isHealthy()).toBe(true);
     expect(descriptors()).toBeGreaterThanOrEqual(before + connections);

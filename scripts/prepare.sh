@@ -5,6 +5,7 @@ set -eu
 cd "$(dirname "$0")/.."
 # pnpm runs this too, in the middle of scripts/setup.sh, which builds everything right after.
 case ${npm_config_user_agent:-} in pnpm/*) exit 0 ;; esac
+[ "${QUORATE_BUILT:-}" != true ] || exit 0 # set by tests that run in a built checkout
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
 # What npm or npx was asked for is not meant for pnpm: `npx` would take the package of the outer one for its own, and wait for it.
 unset npm_config_global npm_config_prefix npm_config_production npm_config_omit npm_config_package npm_config_call

@@ -25,10 +25,13 @@ async function installGlobally(directory, what) {
   return join(directory, "lib/node_modules/quorate");
 }
 
+// Building this checkout again would replace its bundles while other sections of CI start members from them.
+const alreadyBuilt = { cwd: root, env: { ...process.env, QUORATE_BUILT: "true" } };
+
 /** Each installs into an empty directory, with the commands in its `bin`. They return where the package is. */
 const ways = {
   tarball: async (directory) => {
-    const { stdout } = await run("npm", ["pack", "--json", "--pack-destination", directory], { cwd: root });
+    const { stdout } = await run("npm", ["pack", "--json", "--pack-destination", directory], alreadyBuilt);
     // What the scripts print comes before the answer.
     const [{ filename }] = JSON.parse(stdout.slice(stdout.search(/^\[$/m)));
     return installGlobally(directory, join(directory, filename));
@@ -52,7 +55,7 @@ const ways = {
     throw new Error(`npx has kept no package in ${kept}`);
   },
   archive: async (directory) => {
-    const { stdout } = await run("sh", ["scripts/release/archive.sh", work], { cwd: root });
+    const { stdout } = await run("sh", ["scripts/release/archive.sh", work], alreadyBuilt);
     await run("tar", ["-xzf", stdout.trim(), "--strip-components=1", "-C", directory]);
     return directory;
   },

@@ -1,10 +1,7 @@
-import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
+import { sharedConfig, sharedProcess } from "../../scripts/testing/shared-config.mjs";
 
 export default sharedConfig({
-  // Loading all sources anew for each file would double the time of `npm test`.
-  isolate: process.env.QUORATE_TESTS !== "quick",
-  restoreMocks: true,
-  unstubEnvs: true,
+  ...sharedProcess,
   long: [
     "test/threads/front-threads.test.ts",
     "test/member/{many,crashes}.test.ts",

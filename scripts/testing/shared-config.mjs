@@ -6,6 +6,12 @@ import { defaultExclude } from "vitest/config";
 const hangMs = 600_000;
 
 /**
+ * For packages with many test files, where loading the sources again for each file is much of the time of `npm test`.
+ * Their tests must not depend on a fresh process.
+ */
+export const sharedProcess = { isolate: process.env.QUORATE_TESTS !== "quick", restoreMocks: true, unstubEnvs: true };
+
+/**
  * The Vitest configuration of every package.
  * @param {import("vitest/config").TestUserConfig & { long?: string[] }} [settings] the package's own. `long` has
  *   the patterns of the files that `npm test` leaves to `npm run test:long`; a package's own `test` runs all files.

@@ -24,8 +24,8 @@ import type { Asked } from "./ask.js";
 const keys = Number(process.env.KEYS ?? 100_000);
 const keysInTxn = 100;
 const changes = 400;
-/** Changes that are still there after the compaction. */
-const kept = 150;
+/** Changes that are still there after the compaction. Every member hashes the whole store once for each of them. */
+const kept = 40;
 const leases = [1n, 7n, -3n, 0x7fffffffffffffffn];
 
 /** The same numbers each time. */

@@ -110,8 +110,17 @@ function apply(pair: Pair, how: Cut): void {
 }
 
 function breakPair({ near, far }: Pair): void {
-  near.resetAndDestroy();
-  far.resetAndDestroy();
+  breakSocket(near);
+  breakSocket(far);
+}
+
+/**
+ * Resets a connection, or closes it if it is already ending. A reset during a pending shutdown fails with EINVAL, and Node then
+ * never closes the socket and spins at exit.
+ */
+export function breakSocket(socket: Socket): void {
+  if (socket.writableEnded) socket.destroy();
+  else socket.resetAndDestroy();
 }
 
 /** Which of the processes has a connection from that local port. Linux only: elsewhere nobody does. */

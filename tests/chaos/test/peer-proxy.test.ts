@@ -1,7 +1,9 @@
+import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { findFreePort } from "@quorate/tests-compat";
 import { expect, it } from "vitest";
 import { PeerProxy } from "../src/index.js";
+import { breakSocket } from "../src/peer-proxy.js";
 
 /** A server that sends back what it gets. */
 async function startEcho(): Promise<{ port: number; close(): void }> {
@@ -52,6 +54,19 @@ it("cuts the link from one process and leaves that of others alone", async () =>
     expect(await ask(proxy.port, "five")).toBe("five");
   } finally {
     await proxy.close();
+    echo.close();
+  }
+});
+
+it("closes a socket whose shutdown is pending", async () => {
+  const echo = await startEcho();
+  try {
+    const socket = connect(echo.port, "127.0.0.1");
+    await once(socket, "connect");
+    socket.end();
+    process.nextTick(breakSocket, socket);
+    expect(await once(socket, "close")).toEqual([false]); // without an error
+  } finally {
     echo.close();
   }
 });

@@ -6,7 +6,7 @@ The figures in this section come from separate runs, not from the stored results
 
 - **A single client on a new member** waits for V8's compiler threads, which share the CPUs with it during the first seconds, and always for the hand-off to the WAL thread.
   A lower priority for those threads, spinning for the sync, and other compiler settings each gained less than the noise.
-- **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint, and a member stops applying entries when its write buffer is full. With three
+- **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. A member stops applying entries when its write buffer is full. With three
   members on two cores and one disk, a checkpoint of 8 kB values takes 0.7 s on average (\`quorate_mvcc_checkpoint_duration_seconds\`) and sometimes outlasts the buffer, which
   delays writes by up to 2 s. A normal priority for the store thread gained less than the noise. Checkpoints at 24 instead of 96 MiB lowered this load's p99 by a quarter, but not
   its p99.9, and raised the p99 of small puts by a quarter or more.

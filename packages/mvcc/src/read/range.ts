@@ -37,6 +37,10 @@ export function readRange(
     keepsValues || revision !== undefined
       ? view.firstRecords(range, revision, readLimit, query.bytesMax)
       : readKeys(view, query, readLimit);
+  // Records that were cut short must not be filtered, sorted or counted: the result would look whole.
+  if (query.bytesMax !== undefined && found.reduce((sum, { length }) => sum + length, 0) >= query.bytesMax) {
+    return { revision: storeRevision, count: count(), more: true, records: found };
+  }
   // What was read to the end has been counted.
   const total = found.length < readLimit ? found.length : count();
   return { revision: storeRevision, count: total, ...arrangeRecords(query, found) };

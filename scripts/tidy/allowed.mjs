@@ -63,6 +63,7 @@ export const testEdges = {
 export const floors = {
   "packages/mvcc/src": [
     "", // the files at the top
+    "write",
     "jobs",
     "watch",
     "mirror",
@@ -119,6 +120,7 @@ export const floors = {
     "core/propose",
     "core/lead",
     "core/watch",
+    "core/respond",
     "core/access",
     "core/contract",
     "core/tracing",

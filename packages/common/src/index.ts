@@ -85,4 +85,5 @@ export type { SamplingTracer } from "./sampling-tracer.js";
 export { grpcCodes } from "./grpc-codes.js";
 export { varintLength, writeVarint } from "./varint.js";
 export { free, giveAway } from "./spent-memory.js";
+export { awaitSteps, runSteps, type Steps, type Wait, type WaitingSteps } from "./steps.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";

@@ -11,7 +11,7 @@ export {
 } from "./decoded.js";
 export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 export { type KeyRange, keyRangeFromWire } from "./record/key-range.js";
-export { arrangeRecords, recordsNeeded } from "./read/range.js";
+export { arrangeRecords, recordsNeeded } from "./read/arrange.js";
 export { type BuiltState, DatabaseBuilder } from "./offline/database-builder.js";
 export { DatabaseReader } from "./offline/database-reader.js";
 export { changeBuckets, findDamage } from "./offline/edit-database.js";
@@ -29,6 +29,8 @@ export type {
   HistoryBatch,
   HistoryLimits,
   KeyMeta,
+  KeyPut,
+  LargeCommit,
   MirrorPlace,
   MirrorState,
   Mvcc,
@@ -40,9 +42,16 @@ export type {
   RangeQuery,
   RangeResult,
   RangeSort,
+  RangeTotals,
+  ReadMemory,
+  RevisionReader,
+  Snapshot,
   StoreCopy,
   StoreSize,
+  Write,
+  WriteOptions,
   WriteTransaction,
+  Written,
 } from "./mvcc.js";
 export { isDamage } from "./body/failures.js";
 export { Mirror } from "./mirror/mirror.js";
@@ -50,6 +59,7 @@ export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
 export { openMvcc } from "./open-mvcc.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";
 export type {
+  LargeBatch,
   WatchBatch,
   Watcher,
   WatchProgress,

@@ -5,6 +5,8 @@ export type MvccFault =
   | { code: "mvcc/compacted"; requested: Revision; compacted: Revision }
   | { code: "mvcc/future-revision"; requested: Revision; current: Revision }
   | { code: "mvcc/key-not-found" }
+  /** A sorted result is above `ReadMemory.sortedBytesMax`. */
+  | { code: "mvcc/sort-too-large" }
   | { code: "mvcc/closed" }
   /** What was asked of a file that another one has taken the place of (`install`). Ask again. */
   | { code: "mvcc/replaced" }

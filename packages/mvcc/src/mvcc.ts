@@ -1,4 +1,16 @@
-import type { Clock, LeaseId, LogIndex, Logger, Meter, Revision, SpanContext, Term, Tracer } from "@quorate/common";
+import type {
+  Clock,
+  LeaseId,
+  LogIndex,
+  Logger,
+  Meter,
+  Revision,
+  SpanContext,
+  Steps,
+  Term,
+  Tracer,
+  WaitingSteps,
+} from "@quorate/common";
 import type { KeyRange } from "./record/key-range.js";
 
 /** How the store is opened. Sizes are bytes. */
@@ -9,6 +21,8 @@ export type MvccOptions = Readonly<{
   storeThread?: boolean;
   /** Head size from which `isHeadFull` says so. 64 MiB. */
   headBytesMax?: number;
+  /** Memory for the changes of one call of `write`. More of them go to the database in parts of this size. 2 MiB. */
+  transactionBytes?: number;
   /** Size of a run that is worth a flush of its own; smaller ones wait for `flushDelayMs`. 16 MiB. */
   flushBytes?: number;
   /** How long a change may stay in memory only while others keep coming, in milliseconds. Without others it stays there for 100. 2000. */
@@ -92,10 +106,7 @@ export type RangeQuery = Readonly<{
   maxMod?: Revision | undefined;
   minCreate?: Revision | undefined;
   maxCreate?: Revision | undefined;
-  /**
-   * Nothing more is read once the records weigh this much. The answer is not whole then, and is meant to be refused. Undefined: no
-   * bound. Keys without values do not count.
-   */
+  /** A second limit, for `range` alone: no record follows once the result weighs this much, and `more` says so. */
   bytesMax?: number | undefined;
 }>;
 
@@ -110,6 +121,56 @@ export type RangeResult = Readonly<{
   /** Encoded mvccpb.KeyValue each, ready to be framed. May be views into one larger buffer. */
   records: readonly Uint8Array[];
 }>;
+
+/** What is known of a range when all of its result has been read. */
+export type RangeTotals = Pick<RangeResult, "count" | "more">;
+
+/** Takes the next records of a scan. @returns false when it wants no more. */
+export type TakeRecords = (records: readonly Uint8Array[]) => boolean;
+
+/** The memory that a snapshot may use. No bound changes a result. */
+export interface ReadMemory {
+  /** Bytes that are read in one step. It is asked again for each step. */
+  stepBytes(): number;
+  /** Reserves memory for one pass of a sort. @returns its size. A larger result takes several passes. */
+  reserveSort(): number;
+  releaseSort(bytes: number): void;
+  /** A sort of several passes is refused when its whole result would take more memory than this. */
+  readonly sortedBytesMax: number;
+  /** So many bytes have been read. */
+  allocated(bytes: number): void;
+}
+
+/**
+ * The store as of the moment when this was opened, read in steps of bounded time and memory. It
+ * holds physical compaction off until it is closed. After `install`, reads throw "mvcc/replaced".
+ */
+export interface Snapshot {
+  readonly revision: Revision;
+  readonly compactedRevision: Revision | undefined;
+  /** The oldest revision that a query may name. */
+  readonly oldestRevision: Revision;
+  get(key: Uint8Array): Uint8Array | undefined;
+  getMeta(key: Uint8Array): KeyMeta | undefined;
+  /** For loops over `get` and `getMeta`: true when they should yield. The next step begins with this call. */
+  isStepOver(): boolean;
+  /** Hands records to `take` in key order. With `keysOnly` they have no values and no leases. */
+  scan(range: KeyRange, options: Readonly<{ keysOnly: boolean }>, take: TakeRecords): Steps<void>;
+  /**
+   * Hands the result of a query to `emit`, in order. The result is whole when the steps have ended.
+   * @throws MvccError "mvcc/compacted", "mvcc/future-revision", "mvcc/sort-too-large".
+   */
+  range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals>;
+  /**
+   * Repeats a write of the next revision for this reader alone, so that reads without a revision see
+   * what that transaction saw. The store does not change.
+   */
+  put(put: KeyPut): void;
+  deleteRange(range: KeyRange): void;
+  /** Takes back `put` and `deleteRange`. */
+  forgetWrites(): void;
+  close(): void;
+}
 
 /** One piece of a large range. Large records have memory of their own: `free` of @quorate/common gives it back sooner than the garbage collector. */
 export type RangeChunk = Readonly<{ records: readonly Uint8Array[]; done: boolean }>;
@@ -149,6 +210,46 @@ export interface Change {
 /** What a transaction did: the revision after it, and its changes in order (empty: nothing changed, same revision). */
 export type Committed = Readonly<{ revision: Revision; changes: readonly Change[] }>;
 
+/** A commit whose changes were too many to be kept in memory. They are in the history. */
+export type LargeCommit = Readonly<{ revision: Revision; changeCount: number }>;
+
+/** A put. "keep" needs a key that exists. `value` must not change afterwards. */
+export type KeyPut = Readonly<{ key: Uint8Array; value: Uint8Array | "keep"; lease: LeaseId | undefined | "keep" }>;
+
+/** One operation of `write`. */
+export type Write =
+  | (KeyPut & Readonly<{ kind: "put" }>)
+  | Readonly<{ kind: "delete"; range: KeyRange }>
+  /** Deletes the keys that are attached to a lease, in key order. It does not go together with "put" or "delete". */
+  | Readonly<{ kind: "delete-leased"; lease: LeaseId }>
+  /** What follows belongs to the next revision, if there were changes. */
+  | Readonly<{ kind: "next-revision" }>
+  | (BucketChange & Readonly<{ kind: "bucket" }>);
+
+export type WriteOptions = Readonly<{
+  /** As in `begin`. */
+  link?: SpanContext | undefined;
+  /** Sees the changes of a large commit in parts, before they are committed. A retry shows them again. */
+  onPart?: ((changes: readonly Change[]) => void) | undefined;
+}>;
+
+/** What `write` did. `counts` says for each write how many keys it has changed. */
+export type Written = Readonly<{ committed: Committed | LargeCommit; counts: readonly number[] }>;
+
+/** Reads the changes of one revision in pieces. It holds physical compaction off until it is closed. */
+export interface RevisionReader {
+  /** False when the revision before was compacted at the opening: no change has a `previous` then. */
+  readonly hasPrevious: boolean;
+  /**
+   * The changes whose `seq` lies from `first` to `last`, in order. Valid until the store changes.
+   * @throws MvccError "mvcc/replaced", "mvcc/closed".
+   */
+  changes(first: number, last: number): Iterable<Change & Readonly<{ seq: number }>>;
+  /** Another reader of the same changes, which is closed by itself. */
+  copy(): RevisionReader;
+  close(): void;
+}
+
 /** Changes of whole revisions, ascending. */
 export type HistoryBatch = Readonly<{
   changes: readonly Change[];
@@ -156,11 +257,13 @@ export type HistoryBatch = Readonly<{
   next: Revision;
 }>;
 
-/** Bounds of one `history` read. At least one whole revision is read, whatever it weighs. */
+/** Bounds of one `history` read. At least one whole revision is read, unless it is above `revisionBytesMax`. */
 export type HistoryLimits = Readonly<{
   /** Revisions with at least one change in `range`. */
   revisionsMax: number;
   bytesMax: number;
+  /** The read ends before a revision that takes more memory, even before the first: `next` is `from` then. */
+  revisionBytesMax?: number | undefined;
   /** Undefined: all keys. */
   range?: KeyRange | undefined;
 }>;
@@ -193,7 +296,7 @@ export interface WriteTransaction {
    * Puts one key. `value` must not change afterwards: a long one stays where it is until it is written.
    * @throws MvccError "mvcc/key-not-found" for "keep" on a key that does not exist; nothing has changed then.
    */
-  put(put: { key: Uint8Array; value: Uint8Array | "keep"; lease: LeaseId | undefined | "keep" }): PutResult;
+  put(put: KeyPut): PutResult;
   /** @param options `previousBytesMax`: no more records are gathered once they weigh this much; what is deleted does not depend on it. */
   deleteRange(range: KeyRange, options: { wantPrevious: boolean; previousBytesMax?: number }): DeleteResult;
   /** @throws MvccError "mvcc/compacted" at or below the last one, "mvcc/future-revision" above the current revision. */
@@ -259,6 +362,14 @@ export interface Mvcc {
    * @throws AssertionError when another transaction is open or the entry is not later than `applied`.
    */
   begin(entry: EntryId, link?: SpanContext): WriteTransaction;
+  /**
+   * Applies the writes of one entry atomically, in bounded memory and in steps of bounded time,
+   * however many keys they change. Small writes take one step. No other entry may be applied before
+   * the steps have ended, and the last step must be followed by `WatchHub.publish` without a pause.
+   * A full disk makes it wait.
+   * @throws MvccError "mvcc/key-not-found"; nothing has changed then.
+   */
+  write(entry: EntryId, writes: readonly Write[], options?: WriteOptions): WaitingSteps<Written>;
   /** An entry without effect on the store. */
   markApplied(entry: EntryId): void;
   /**
@@ -268,6 +379,15 @@ export interface Mvcc {
   range(query: RangeQuery, parent?: SpanContext): RangeResult;
   /** Byte order only; `limit`, sort, filters and `keysOnly` are not looked at: see `recordsNeeded` and `arrangeRecords`. @throws as `range`. */
   openRange(query: RangeQuery, parent?: SpanContext): RangeCursor;
+  /**
+   * @param options `oldest`: the oldest revision that will be read; the present one by default.
+   * @throws as `range`, about `oldest`.
+   */
+  openSnapshot(options?: Readonly<{ oldest?: Revision | undefined; memory?: ReadMemory | undefined }>): Snapshot;
+  /** @throws as `range`. */
+  openRevision(revision: Revision): RevisionReader;
+  /** The keys from `from` on that are attached to a lease, in byte order. Valid until the store changes. */
+  leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array>;
   /** @throws as `range`. */
   count(range: KeyRange, revision?: Revision): number;
   /** @throws MvccError "mvcc/compacted" when `from` is below the compacted revision. */

@@ -93,6 +93,7 @@ function openStore(
     blockBytesMax: caches?.blockBytes ?? Math.floor(cacheBytes / 4),
     recentBytesMax: caches?.recentBytes ?? Math.floor(cacheBytes * 0.375),
     headBytesMax: options.headBytesMax ?? 64 * mebibyte,
+    transactionBytes: options.transactionBytes ?? 2 * mebibyte,
     flushBytes: options.flushBytes ?? 16 * mebibyte,
     flushDelayMs: options.flushDelayMs ?? 2000,
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,

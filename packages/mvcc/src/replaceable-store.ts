@@ -1,4 +1,4 @@
-import { assert, type Revision, type SpanContext } from "@quorate/common";
+import { assert, type LeaseId, type Revision, type SpanContext, type WaitingSteps } from "@quorate/common";
 import { holdFiles } from "./body/files.js";
 import type { Body } from "./body/jobs.js";
 import { inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
@@ -18,9 +18,14 @@ import type {
   RangeCursor,
   RangeQuery,
   RangeResult,
+  RevisionReader,
+  Snapshot,
   StoreCopy,
   StoreSize,
+  Write,
+  WriteOptions,
   WriteTransaction,
+  Written,
 } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import type { Store } from "./store.js";
@@ -73,6 +78,10 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.begin(entry, link);
   }
 
+  write(entry: EntryId, writes: readonly Write[], options?: WriteOptions): WaitingSteps<Written> {
+    return this.#store.write(entry, writes, options);
+  }
+
   markApplied(entry: EntryId): void {
     this.#store.markApplied(entry);
   }
@@ -83,6 +92,18 @@ export class ReplaceableStore implements Mvcc {
 
   openRange(query: RangeQuery, parent?: SpanContext): RangeCursor {
     return this.#store.openRange(query, parent);
+  }
+
+  openSnapshot(options?: Parameters<Mvcc["openSnapshot"]>[0]): Snapshot {
+    return this.#store.openSnapshot(options);
+  }
+
+  openRevision(revision: Revision): RevisionReader {
+    return this.#store.openRevision(revision);
+  }
+
+  leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
+    return this.#store.leasedKeys(lease, from);
   }
 
   count(range: KeyRange, revision?: Revision): number {

@@ -1,6 +1,16 @@
-import { assert, ByteSlab, type LogIndex, type Revision, type SpanContext, type Term } from "@quorate/common";
+import {
+  assert,
+  ByteSlab,
+  type LeaseId,
+  type LogIndex,
+  type Revision,
+  type SpanContext,
+  type Steps,
+  type Term,
+  type WaitingSteps,
+} from "@quorate/common";
 import type { Backups } from "./jobs/backup.js";
-import { Fences } from "./body/fences.js";
+import { type FenceEdits, Fences } from "./body/fences.js";
 import { BlockCache } from "./cache/block-cache.js";
 import type { BlockFile } from "./cache/block-file.js";
 import { BlockGathering } from "./jobs/block-gathering.js";
@@ -33,13 +43,21 @@ import type {
   RangeCursor,
   RangeQuery,
   RangeResult,
+  RangeTotals,
+  RevisionReader,
+  Snapshot,
   StoreCopy,
   StoreSize,
-  WriteTransaction,
+  Write,
+  WriteOptions,
+  Written,
 } from "./mvcc.js";
 import { isPassing, MvccError } from "./mvcc-error.js";
 import { Pins } from "./jobs/pins.js";
 import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
+import { PinnedRevision } from "./read/pinned-revision.js";
+import { unboundedMemory } from "./read/read-pace.js";
+import { type SnapshotHost, StoreSnapshot, type TracedRange } from "./read/snapshot.js";
 import { Cursor } from "./read/range-cursor.js";
 import { ReadView } from "./read/read-view.js";
 import { RecentKeys } from "./cache/recent-keys.js";
@@ -48,7 +66,9 @@ import { Scheduler } from "./jobs/scheduler.js";
 import type { TransactionSpan } from "./jobs/request-spans.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
 import { VacuumTask } from "./jobs/vacuum-task.js";
-import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write-transaction.js";
+import type { LargeHost } from "./write/large-transaction.js";
+import { LargeWrites } from "./write/large-writes.js";
+import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write/write-transaction.js";
 
 /** What the store is put together from. */
 export type StoreParts = Readonly<{
@@ -64,6 +84,7 @@ export type StoreParts = Readonly<{
     Readonly<{
       compactionBatchLimit: number;
       compactionSleepMs: number;
+      transactionBytes: number;
       blockBytesMax: number;
       recentBytesMax: number;
     }>;
@@ -73,18 +94,18 @@ export type StoreParts = Readonly<{
   fatal: (error: Error) => void;
 }>;
 
+type SnapshotOptions = Parameters<Mvcc["openSnapshot"]>[0];
+
 /** After a compaction the file shrinks when this share of it is free, down to the second one: some room is kept for new rows. */
 const vacuumFromShare = 0.5;
 const vacuumToShare = 0.25;
-/** A range that is probably larger than this is read from a mapping of the file. */
-const mappedFromBytes = 4 * 1024 * 1024;
 /** With more than this in the head much is being written. */
 const writingBytes = 1024 * 1024;
 /** Below, it is not worth a thought. */
 const vacuumPagesMin = 1024;
 
 /** The store: head, body and the work between them. */
-export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost {
+export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost, LargeHost, SnapshotHost {
   readonly head: Head;
   readonly view: ReadView;
   readonly recent: RecentKeys;
@@ -98,6 +119,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #scheduler: Scheduler;
   readonly #telemetry: MvccTelemetry;
   #transactionSpan: TransactionSpan | undefined;
+  readonly #largeWrites: LargeWrites;
   readonly #pins: Pins;
   readonly #compactions: Compactions;
   readonly #hashes: Hashes;
@@ -179,6 +201,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
           ? this.fail(new MvccError({ code: "mvcc/closed" }, { cause }))
           : parts.fatal(cause),
     });
+    const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
+    this.#largeWrites = new LargeWrites(writing, settings, ports);
     this.#pins = new Pins(() => this.#scheduler.pump());
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
@@ -220,7 +244,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#lastSeq;
   }
 
-  begin(entry: EntryId, link?: SpanContext): WriteTransaction {
+  begin(entry: EntryId, link?: SpanContext): HeadTransaction {
     this.#checkNext(entry);
     if (link !== undefined) {
       this.head.active.link(link);
@@ -228,6 +252,31 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     }
     this.#transaction = new HeadTransaction(this, entry);
     return this.#transaction;
+  }
+
+  *write(entry: EntryId, writes: readonly Write[], options: WriteOptions = {}): WaitingSteps<Written> {
+    const transaction = this.begin(entry, options.link);
+    let counts: number[] | undefined;
+    try {
+      counts = transaction.tryWrites(writes, this.#parts.settings.transactionBytes);
+    } finally {
+      if (counts === undefined) transaction.abort();
+    }
+    if (counts !== undefined) return { committed: transaction.commit(), counts };
+    return yield* this.#largeWrites.write(entry, writes, options);
+  }
+
+  finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void {
+    const { entry, revision, lastSeq } = outcome;
+    for (const part of edits) this.#takeFenceEdits(part, lastSeq);
+    this.#news.forgetFlushes();
+    this.recent.clear(lastSeq);
+    this.head.counts.restart(revision);
+    this.view.body.revision = this.#revision = revision;
+    this.view.body.lastSeq = this.#lastSeq = lastSeq;
+    for (const change of outcome.bucketChanges) this.#buckets.apply(change);
+    this.#flusher.noteWritten(entry, lastSeq);
+    this.#setApplied(entry);
   }
 
   markApplied(entry: EntryId): void {
@@ -271,23 +320,38 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (parent !== undefined && this.#telemetry.requests !== undefined) {
       return this.#telemetry.requests.openRange(this, query, parent);
     }
-    if (query.revision !== undefined) checkReadable(query.revision, this.bounds);
-    const revision = query.revision ?? this.#revision;
-    const releases = [this.#pins.add(revision)];
-    const release = (): void => {
-      for (const run of releases) run();
-    };
-    const pin = { release, check: () => this.#checkReplaced() };
-    const cursor = new Cursor(this.view, query.range, { revision, storeRevision: this.#revision }, pin);
-    const wanted = Math.min(cursor.count, query.limit ?? cursor.count);
-    if (wanted * this.view.body.averageRecordBytes > mappedFromBytes) releases.push(this.#parts.reader.mapFile());
-    return cursor;
+    return new Cursor(this.openSnapshot({ oldest: query.revision }), query.range, () => this.#checkReplaced());
+  }
+
+  openSnapshot({ oldest = this.#revision, memory = unboundedMemory }: SnapshotOptions = {}): Snapshot {
+    const { bounds } = this;
+    checkReadable(oldest, bounds);
+    return new StoreSnapshot(this, bounds, { oldest, release: this.#pins.add(oldest) }, memory);
+  }
+
+  readAt(revision: Revision): Revision | undefined {
+    this.#checkReplaced();
+    return this.#readRevision(revision);
+  }
+
+  traced(range: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals> {
+    return this.#telemetry.requests?.steps(range, query, parent) ?? range.read(() => {});
+  }
+
+  openRevision(revision: Revision): RevisionReader {
+    checkReadable(revision, this.bounds);
+    const { view, head } = this;
+    const pin = (oldest: Revision) => this.#pins.add(oldest);
+    const host = { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
+    return new PinnedRevision(host, revision, revision > (this.#compacted ?? 1));
+  }
+
+  leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
+    return this.view.leasedKeys(lease, from === undefined ? "" : latin1FromBytes(from));
   }
 
   count(range: KeyRange, revision?: Revision): number {
-    if (revision !== undefined) checkReadable(revision, this.bounds);
-    const at = this.#readRevision(revision);
-    return at === undefined ? this.view.count(range) : this.view.countAt(range, at);
+    return this.range({ range, revision, countOnly: true }).count;
   }
 
   history(from: Revision, limits: HistoryLimits): HistoryBatch {
@@ -414,6 +478,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   fail(error: Error): void {
     this.#failure = error;
     this.#scheduler.fail(error);
+    this.#largeWrites.fail(error);
     this.#flusher.fail(error);
   }
 
@@ -422,6 +487,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     assert(this.#transaction === undefined, "no transaction is open when the store is replaced");
     if (this.#failure !== undefined) throw this.#failure;
     this.#failure = error;
+    this.#largeWrites.fail(error);
     this.#flusher.fail(error);
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
@@ -441,6 +507,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#largeWrites.fail(new MvccError({ code: "mvcc/closed" }));
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
@@ -477,7 +544,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   #checkNext(entry: EntryId): void {
-    assert(this.#transaction === undefined, "one transaction at a time");
+    assert(this.#transaction === undefined && !this.#largeWrites.isBusy, "one transaction at a time");
     assert(entry.index > this.#applied.index, "entries are applied in order, each once");
   }
 
@@ -495,15 +562,19 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     assert(result.fenceEdits !== undefined, "a flush says what it did to the fences");
     const { lastSeq, revision } = (layers[layers.length - 1] as HeadLayer).state;
     this.#news.noteFlush({ fromSeq: this.view.body.lastSeq, lastSeq, revision, fenceEdits: result.fenceEdits });
-    this.#blocks.apply(result.fenceEdits, lastSeq);
-    this.#fences.apply(result.fenceEdits);
-    if (result.fenceEdits.splices.length > 0) this.#gathering.forget();
+    this.#takeFenceEdits(result.fenceEdits, lastSeq);
     for (const layer of layers) {
       this.view.body.revision = layer.state.revision;
       this.view.body.lastSeq = layer.state.lastSeq;
       this.#compactions.start(layer.compactions);
     }
     this.recent.trim();
+  }
+
+  #takeFenceEdits(edits: FenceEdits, lastSeq: number): void {
+    this.#blocks.apply(edits, lastSeq);
+    this.#fences.apply(edits);
+    if (edits.splices.length > 0) this.#gathering.forget();
   }
 
   /** Tells once that the file cannot be written, and once that it can be again. Whoever waits for that is refused meanwhile. */

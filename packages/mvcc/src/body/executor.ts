@@ -51,8 +51,8 @@ export class BodyExecutor {
       const outcome = this.#execute(job);
       return { ...outcome, size: this.#writer.size(), workMs: performance.now() - start };
     } catch (error) {
-      // What writer and compactor remember may be ahead of the file, which has gone back to the state before the job.
-      this.#writer = new BodyWriter(this.#db);
+      this.#rollBack();
+      // What the compactor remembers may be ahead of the file, which has gone back to the state before the job.
       this.#compactor = new Compactor(this.#db);
       this.#hasher = undefined;
       throw withSystemCause(this.#path, error);
@@ -68,6 +68,9 @@ export class BodyExecutor {
     switch (job.kind) {
       case "flush":
         return { fenceEdits: this.#writer.flush(job), runs: job.runs };
+      case "roll-back":
+        if (this.#db.inTransaction) this.#rollBack();
+        return {};
       case "checkpoint":
         return { isComplete: this.#checkpoint() };
       case "compact":
@@ -95,6 +98,12 @@ export class BodyExecutor {
       default:
         return assertNever(job, "store job");
     }
+  }
+
+  /** Goes back to the last commit, in the file and in what the writer remembers of it. */
+  #rollBack(): void {
+    if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
+    this.#writer = new BodyWriter(this.#db);
   }
 
   #endGathering(): void {

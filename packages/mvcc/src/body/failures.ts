@@ -20,6 +20,7 @@ const written = { "no-space": "again", locked: "again", damaged: "stop", other: 
 /** What follows, for each kind of work and of failure. `copy` makes backups, in a thread of its own. */
 export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Record<FailureKind, Consequence>>>> = {
   flush: written,
+  "roll-back": { "no-space": "stop", locked: "stop", damaged: "stop", other: "stop" },
   // A sync that has failed is among the others: what the disk has is not known after it.
   checkpoint: written,
   compact: written,

@@ -41,7 +41,10 @@ export type BodyJob =
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
       state: Omit<BodyState, "finishedPlusOne" | "historyRows">;
+      /** The transaction stays open for the next flush. Until that commits or is rolled back, no other job may run. */
+      isPart?: boolean;
     }
+  | { kind: "roll-back" }
   | { kind: "checkpoint" }
   | { kind: "compact"; from: number; to: number; afterSeq: number; rows: number }
   | { kind: "finish-compaction"; to: number }

@@ -4,7 +4,7 @@ import type { FileIdentities } from "./file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
 import type { WriterSettings } from "./schema.js";
 
-const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set(["hash", "gather", "release-pages"]);
+const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set(["hash", "gather", "release-pages", "roll-back"]);
 
 /** The body without a thread: jobs run where they are asked for. For simulation, small tools, and machines with one core. */
 export class LocalBody implements Body {

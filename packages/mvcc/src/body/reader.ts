@@ -22,10 +22,24 @@ export type BodyMeta = Readonly<{
 export type BodyRow = Readonly<{ seq: number; revision: number; isDeletion: boolean; previous: number }>;
 
 /** A key with its numbers, value unread. */
-export type BodyKey = Readonly<{ key: string; createRevision: number; modRevision: number; version: number }>;
+export type BodyKey = Readonly<{
+  key: string;
+  seq: number;
+  createRevision: number;
+  modRevision: number;
+  version: number;
+}>;
 
 /** A row of the history with its place, as `history` walks it. A large record has a stand-in: see `BodyReader.whole`. */
-export type HistoryRow = Readonly<{ seq: number; main: number; sub: number; isDeletion: boolean; record: Uint8Array }>;
+export type HistoryRow = Readonly<{
+  seq: number;
+  main: number;
+  sub: number;
+  isDeletion: boolean;
+  /** The row that it supersedes; 0: none. */
+  previous: number;
+  record: Uint8Array;
+}>;
 
 /** A statement over a span, in the form for both kinds of end. Placeholders: start, (end), then the rest. */
 type SpanStatement = Readonly<{ bounded: Statement; open: Statement }>;
@@ -45,6 +59,8 @@ const mappedFromReads = 1024;
  * that a point read costs no locks (1 to 3 instead of 4 to 10 microseconds) and head and body fit together exactly.
  */
 export class BodyReader {
+  /** Bytes of all records that were read one at a time. A scan reads some that it does not return. */
+  recordBytesRead = 0;
   readonly #db: Connection;
   readonly #clock: Clock | undefined;
   /** Readers that want the file mapped. */
@@ -63,6 +79,7 @@ export class BodyReader {
   readonly #latest: SpanStatement;
   readonly #changedSince: SpanStatement;
   readonly #keys: SpanStatement;
+  readonly #leasedKeys: Statement;
   readonly #count: SpanStatement;
   readonly #signpost: Statement;
   readonly #nextSigned: SpanStatement;
@@ -97,30 +114,33 @@ export class BodyReader {
              FROM latest l WHERE SPAN ORDER BY key)`,
       "raw",
     );
-    // Of a key that is too large for the join, the place of its record stands below zero where its length would be.
-    this.#keys = span(
+    // A key that is too large for the join has the size 0, and is read from its record.
+    const keysOf = (rows: string): string =>
       `SELECT CAST(group_concat(CASE WHEN size > 0 THEN CAST(key AS TEXT) ELSE '' END, '') AS BLOB),
-         group_concat(size || ',' || created || ',' || mod || ',' || version)
-       FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN -seq ELSE length(key) END AS size
-             FROM latest WHERE SPAN ORDER BY key ${givenLimit})`,
-      "raw",
-    );
+         group_concat(size || ',' || seq || ',' || created || ',' || mod || ',' || version)
+       FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN 0 ELSE length(key) END AS size
+             FROM ${rows} ORDER BY key ${givenLimit})`;
+    this.#keys = span(keysOf("latest WHERE SPAN"), "raw");
+    this.#leasedKeys = db.prepare(keysOf("latest INDEXED BY leased WHERE lease = ? AND key >= ?")).raw();
     this.#count = span("SELECT count(*) FROM latest WHERE SPAN", "pluck");
     this.#signpost = db
       .prepare("SELECT seq FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1")
       .pluck();
-    this.#nextSigned = span("SELECT key FROM versions WHERE SPAN AND main > ? ORDER BY key LIMIT 1", "pluck");
+    this.#nextSigned = span(
+      "SELECT key, seq FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1",
+      "raw",
+    );
     this.#history = db
       .prepare(
-        `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind, ';')
-       FROM (SELECT seq, main, sub, kind, ${joinedRecord("history")} AS r FROM history WHERE seq >= ? ORDER BY seq ${givenLimit})`,
+        `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
+       FROM (SELECT seq, main, sub, kind, previous, ${joinedRecord("history")} AS r FROM history WHERE seq >= ? ORDER BY seq ${givenLimit})`,
       )
       .raw();
     this.#changes = db
       .prepare(
-        `SELECT ${join("r")}, group_concat(kind), max(seq)
-         FROM (SELECT seq, kind, ${joinedRecord("history")} AS r FROM history
-               WHERE seq >= ? AND (previous IS NULL OR kind = 1) ORDER BY seq ${givenLimit})`,
+        `SELECT ${join("r")}, group_concat(kind)
+         FROM (SELECT kind, ${joinedRecord("history")} AS r FROM history
+               WHERE seq BETWEEN ? AND ? AND (previous IS NULL OR kind = 1) ORDER BY seq)`,
       )
       .raw();
     const meta = (name: string): string => `(SELECT value FROM meta WHERE name = '${name}')`;
@@ -182,8 +202,14 @@ export class BodyReader {
     this.#unmapping = clock.after(mappedMs, look);
   }
 
-  #countRead(): void {
-    if (++this.#reads < mappedFromReads || this.#clock === undefined) return;
+  /** A large record was read for a range. It counts as one read for each page. */
+  countLargeRead(bytes: number): void {
+    this.#countRead(bytes / 4096);
+  }
+
+  #countRead(reads = 1): void {
+    this.#reads += reads;
+    if (this.#reads < mappedFromReads || this.#clock === undefined) return;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#countedFromMs < mappedMs) this.#mapForNow(this.#clock);
     this.#reads = 0;
@@ -215,7 +241,9 @@ export class BodyReader {
   /** The record of a row that is known to be there. */
   record(seq: number): Uint8Array | undefined {
     this.#countRead();
-    return this.#record.get(seq) as Uint8Array | undefined;
+    const record = this.#record.get(seq) as Uint8Array | undefined;
+    this.recordBytesRead += record?.length ?? 0;
+    return record;
   }
 
   row(seq: number): BodyRow | undefined {
@@ -258,25 +286,32 @@ export class BodyReader {
     return this.#latestOne.get(key) as Uint8Array | undefined;
   }
 
-  /** Up to `limit` keys of the latest state with their numbers, in key order. */
-  keys(span: TextSpan, limit: number): BodyKey[] {
-    const [bytes, text] = runSpan(this.#keys, span, limit) as [Uint8Array | null, string | null];
-    if (bytes === null || text === null) return [];
+  /** Up to `limit` keys of the latest state with their numbers, in key order. Long keys are read when it is their turn. */
+  keys(span: TextSpan, limit: number): Generator<BodyKey> {
+    return this.#splitKeys(runSpan(this.#keys, span, limit));
+  }
+
+  /** As `keys`: those from `start` on that are attached to a lease. */
+  leasedKeys(lease: LeaseId, start: string, limit: number): Generator<BodyKey> {
+    return this.#splitKeys(this.#leasedKeys.get(lease, bytesFromLatin1(start), limit));
+  }
+
+  *#splitKeys(row: unknown): Generator<BodyKey> {
+    const [bytes, text] = row as [Uint8Array | null, string | null];
+    if (bytes === null || text === null) return;
     const numbers = text.split(",");
-    const keys: BodyKey[] = [];
-    for (let i = 0, at = 0; i < numbers.length; i += 4) {
-      const size = Number(numbers[i]);
-      const end = at + Math.max(size, 0);
-      const key = size > 0 ? latin1FromSlice(bytes, at, end) : keyLatin1Of(this.record(-size) as Uint8Array);
-      const [createRevision, modRevision, version] = [
-        Number(numbers[i + 1]),
-        Number(numbers[i + 2]),
-        Number(numbers[i + 3]),
-      ];
-      keys.push({ key, createRevision, modRevision, version });
+    for (let i = 0, at = 0; i < numbers.length; i += 5) {
+      const end = at + Number(numbers[i]);
+      const seq = Number(numbers[i + 1]);
+      yield {
+        key: end > at ? latin1FromSlice(bytes, at, end) : keyLatin1Of(this.record(seq) as Uint8Array),
+        seq,
+        createRevision: Number(numbers[i + 2]),
+        modRevision: Number(numbers[i + 3]),
+        version: Number(numbers[i + 4]),
+      };
       at = end;
     }
-    return keys;
   }
 
   /** Counts by walking: for stretches known to be short. */
@@ -289,10 +324,10 @@ export class BodyReader {
     return this.#signpost.get(key, revision) as number | undefined;
   }
 
-  /** The first key of the span that has a signpost after a revision. */
-  nextSigned(span: TextSpan, revision: number): string | undefined {
-    const key = runSpan(this.#nextSigned, span, revision) as Uint8Array | undefined;
-    return key === undefined ? undefined : latin1FromBytes(key);
+  /** The first key of the span that has a signpost after a revision, and the first such signpost. */
+  nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
+    const row = runSpan(this.#nextSigned, span, revision) as [Uint8Array, number] | undefined;
+    return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: row[1] };
   }
 
   /** Up to `limit` rows of the history from `seq` on. */
@@ -301,27 +336,25 @@ export class BodyReader {
     if (bytes === null || text === null) return [];
     const places = text.split(";");
     return splitRecords(bytes).map((record, i) => {
-      const [at, main, sub, kind] = (places[i] as string).split(",");
+      const [at, main, sub, kind, previous] = (places[i] as string).split(",");
       return {
         seq: Number(at),
         main: Number(main),
         sub: Number(sub),
         isDeletion: Number(kind) === rowKind.deletion,
+        previous: Number(previous),
         record,
       };
     });
   }
 
-  /** Rows from `seq` on that made (1) or removed (-1) a key. `nextSeq` is infinite when there are no more. */
-  countChanges(seq: number, limit: number): { rows: readonly { key: string; change: number }[]; nextSeq: number } {
-    const [bytes, kinds, last] = this.#changes.get(seq, limit) as [Uint8Array | null, string | null, number | null];
-    const records = splitRecords(bytes);
-    const kindOf = (i: number): number => Number((kinds as string)[i * 2]);
-    const rows = records.map((record, i) => ({
-      key: keyLatin1Of(this.whole(record)),
-      change: kindOf(i) === rowKind.deletion ? -1 : isBlank(record) ? 0 : 1,
-    }));
-    return { rows, nextSeq: last === null || rows.length < limit ? Number.POSITIVE_INFINITY : last + 1 };
+  /** The rows from `first` to `last` that made (1) or removed (-1) a key. Large records are read when it is their turn. */
+  *countChanges(first: number, last: number): Generator<{ key: string; change: number }> {
+    const [bytes, kinds] = this.#changes.get(first, last) as [Uint8Array | null, string | null];
+    for (const [i, record] of splitRecords(bytes).entries()) {
+      const isDeletion = Number((kinds as string)[i * 2]) === rowKind.deletion;
+      yield { key: keyLatin1Of(this.whole(record)), change: isDeletion ? -1 : isBlank(record) ? 0 : 1 };
+    }
   }
 
   /** The first row at or after `seq`: its place and revision. */

@@ -15,6 +15,7 @@ type FlushedChanges = Readonly<{
   runs: readonly Uint8Array[];
   bucketChanges: readonly BucketChange[];
   state: Partial<BodyState> & Pick<BodyState, "lastSeq" | "revision">;
+  isPart?: boolean;
 }>;
 
 /** The writing side of the body: turns runs into rows. Belongs to one connection and one thread. */
@@ -65,13 +66,14 @@ export class BodyWriter {
     const firstSeq = this.#end.lastSeq + 1;
     assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
-    const edits = this.inTransaction(() => {
+    const write = (): FenceEdits => {
       writer?.write(changes, firstSeq);
       for (const change of bucketChanges) this.#changeBucket(change);
       this.writeState(state);
       this.countRows(changes.length);
       return this.#fences.settle();
-    });
+    };
+    const edits = this.inTransaction(write, { staysOpen: job.isPart === true });
     this.#end = { lastSeq: state.lastSeq, lastRevision: state.revision };
     return edits;
   }
@@ -92,15 +94,16 @@ export class BodyWriter {
       pages: this.#db.pragma("page_count", { simple: true }) as number,
       freePages: this.#db.pragma("freelist_count", { simple: true }) as number,
       historyRows: this.#historyRows,
-      walBytes: this.#uncheckpointedFrames() * this.#pageBytes,
+      walBytes: this.#db.inTransaction ? 0 : this.#uncheckpointedFrames() * this.#pageBytes,
     };
   }
 
-  inTransaction<T>(run: () => T): T {
-    this.#db.exec("BEGIN IMMEDIATE");
+  /** @param options `staysOpen`: the next call continues the transaction. */
+  inTransaction<T>(run: () => T, { staysOpen } = { staysOpen: false }): T {
+    if (!this.#db.inTransaction) this.#db.exec("BEGIN IMMEDIATE");
     try {
       const result = run();
-      this.#db.exec("COMMIT");
+      if (!staysOpen) this.#db.exec("COMMIT");
       return result;
     } catch (error) {
       if (this.#db.inTransaction) this.#db.exec("ROLLBACK");

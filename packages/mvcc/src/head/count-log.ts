@@ -1,8 +1,9 @@
 import type { Revision } from "@quorate/common";
 import { spanHas, type TextSpan } from "../record/key-range.js";
 
-/** Entries remembered at most; the older half goes when there are more. About 100 bytes each. */
+/** Entries and bytes of their keys that are remembered at most; the older half goes when there are more. */
 const entriesMax = 65_536;
+const keyBytesMax = 4 * 1024 * 1024;
 
 /**
  * The latest comings and goings of keys, in memory: what a count or a list at a recent revision needs to be corrected by. Older
@@ -12,6 +13,7 @@ export class CountLog {
   #keys: string[] = [];
   #revisions: number[] = [];
   #changes: number[] = [];
+  #keyBytes = 0;
   #since: Revision;
 
   /** @param since the store's revision: nothing before is known. */
@@ -26,13 +28,14 @@ export class CountLog {
 
   push(key: string, revision: Revision, change: -1 | 1): void {
     this.#keys.push(key);
+    this.#keyBytes += key.length;
     this.#revisions.push(revision);
     this.#changes.push(change);
   }
 
   /** Takes the last one back. */
   pop(): void {
-    this.#keys.pop();
+    this.#keyBytes -= this.#keys.pop()?.length ?? 0;
     this.#revisions.pop();
     this.#changes.pop();
   }
@@ -41,18 +44,21 @@ export class CountLog {
   restart(since: Revision): void {
     this.#since = since;
     this.#keys = [];
+    this.#keyBytes = 0;
     this.#revisions = [];
     this.#changes = [];
   }
 
   /** Call it between transactions. */
   trim(): void {
-    if (this.#keys.length <= entriesMax) return;
-    const half = this.#keys.length >>> 1;
-    this.#since = this.#revisions[half - 1] as Revision;
-    this.#keys = this.#keys.slice(half);
-    this.#revisions = this.#revisions.slice(half);
-    this.#changes = this.#changes.slice(half);
+    while (this.#keys.length > entriesMax || this.#keyBytes > keyBytesMax) {
+      const half = Math.ceil(this.#keys.length / 2);
+      this.#since = this.#revisions[half - 1] as Revision;
+      this.#keys = this.#keys.slice(half);
+      this.#keyBytes = this.#keys.reduce((sum, key) => sum + key.length, 0);
+      this.#revisions = this.#revisions.slice(half);
+      this.#changes = this.#changes.slice(half);
+    }
   }
 
   /** How the number of keys in a span has changed after a revision. */

@@ -143,7 +143,7 @@ export type LayerState = Readonly<{
 const linksMax = 128;
 
 /** Bytes a version costs beside its record: its object, and its key where somebody has looked for it. For the bound of the head, not exact. */
-const versionOverheadBytes = 200;
+export const versionOverheadBytes = 200;
 
 /**
  * A run of changes in memory. The newest layer takes writes; sealed ones wait to be written to the body. Writers only append: the
@@ -164,6 +164,9 @@ export class HeadLayer {
   #order = new KeyOrder<HeadKey>();
   /** Versions of the log that `#order` knows of. */
   #orderedVersions = 0;
+  /** The keys that were put with a lease, each behind its `leasePrefix`, and the versions of the log that are among them. */
+  #leased = new KeyOrder<OrderedKey>();
+  #leasedVersions = 0;
   readonly #memory: RunMemory;
 
   /** @param state before the layer's first entry. */
@@ -187,6 +190,7 @@ export class HeadLayer {
     const version = this.log.pop();
     assert(version !== undefined, "a layer takes back what it holds");
     this.bytes -= weightOf(version);
+    if (this.#leasedVersions > this.log.length) this.#forgetLeased();
     if (this.#orderedVersions > this.log.length) {
       this.#orderedVersions--;
       const entry = this.#order.find(version.keyLatin1) as HeadKey;
@@ -216,6 +220,12 @@ export class HeadLayer {
     this.log.length = 0;
     this.#order = new KeyOrder<HeadKey>();
     this.#orderedVersions = 0;
+    this.#forgetLeased();
+  }
+
+  #forgetLeased(): void {
+    this.#leased = new KeyOrder<OrderedKey>();
+    this.#leasedVersions = 0;
   }
 
   /** The newest version of a key here. */
@@ -234,6 +244,17 @@ export class HeadLayer {
   walk(span: TextSpan): KeyWalk<HeadKey> {
     this.#catchUp();
     return this.#order.walk(span);
+  }
+
+  /** As `walk`: the keys that were put with a lease, each behind its `leasePrefix`. They may have changed since. */
+  walkLeased(span: TextSpan): KeyWalk<OrderedKey> {
+    for (; this.#leasedVersions < this.log.length; this.#leasedVersions++) {
+      const version = this.log[this.#leasedVersions] as HeadVersion;
+      if (version.lease === undefined) continue;
+      const key = leasePrefix(version.lease) + version.keyLatin1;
+      if (this.#leased.find(key) === undefined) this.#leased.insert({ key, counted: 0 });
+    }
+    return this.#leased.walk(span);
   }
 
   /** What the layer adds to the number of keys in a span. */
@@ -258,6 +279,11 @@ export class HeadLayer {
       this.#order.count(entry, version.countChange);
     }
   }
+}
+
+/** Groups the keys of one lease in an order of strings. */
+export function leasePrefix(lease: LeaseId): string {
+  return `${lease}:`;
 }
 
 function weightOf({ recordBytes }: HeadVersion): number {

@@ -1,7 +1,14 @@
-import { assert, type Revision } from "@quorate/common";
+import { assert, type LeaseId, type Revision } from "@quorate/common";
 import { CountLog } from "./count-log.js";
-import { HeadLayer, type HeadKey, type HeadVersion, type LayerState, type PreviousRecords } from "./head-layer.js";
-import type { KeyWalk } from "./key-order.js";
+import {
+  HeadLayer,
+  type HeadKey,
+  type HeadVersion,
+  type LayerState,
+  leasePrefix,
+  type PreviousRecords,
+} from "./head-layer.js";
+import type { KeyWalk, OrderedKey } from "./key-order.js";
 import type { TextSpan } from "../record/key-range.js";
 import { RunMemory } from "../record/run.js";
 
@@ -102,6 +109,16 @@ export class Head {
     for (const layer of layers) layer.clear();
   }
 
+  /** A layer for changes that go to the body without being in the head. */
+  detachedLayer(): HeadLayer {
+    return new HeadLayer(this.active.state, this.#layerParts);
+  }
+
+  /** The runs of a detached layer are written. */
+  reuseRuns(runs: readonly Uint8Array<ArrayBuffer>[]): void {
+    this.#layerParts.memory.giveBack(runs);
+  }
+
   /** Frees memory that is kept for what will be written. */
   releaseMemory(): void {
     this.#layerParts.memory.release();
@@ -181,6 +198,17 @@ export class Head {
     }
   }
 
+  /** The keys from `from` on that were put with a lease, in order. Later changes may have taken them from it. */
+  *leasedKeys(lease: LeaseId, from: string): Generator<string, undefined> {
+    const prefix = leasePrefix(lease);
+    const span = { start: prefix + from, end: `${prefix}\u0100` };
+    const walks = this.#layers.map((layer) => layer.walkLeased(span));
+    for (let key = smallestKey(walks); key !== undefined; key = smallestKey(walks)) {
+      for (const walk of walks) if (walk.current?.key === key) walk.step();
+      yield key.slice(prefix.length);
+    }
+  }
+
   /** True when no key of the span was changed since the body was written. */
   isEmptyIn(span: TextSpan): boolean {
     for (const layer of this.#layers) if (layer.walk(span).current !== undefined) return false;
@@ -204,7 +232,7 @@ export class Head {
   }
 }
 
-function smallestKey(walks: readonly KeyWalk<HeadKey>[]): string | undefined {
+function smallestKey(walks: readonly KeyWalk<OrderedKey>[]): string | undefined {
   let smallest: string | undefined;
   for (const { current } of walks) {
     if (current !== undefined && (smallest === undefined || current.key < smallest)) smallest = current.key;

@@ -46,6 +46,7 @@ export class Flusher {
   #flushWaiters: Waiter[] = [];
   #durableWaiters: Waiter[] = [];
   #drainWaiters: (() => void)[] = [];
+  #emptyWaiter: (() => void) | undefined;
 
   /** @param isSynced the file was found whole, with nothing of it in a log. */
   constructor(
@@ -90,6 +91,21 @@ export class Flusher {
   onHeadDrained(run: () => void): void {
     if (this.#isDrained()) run();
     else this.#drainWaiters.push(run);
+  }
+
+  /**
+   * Has the head flushed until it is empty, however often that fails, and then calls `run`.
+   * Undefined: nobody waits for that any more.
+   */
+  onHeadEmpty(run: (() => void) | undefined): void {
+    this.#emptyWaiter = run;
+  }
+
+  /** The body has taken the changes of an entry directly, while the head was empty. */
+  noteWritten(entry: EntryId, lastSeq: number): void {
+    this.#state = { ...this.#state, flushed: entry, lastSeq };
+    this.#flushWaiters = settle(this.#flushWaiters, entry.index);
+    this.#periodic.flushed();
   }
 
   /** Something was applied. Says whether the body has work now; otherwise a timer will. */
@@ -166,7 +182,7 @@ export class Flusher {
     const waits = (waiter: Waiter): boolean => waiter.index > this.flushed.index;
     if (this.#flushWaiters.some(waits) || this.#durableWaiters.some(waits)) return true;
     if (this.#head.isEmpty) return false;
-    return this.#isDue || this.#head.bytes >= this.#settings.flushBytes;
+    return this.#isDue || this.#emptyWaiter !== undefined || this.#head.bytes >= this.#settings.flushBytes;
   }
 
   #flush(): Work {
@@ -203,6 +219,7 @@ export class Flusher {
       this.#periodic.flushed();
       this.#tellDrained();
       this.noteApplied(); // what has come since waits for more, as if it came now
+      if (this.#head.isEmpty) this.#tellEmpty();
     };
     const failed = (error: Error): void => {
       this.#telemetry.fail(span, error);
@@ -240,6 +257,12 @@ export class Flusher {
       this.#isPausing = false;
       this.#wake();
     });
+  }
+
+  #tellEmpty(): void {
+    const run = this.#emptyWaiter;
+    this.#emptyWaiter = undefined;
+    run?.();
   }
 
   #isDrained(): boolean {

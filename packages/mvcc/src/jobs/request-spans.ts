@@ -1,12 +1,22 @@
 import { type Attributes, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { Span, SpanContext, Tracer } from "@quorate/common";
-import type { Committed, EntryId, Mvcc, RangeCursor, RangeQuery, RangeResult } from "../mvcc.js";
+import type { Span, SpanContext, Steps, Tracer } from "@quorate/common";
+import type {
+  Committed,
+  EntryId,
+  LargeCommit,
+  Mvcc,
+  RangeCursor,
+  RangeQuery,
+  RangeResult,
+  RangeTotals,
+} from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
+import type { TracedRange } from "../read/snapshot.js";
 
 /** The span of an open write transaction. */
 export interface TransactionSpan {
   /** @param committed undefined when it was aborted. */
-  end(committed: Committed | undefined): void;
+  end(committed: Committed | LargeCommit | undefined): void;
 }
 
 /** Spans of reads and writes in the trace of the request that they serve. They carry no keys or values. */
@@ -22,7 +32,7 @@ export class RequestSpans {
     return {
       end: (committed) => {
         if (committed === undefined) span.setAttribute("mvcc.aborted", true);
-        else span.setAttributes({ "mvcc.revision": committed.revision, "mvcc.changes": committed.changes.length });
+        else span.setAttributes({ "mvcc.revision": committed.revision, "mvcc.changes": changeCountOf(committed) });
         span.end();
       },
     };
@@ -57,6 +67,24 @@ export class RequestSpans {
     };
   }
 
+  /** The span lasts from the first step to the last. */
+  *steps(range: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals> {
+    const span = this.#startRange(query, parent);
+    let returned = 0;
+    try {
+      const totals = yield* range.read((records) => {
+        returned += records;
+      });
+      endRange(span, range.revision, totals.count, returned);
+      return totals;
+    } catch (error) {
+      noteError(span, error);
+      throw error;
+    } finally {
+      if (span.isRecording()) span.end();
+    }
+  }
+
   #startRange(query: RangeQuery, parent: SpanContext): Span {
     return this.#start("range", { "mvcc.single_key": query.range.kind === "key", "mvcc.limit": query.limit }, parent);
   }
@@ -75,9 +103,17 @@ function endOnError<T>(span: Span, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof MvccError) span.setAttribute("error.type", error.fault.code);
-    else span.setStatus({ code: SpanStatusCode.ERROR, message: String(error) });
+    noteError(span, error);
     span.end();
     throw error;
   }
+}
+
+function noteError(span: Span, error: unknown): void {
+  if (error instanceof MvccError) span.setAttribute("error.type", error.fault.code);
+  else span.setStatus({ code: SpanStatusCode.ERROR, message: String(error) });
+}
+
+function changeCountOf(committed: Committed | LargeCommit): number {
+  return "changes" in committed ? committed.changes.length : committed.changeCount;
 }

@@ -49,6 +49,9 @@ export class Scheduler {
   #isStopped = false;
   #wasUrgent = false;
   #whenIdle: (() => void)[] = [];
+  /** Work that comes before all other. While the body is reserved, there is no other. */
+  #submitted: Work[] = [];
+  #isReserved = false;
 
   constructor(body: Body, clock: Clock, urgent: UrgentWork, listener: SchedulerListener) {
     this.#body = body;
@@ -60,6 +63,23 @@ export class Scheduler {
   add(task: BackgroundTask): void {
     this.#tasks.push(task);
     this.pump();
+  }
+
+  /** From now until `release`, only submitted work is started: the body has a transaction open between its jobs. */
+  reserve(): void {
+    this.#isReserved = true;
+  }
+
+  submit(work: Work): void {
+    this.#submitted.push(work);
+    this.pump();
+  }
+
+  /** Drops submitted work that has not started. @param last runs before any other work does. */
+  release(last: Work): void {
+    this.#isReserved = false;
+    this.#submitted = [];
+    this.submit(last);
   }
 
   /** Runs something after a pause, and looks for work then. */
@@ -100,6 +120,9 @@ export class Scheduler {
 
   #startOne(): boolean {
     if (this.#isResting) return false;
+    const submitted = this.#submitted.shift();
+    if (submitted !== undefined) this.#run(submitted.job, submitted.done, submitted.failed);
+    if (submitted !== undefined || this.#isReserved) return submitted !== undefined;
     const background = this.#wasUrgent ? this.#nextSlice() : undefined;
     if (background !== undefined) {
       this.#runSlice(background.task, background.job);

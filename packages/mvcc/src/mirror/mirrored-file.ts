@@ -10,7 +10,9 @@ import { BodyView } from "../read/body-view.js";
 import { Head } from "../head/head.js";
 import { HeadVersion } from "../head/head-layer.js";
 import type { RangeQuery, RangeResult } from "../mvcc.js";
-import { checkReadable, type ReadBounds, readRange, recordsNeeded } from "../read/range.js";
+import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
+import { recordsNeeded } from "../read/arrange.js";
+import { textSpanOf } from "../record/key-range.js";
 import { ReadView } from "../read/read-view.js";
 import { RecentKeys } from "../cache/recent-keys.js";
 import { parseRecord } from "../record/record.js";
@@ -110,7 +112,7 @@ export class MirroredFile {
   isLarger(query: RangeQuery, bytes: number): boolean {
     if (query.range.kind === "key" || query.countOnly === true) return false;
     const records = bytes / this.#view.body.averageRecordBytes;
-    return recordsNeeded(query) > records && this.#view.count(query.range) > records;
+    return recordsNeeded(query) > records && this.#view.count(textSpanOf(query.range)) > records;
   }
 
   /** @throws MvccError as `Mvcc.range`. */

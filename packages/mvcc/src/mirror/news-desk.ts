@@ -38,6 +38,11 @@ export class NewsDesk {
     if (this.#flushes.length > flushesMax) this.#flushes.shift();
   }
 
+  /** The body has changed in a way that mirrors cannot follow. They open the file anew. */
+  forgetFlushes(): void {
+    this.#flushes = [];
+  }
+
   newsSince(seen: MirrorState, state: StoreState): Uint8Array[] {
     this.#isAsked = true;
     const { file, revision, compacted, averageRecordBytes, flushedSeq } = state;

@@ -1,4 +1,4 @@
-import { assert, giveAway, type Revision } from "@quorate/common";
+import { assert, ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/common";
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/fences.js";
 import type { BodyKey, BodyReader } from "../body/reader.js";
@@ -7,7 +7,7 @@ import type { CountLog } from "../head/count-log.js";
 import { isStandIn, seqOfStandIn } from "../body/large-records.js";
 import { bytesFromLatin1, latin1FromBytes, spanHas, type TextSpan } from "../record/key-range.js";
 import { LentRecords } from "../cache/lent-records.js";
-import { type FoundKey, keyLatin1Of, keyOf, modRevisionOf } from "../record/record.js";
+import { encodeKeyRecord, type FoundKey, keyLatin1Of, modRevisionOf, withoutValue } from "../record/record.js";
 
 /** Bytes meant to be read from the body in one piece: a few milliseconds. */
 const pieceBytes = 2 * 1024 * 1024;
@@ -19,8 +19,24 @@ const rowsOfCount = 16;
 const pieceRowsMin = 32;
 const pieceRowsMax = 512;
 
+/** What a row of the history costs to count, in bytes, at least and at most. */
+const rowBytesMin = 64;
+const rowBytesMax = 1024;
+
 /** How much of a span is read. */
 export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
+
+/**
+ * What a walk over a span finds at a key: its record, or the key alone when it does not exist at the
+ * revision. Reporting those too lets the caller bound its work and continue behind them.
+ */
+export type Walked = Uint8Array | string;
+
+/** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values and leases. */
+export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
+
+/** A key that may have been deleted since a revision. `seq` is its first signpost after that, where it is known. */
+type GoneKey = Readonly<{ key: string; seq?: number }>;
 
 /** The body alone, as of the last confirmed flush: SQL, fences and blocks together. */
 export class BodyView {
@@ -29,6 +45,7 @@ export class BodyView {
   readonly #blocks: BlockCache;
   readonly #counts: CountLog;
   readonly #lent = new LentRecords();
+  readonly #slab = new ByteSlab();
   /** The last key that was looked for in the file, and the state of the body in which it was. */
   #asked: Readonly<{ key: string; lastSeq: number; found: FoundKey | undefined }> = {
     key: "",
@@ -52,6 +69,11 @@ export class BodyView {
     this.#counts = parts.counts;
     this.revision = state.revision;
     this.lastSeq = state.lastSeq;
+  }
+
+  /** Bytes of all records that were read one at a time. */
+  get recordBytesRead(): number {
+    return this.#reader.recordBytesRead;
   }
 
   /** The newest state of a key. */
@@ -93,8 +115,11 @@ export class BodyView {
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
     const latest = this.#reader.meta(key);
     if (latest !== undefined && latest.revision <= revision) return this.record(latest.seq);
-    let seq = this.#reader.signpostAfter(key, revision) ?? latest?.seq ?? 0;
-    while (seq !== 0) {
+    return this.#recordBefore(this.#reader.signpostAfter(key, revision) ?? latest?.seq ?? 0, revision);
+  }
+
+  #recordBefore(from: number, revision: Revision): Uint8Array | undefined {
+    for (let seq = from; seq !== 0; ) {
       const row = this.#reader.row(seq);
       // A superseded row that is gone was a deletion that compaction removed, or nothing that this revision may see.
       if (row === undefined) return undefined;
@@ -116,39 +141,48 @@ export class BodyView {
     }
   }
 
-  /** The records of a span in key order, as of a revision. Some may be read ahead: about `pieceHint` are at first. */
-  *records(span: TextSpan, revision: Revision | undefined, pieceHint: number): Generator<Uint8Array> {
+  /** The keys of a span in order, as of a revision. */
+  *walk(span: TextSpan, revision: Revision | undefined, options: WalkOptions): Generator<Walked> {
+    const latest = options.keysOnly ? this.#latestKeys(span, options.rows) : this.#latest(span, options.rows);
     if (revision === undefined || revision >= this.revision) {
-      yield* this.#latest(span, pieceHint);
+      yield* latest;
       return;
     }
+    const older = ({ key, seq }: GoneKey): Walked => {
+      const record =
+        seq === undefined ? this.recordAt(bytesFromLatin1(key), revision) : this.#recordBefore(seq, revision);
+      if (record === undefined) return key;
+      return options.keysOnly ? withoutValue(this.#slab, record, { keepLease: false }) : record;
+    };
     const goneKeys = this.#deletedAfter(span, revision);
     let gone = goneKeys.next();
-    for (const record of this.#latest(span, pieceHint)) {
+    for (const record of latest) {
       const key = keyLatin1Of(record);
-      for (; !gone.done && gone.value < key; gone = goneKeys.next()) {
-        const old = this.recordAt(bytesFromLatin1(gone.value), revision);
-        if (old !== undefined) yield old;
+      for (; !gone.done && gone.value.key < key; gone = goneKeys.next()) yield older(gone.value);
+      if (!gone.done && gone.value.key === key) gone = goneKeys.next();
+      if (modRevisionOf(record) <= revision) yield record;
+      else {
+        free(record);
+        yield older({ key });
       }
-      if (!gone.done && gone.value === key) gone = goneKeys.next();
-      const visible = modRevisionOf(record) <= revision ? record : this.recordAt(keyOf(record), revision);
-      if (visible !== undefined) yield visible;
     }
-    for (; !gone.done; gone = goneKeys.next()) {
-      const old = this.recordAt(bytesFromLatin1(gone.value), revision);
-      if (old !== undefined) yield old;
-    }
+    for (; !gone.done; gone = goneKeys.next()) yield older(gone.value);
   }
 
   /** The keys of a span with their numbers, in order, the newest state. */
-  *keys(span: TextSpan, pieceHint: number): Generator<BodyKey> {
-    let start = span.start;
-    for (let rows = firstPiece(pieceHint); ; rows = Math.min(rows * 4, pieceRowsMax)) {
-      const piece = this.#reader.keys({ start, end: span.end }, rows);
-      yield* piece;
-      if (piece.length < rows) return;
-      start = `${(piece[rows - 1] as BodyKey).key}\0`;
-    }
+  keys(span: TextSpan, rows: number): Generator<BodyKey> {
+    return inPieces(span.start, rows, (start, limit) => this.#reader.keys({ start, end: span.end }, limit));
+  }
+
+  /** As `keys`: those from `from` on that are attached to a lease. */
+  leasedKeys(lease: LeaseId, from: string, rows: number): Generator<BodyKey> {
+    return inPieces(from, rows, (start, limit) => this.#reader.leasedKeys(lease, start, limit));
+  }
+
+  /** A key a few hundred keys before `end`, or "" when there are fewer. */
+  keyWellBefore(end: string | undefined): string {
+    const place = end === undefined ? this.#fences.length - 1 : this.#fences.find(end);
+    return this.#fences.keyAt(Math.max(place - 1, 0));
   }
 
   /** Whole fences are summed; of the two at the ends the keys inside are counted. */
@@ -169,28 +203,40 @@ export class BodyView {
     return count + fences.sum(from, last);
   }
 
-  /** How the number of keys in a span has changed from place `from` of the history on. */
-  changeSince(span: TextSpan, from: number): number {
+  /**
+   * How the number of keys in a span has changed in the places `from` to `to` of the history.
+   * It yields the bytes that it has read, and may be continued after a flush.
+   */
+  *changeSince(span: TextSpan, from: number, to: number): Generator<number, number> {
     let change = 0;
-    for (let seq = from; seq <= this.lastSeq; ) {
-      const piece = this.#reader.countChanges(seq, pieceRowsMax);
-      for (const row of piece.rows) if (spanHas(span, row.key)) change += row.change;
-      seq = piece.nextSeq;
+    for (let seq = from; seq <= to; seq += pieceRowsMax) {
+      let bytes = this.recordBytesRead;
+      for (const row of this.#reader.countChanges(seq, Math.min(seq + pieceRowsMax - 1, to))) {
+        if (spanHas(span, row.key)) change += row.change;
+        if (this.recordBytesRead === bytes) continue;
+        yield this.recordBytesRead - bytes;
+        bytes = this.recordBytesRead;
+      }
+      yield pieceRowsMax * Math.min(Math.max(this.averageRecordBytes, rowBytesMin), rowBytesMax);
     }
     return change;
   }
 
   /** Keys of the span that were deleted after a revision, in order; some that were not may be among them. */
-  *#deletedAfter(span: TextSpan, revision: Revision): Generator<string> {
+  *#deletedAfter(span: TextSpan, revision: Revision): Generator<GoneKey> {
     if (this.#counts.covers(revision)) {
-      yield* this.#counts.deletedAfter(span, revision);
+      for (const key of this.#counts.deletedAfter(span, revision)) yield { key };
       return;
     }
-    let key = this.#reader.nextSigned(span, revision);
-    while (key !== undefined) {
-      yield key;
-      key = this.#reader.nextSigned({ start: `${key}\0`, end: span.end }, revision);
+    let signed = this.#reader.nextSigned(span, revision);
+    while (signed !== undefined) {
+      yield signed;
+      signed = this.#reader.nextSigned({ start: `${signed.key}\0`, end: span.end }, revision);
     }
+  }
+
+  *#latestKeys(span: TextSpan, rows: number): Generator<Uint8Array> {
+    for (const found of this.keys(span, rows)) yield encodeKeyRecord(this.#slab, bytesFromLatin1(found.key), found);
   }
 
   *#latest(span: TextSpan, pieceHint: number): Generator<Uint8Array> {
@@ -253,6 +299,7 @@ export class BodyView {
     const lent = this.#lent.find(seq);
     if (lent !== undefined) return giveAway(lent);
     const read = giveAway(this.record(seq));
+    this.#reader.countLargeRead(read.length);
     this.#lent.note(seq, read);
     return read;
   }
@@ -281,6 +328,23 @@ function averageOf(records: readonly Uint8Array[]): number {
   return bytes / Math.max(records.length, 1) + 1;
 }
 
-function firstPiece(hint: number): number {
-  return Math.min(Math.max(hint, pieceRowsMin), pieceRowsMax);
+/** Keys from `from` on, read in pieces that grow from `firstRows` as long as the keys are short. */
+function* inPieces(
+  from: string,
+  firstRows: number,
+  read: (start: string, limit: number) => Iterable<BodyKey>,
+): Generator<BodyKey> {
+  let start = from;
+  for (let rows = Math.min(firstRows, pieceRowsMax); ; ) {
+    let [count, bytes, last] = [0, 0, ""];
+    for (const found of read(start, rows)) {
+      count++;
+      bytes += found.key.length;
+      last = found.key;
+      yield found;
+    }
+    if (count < rows) return;
+    start = `${last}\0`;
+    rows = Math.min(rows * 4, rowsOfSize(bytes / count));
+  }
 }

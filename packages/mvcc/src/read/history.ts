@@ -1,7 +1,7 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import type { BodyReader, HistoryRow } from "../body/reader.js";
 import type { Head } from "../head/head.js";
-import type { PreviousRecords } from "../head/head-layer.js";
+import { type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
 import { spanHas, textSpanOf } from "../record/key-range.js";
 import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
@@ -23,6 +23,9 @@ export type HistorySource = Readonly<{
   source: PreviousRecords;
 }>;
 
+/** A change with its place in the history, and that of the row which it supersedes. */
+export type StoredChange = Change & Readonly<{ seq: number; previousSeq: number }>;
+
 /** A change read back from the body. */
 class PastChange implements Change {
   readonly kind: "put" | "delete";
@@ -30,6 +33,8 @@ class PastChange implements Change {
   readonly keyLatin1: string;
   readonly revision: Revision;
   readonly sub: number;
+  readonly seq: number;
+  readonly previousSeq: number;
   readonly record: Uint8Array;
   readonly #source: PreviousRecords;
 
@@ -40,6 +45,8 @@ class PastChange implements Change {
     this.keyLatin1 = keyLatin1Of(record);
     this.revision = row.main as Revision;
     this.sub = row.sub;
+    this.seq = row.seq;
+    this.previousSeq = row.previous;
     this.record = record;
     this.#source = source;
   }
@@ -66,7 +73,7 @@ export function readHistory(store: HistorySource, from: Revision, limits: Histor
   const span = limits.range === undefined ? undefined : textSpanOf(limits.range);
   const batch = new BatchBuilder(limits);
   for (const change of changesFrom(store, from)) {
-    if (change.revision > current || !batch.look(change.revision)) break;
+    if (change.revision > current || !batch.look(change)) break;
     if (span === undefined || spanHas(span, change.keyLatin1)) batch.add(change);
   }
   return batch.finish(current);
@@ -79,6 +86,8 @@ class BatchBuilder {
   #revisions = 0;
   #bytes = 0;
   #rows = 0;
+  /** Memory that the changes of the last revision take, those of other keys included. */
+  #revisionBytes = 0;
   #looked: Revision | undefined;
   #added: Revision | undefined;
   #next: Revision | undefined;
@@ -87,10 +96,18 @@ class BatchBuilder {
     this.#limits = limits;
   }
 
-  /** Takes note of a change of any key. False: it begins a revision, and a limit has been reached. */
-  look(revision: Revision): boolean {
+  /** Takes note of a change of any key. False: a limit has been reached, and its revision is left out. */
+  look({ revision, record }: Change): boolean {
     this.#rows++;
-    if (revision === this.#looked) return true;
+    if (revision === this.#looked) {
+      this.#revisionBytes += record.length + versionOverheadBytes;
+      if (this.#revisionBytes <= (this.#limits.revisionBytesMax ?? Number.POSITIVE_INFINITY)) return true;
+      while (this.#changes.at(-1)?.revision === revision) this.#changes.pop();
+      this.#next = revision;
+      return false;
+    }
+    // A single change is never too large: reading it in pieces would take no less.
+    this.#revisionBytes = 0;
     const isFull =
       this.#rows > rowsMax || this.#revisions >= this.#limits.revisionsMax || this.#bytes >= this.#limits.bytesMax;
     if (isFull && this.#looked !== undefined) {
@@ -115,15 +132,21 @@ class BatchBuilder {
 
 /** Changes from a revision on, in order. */
 function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
-  if (from <= store.view.body.revision) yield* bodyChanges(store, from);
+  const { body } = store.view;
+  if (from <= body.revision) yield* bodyChanges(store, body.seqOf(from), body.lastSeq);
   yield* store.head.changesFrom(from);
 }
 
-function* bodyChanges(store: HistorySource, from: Revision): Generator<Change> {
+/** The changes of the body whose `seq` lies from `firstSeq` to `last`. */
+export function* bodyChanges(
+  store: Omit<HistorySource, "bounds">,
+  firstSeq: number,
+  last: number,
+): Generator<StoredChange> {
   const slab = new ByteSlab();
-  const { lastSeq } = store.view.body;
-  for (let seq = store.view.body.seqOf(from); seq <= lastSeq; ) {
-    const rows = store.reader.history(seq, pieceRows);
+  const lastSeq = Math.min(last, store.view.body.lastSeq);
+  for (let seq = firstSeq; seq <= lastSeq; ) {
+    const rows = store.reader.history(seq, Math.min(pieceRows, lastSeq + 1 - seq));
     if (rows.length === 0) return;
     for (const row of rows) {
       if (isBlank(row.record)) continue;

@@ -1,21 +1,36 @@
-import { ByteSlab, type Revision } from "@quorate/common";
-import type { BodyKey } from "../body/reader.js";
-import type { BodyView } from "./body-view.js";
+import { ByteSlab, free, type LeaseId, type Revision } from "@quorate/common";
+import type { BodyView, Walked, WalkOptions } from "./body-view.js";
 import type { Head } from "../head/head.js";
 import type { HeadVersion } from "../head/head-layer.js";
 import type { RecentKeys } from "../cache/recent-keys.js";
 import {
   bytesFromLatin1,
   isEmptySpan,
-  type KeyRange,
   latin1FromBytes,
+  spanAfter,
   spanHas,
   type TextSpan,
-  textSpanOf,
 } from "../record/key-range.js";
-import { encodeRecord, type FoundKey, keyLatin1Of } from "../record/record.js";
+import { encodeKeyRecord, type FoundKey, keyLatin1Of, keyOf } from "../record/record.js";
 
-const noValue = new Uint8Array(0);
+/** The first records of a span. Whatever a bound has cut off is named in `rest`. */
+export type Batch = Readonly<{
+  records: Uint8Array[];
+  /** The part of the span that was not looked at; undefined when there is none. */
+  rest: TextSpan | undefined;
+  /** Keys that were looked at, and bytes that were read for them. */
+  rows: number;
+  bytes: number;
+}>;
+
+/** A batch ends after `rows` keys, or when `bytes` have been read. */
+export type BatchBounds = WalkOptions & Readonly<{ bytes: number }>;
+
+/** A batch takes what was read in one piece with its last record, up to this many times its bytes. */
+export const overshootMax = 8;
+
+/** Keys that are read at first where nothing is known of their number and length. */
+const firstKeyRows = 16;
 
 /** Head and body as one: the head wins. All reads of the store and of its transactions go through here. */
 export class ReadView {
@@ -37,7 +52,7 @@ export class ReadView {
   }
 
   /** The record of a key that was found just now. */
-  recordOf(found: FoundKey): Uint8Array {
+  recordOf(found: Pick<FoundKey, "seq" | "record">): Uint8Array {
     return found.record ?? this.#head.change(found.seq)?.record ?? this.body.record(found.seq);
   }
 
@@ -48,115 +63,8 @@ export class ReadView {
     return this.body.recordAt(key, revision);
   }
 
-  /**
-   * The first `limit` records of a range, in an array: without a generator for each record in the plain cases: one key, and a range of
-   * which nothing is in the head. Nothing more is read once they weigh `bytesMax`; what came in one piece with the last of them is there.
-   */
-  firstRecords(
-    range: KeyRange,
-    revision: Revision | undefined,
-    limit: number,
-    bytesMax = Number.POSITIVE_INFINITY,
-  ): Uint8Array[] {
-    const records: Uint8Array[] = [];
-    if (limit === 0) return records;
-    if (range.kind === "key") {
-      const record = this.#recordOfKey(range.key, revision);
-      if (record !== undefined) records.push(record);
-      return records;
-    }
-    const span = textSpanOf(range);
-    if (isEmptySpan(span)) return records;
-    const isPlain = revision === undefined || revision >= this.body.revision;
-    if (isPlain && this.#head.isEmptyIn(span)) {
-      this.body.first(records, span, { limit, bytesMax });
-      return records;
-    }
-    let bytes = 0;
-    for (const record of this.records(
-      range,
-      revision,
-      Math.min(limit, Math.ceil(bytesMax / this.body.averageRecordBytes)),
-    )) {
-      records.push(record);
-      bytes += record.length;
-      // Not one step further: the next record may cost another read.
-      if (records.length >= limit || bytes >= bytesMax) break;
-    }
-    return records;
-  }
-
-  /**
-   * Records of the keys in a range, in key order. `revision` undefined: the newest, the writes of an open transaction included.
-   * Reads the body in pieces that grow up to `pieceHint`.
-   */
-  *records(range: KeyRange, revision: Revision | undefined, pieceHint: number): Generator<Uint8Array> {
-    const span = textSpanOf(range);
-    if (isEmptySpan(span)) return;
-    if (range.kind === "key") {
-      const record = this.#recordOfKey(range.key, revision);
-      if (record !== undefined) yield record;
-      return;
-    }
-    const head = this.#head.walk(span, revision);
-    let next = head.next();
-    for (const record of this.body.records(span, revision, pieceHint)) {
-      if (next.done === true) {
-        yield record;
-        continue;
-      }
-      const key = keyLatin1Of(record);
-      for (; !next.done && next.value.keyLatin1 < key; next = head.next())
-        if (next.value.kind === "put") yield next.value.record;
-      if (!next.done && next.value.keyLatin1 === key) {
-        if (next.value.kind === "put") yield next.value.record;
-        next = head.next();
-      } else yield record;
-    }
-    for (; !next.done; next = head.next()) if (next.value.kind === "put") yield next.value.record;
-  }
-
-  /** As `records` at the newest state, without values and leases; the body's values stay unread. */
-  *keyRecords(range: KeyRange, pieceHint: number): Generator<Uint8Array> {
-    const span = textSpanOf(range);
-    if (isEmptySpan(span)) return;
-    const head = this.#head.walk(span, undefined);
-    let next = head.next();
-    for (const found of this.body.keys(span, pieceHint)) {
-      for (; !next.done && next.value.keyLatin1 < found.key; next = head.next()) {
-        if (next.value.kind === "put") yield this.#keyRecordOf(next.value);
-      }
-      if (!next.done && next.value.keyLatin1 === found.key) {
-        if (next.value.kind === "put") yield this.#keyRecordOf(next.value);
-        next = head.next();
-      } else yield this.#bodyKeyRecord(found);
-    }
-    for (; !next.done; next = head.next()) if (next.value.kind === "put") yield this.#keyRecordOf(next.value);
-  }
-
-  /** Keys in a range now, the writes of an open transaction included. Walks two fences at most. */
-  count(range: KeyRange): number {
-    if (range.kind === "key") return this.find(range.key) === undefined ? 0 : 1;
-    const span = textSpanOf(range);
-    if (isEmptySpan(span)) return 0;
-    return this.body.count(span) + this.#head.countChange(span);
-  }
-
-  /** Keys in a range as of a revision: the count now, corrected by what was created and deleted since. */
-  countAt(range: KeyRange, revision: Revision): number {
-    if (range.kind === "key")
-      return this.recordAt(range.key, latin1FromBytes(range.key), revision) === undefined ? 0 : 1;
-    const span = textSpanOf(range);
-    if (isEmptySpan(span)) return 0;
-    const now = this.count(range);
-    if (this.#head.counts.covers(revision)) return now - this.#head.counts.changeAfter(span, revision);
-    const from = this.body.seqOf((revision + 1) as Revision);
-    // Both walks are exact; the shorter one is taken.
-    if (this.body.lastSeq - from > now) return this.#countByWalk(range, revision);
-    return now - this.#headChangeSince(span, revision) - this.body.changeSince(span, from);
-  }
-
-  #recordOfKey(key: Uint8Array, revision: Revision | undefined): Uint8Array | undefined {
+  /** The record of a key. `revision` undefined: the newest, the writes of an open transaction included. */
+  get(key: Uint8Array, revision: Revision | undefined): Uint8Array | undefined {
     if (revision !== undefined) return this.recordAt(key, latin1FromBytes(key), revision);
     const recent = this.#recent.record(key);
     if (typeof recent === "object") return recent;
@@ -166,25 +74,111 @@ export class ReadView {
     return version.version === 0 ? undefined : version.record;
   }
 
+  /** The first records of a span that is not empty. It looks at one key at least, if there is one. */
+  batch(span: TextSpan, revision: Revision | undefined, bounds: BatchBounds): Batch {
+    const { body } = this;
+    const records: Uint8Array[] = [];
+    const isPlain = !bounds.keysOnly && (revision === undefined || revision >= body.revision);
+    let [rows, bytes] = [0, 0];
+    let last: Walked | undefined;
+    if (isPlain && this.#head.isEmptyIn(span)) {
+      // The common case goes without a generator for each record.
+      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
+      for (; rows < records.length && bytes < bounds.bytes * overshootMax; rows++) {
+        last = records[rows] as Uint8Array;
+        bytes += last.length;
+      }
+      records.length = rows;
+    } else {
+      const readBefore = body.recordBytesRead;
+      for (last of this.#walk(span, revision, bounds)) {
+        if (typeof last !== "string") records.push(last);
+        bytes = Math.max(bytes + last.length, body.recordBytesRead - readBefore);
+        // Not one step further: the next record may cost another read.
+        if (++rows >= bounds.rows || bytes >= bounds.bytes) break;
+      }
+    }
+    const isCut = rows >= bounds.rows || bytes >= bounds.bytes;
+    const rest = isCut && last !== undefined ? spanAfter(span, keyOfWalked(last)) : undefined;
+    return { records, rest, rows, bytes };
+  }
+
+  /** The keys that exist in a span now, in order. */
+  *keys(span: TextSpan): Generator<Uint8Array> {
+    if (isEmptySpan(span)) return;
+    for (const found of this.#walk(span, undefined, { rows: firstKeyRows, keysOnly: true })) {
+      if (typeof found !== "string") yield keyOf(found);
+    }
+  }
+
+  /** The keys from `from` on that are attached to a lease now, in order. */
+  *leasedKeys(lease: LeaseId, from: string): Generator<Uint8Array> {
+    const head = this.#head.leasedKeys(lease, from);
+    const body = this.body.leasedKeys(lease, from, firstKeyRows);
+    let [inHead, inBody] = [head.next().value, body.next().value?.key];
+    for (;;) {
+      const text = inHead === undefined || (inBody !== undefined && inBody < inHead) ? inBody : inHead;
+      if (text === undefined) return;
+      const key = bytesFromLatin1(text);
+      // A later change may have deleted the key, or moved it to another lease.
+      const newest = this.#recent.find(key) ?? this.#newestInHead(key);
+      if (newest === undefined || newest.lease === lease) yield key;
+      if (inHead === text) inHead = head.next().value;
+      if (inBody === text) inBody = body.next().value?.key;
+    }
+  }
+
+  /** The keys of a span in order, as of a revision. */
+  *#walk(span: TextSpan, revision: Revision | undefined, options: WalkOptions): Generator<Walked> {
+    const head = this.#head.walk(span, revision);
+    let next = head.next();
+    for (const found of this.body.walk(span, revision, options)) {
+      if (next.done === true) {
+        yield found;
+        continue;
+      }
+      const key = keyOfWalked(found);
+      for (; !next.done && next.value.keyLatin1 < key; next = head.next()) yield this.#walked(next.value, options);
+      if (!next.done && next.value.keyLatin1 === key) {
+        if (typeof found !== "string") free(found);
+        yield this.#walked(next.value, options);
+        next = head.next();
+      } else yield found;
+    }
+    for (; !next.done; next = head.next()) yield this.#walked(next.value, options);
+  }
+
+  #walked(version: HeadVersion, { keysOnly }: WalkOptions): Walked {
+    if (version.kind === "delete") return version.keyLatin1;
+    if (!keysOnly) return version.record;
+    const { createRevision, revision: modRevision } = version;
+    return encodeKeyRecord(this.#slab, version.key, { createRevision, modRevision, version: version.version });
+  }
+
+  /** Keys in a span now, the writes of an open transaction included. Walks two fences at most. */
+  count(span: TextSpan): number {
+    return this.body.count(span) + this.#head.countChange(span);
+  }
+
+  /** Keys in a span as of a revision, if what was created and deleted since is still in memory. */
+  countRecent(span: TextSpan, revision: Revision): number | undefined {
+    const { counts } = this.#head;
+    return counts.covers(revision) ? this.count(span) - counts.changeAfter(span, revision) : undefined;
+  }
+
+  /**
+   * Keys in a span as of a revision: the count now, corrected by the history since. It yields the
+   * bytes that it has read, and may be continued after the store has changed.
+   */
+  *countByHistory(span: TextSpan, revision: Revision): Generator<number, number> {
+    const { body } = this;
+    const flushed = this.count(span) - this.#headChangeSince(span, revision);
+    return flushed - (yield* body.changeSince(span, body.seqOf((revision + 1) as Revision), body.lastSeq));
+  }
+
   /** The newest version in the head of a key that is not among the recent ones. Mostly that says that there is none. */
   #newestInHead(key: Uint8Array): HeadVersion | undefined {
     return this.#recent.knowsAllSince(this.body.lastSeq) ? undefined : this.#head.newest(latin1FromBytes(key));
-  }
-
-  #keyRecordOf(version: HeadVersion): Uint8Array {
-    const { createRevision, revision, version: number } = version;
-    const numbers = { createRevision, modRevision: revision, version: number, lease: undefined };
-    return encodeRecord(this.#slab, version.key, noValue, numbers);
-  }
-
-  #bodyKeyRecord(found: BodyKey): Uint8Array {
-    const { createRevision, modRevision, version } = found;
-    return encodeRecord(this.#slab, bytesFromLatin1(found.key), noValue, {
-      createRevision: createRevision as Revision,
-      modRevision: modRevision as Revision,
-      version,
-      lease: undefined,
-    });
   }
 
   #headChangeSince(span: TextSpan, revision: Revision): number {
@@ -195,10 +189,8 @@ export class ReadView {
     }
     return change;
   }
+}
 
-  #countByWalk(range: KeyRange, revision: Revision): number {
-    let count = 0;
-    for (const _ of this.records(range, revision, Number.POSITIVE_INFINITY)) count++;
-    return count;
-  }
+function keyOfWalked(found: Walked): string {
+  return typeof found === "string" ? found : keyLatin1Of(found);
 }

@@ -43,6 +43,11 @@ export type FoundKey = Readonly<{
   record?: Uint8Array | undefined;
 }>;
 
+/** What a caller is told of a key beside its value. */
+export function metaOf({ createRevision, revision, version, lease }: FoundKey): RecordNumbers {
+  return { createRevision, modRevision: revision, version, lease };
+}
+
 /** A record taken apart; positions are into the bytes that hold it. */
 export type ParsedRecord = RecordNumbers &
   Readonly<{ keyStart: number; keyEnd: number; valueStart: number; valueEnd: number }>;
@@ -293,6 +298,16 @@ export function modRevisionOf(record: Uint8Array): number {
     if (tag === modTag) return number;
     assert(tag === createTag, "mod_revision comes right after create_revision");
   }
+}
+
+/** The record of a key without its value and its lease. */
+export function encodeKeyRecord(
+  slab: ByteSlab,
+  key: Uint8Array,
+  numbers: Readonly<{ createRevision: number; modRevision: number; version: number }>,
+): Uint8Array {
+  const [createRevision, modRevision] = [numbers.createRevision as Revision, numbers.modRevision as Revision];
+  return encodeRecord(slab, key, noValue, { createRevision, modRevision, version: numbers.version, lease: undefined });
 }
 
 /** The record without its value, and without its lease unless `keepLease`: what a keys-only read answers. */

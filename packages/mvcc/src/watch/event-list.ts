@@ -13,11 +13,11 @@ const deleteType = 1;
 /** One change on its way to watchers. Encoded when the first watcher wants it, once with and once without the previous record. */
 export class WatchEvent {
   readonly change: Change;
-  readonly #onEncode: () => void;
+  readonly #onEncode: (bytes: number) => void;
   #plain: Uint8Array | undefined;
   #withPrevious: Uint8Array | undefined;
 
-  constructor(change: Change, onEncode: () => void) {
+  constructor(change: Change, onEncode: (bytes: number) => void) {
     this.change = change;
     this.#onEncode = onEncode;
   }
@@ -39,11 +39,11 @@ export class WatchEvent {
   }
 
   #encode(previous: Uint8Array | undefined): Uint8Array {
-    this.#onEncode();
     const { kind, record } = this.change;
     let size = 1 + varintLength(record.length) + record.length;
     if (kind === "delete") size += 2;
     if (previous !== undefined) size += 1 + varintLength(previous.length) + previous.length;
+    this.#onEncode(size);
     const bytes = Buffer.allocUnsafe(1 + varintLength(size) + size);
     bytes[0] = eventsTag;
     let at = writeVarint(bytes, 1, size);
@@ -117,6 +117,13 @@ export class EventList implements WatchBatch {
     this.#nextEvent = event;
     this.#next = next;
     return next;
+  }
+
+  /** This list without the events of `revision`, which is its last one; undefined when there are no others. */
+  before(revision: Revision): EventList | undefined {
+    let list: EventList | undefined = this;
+    while (list !== undefined && list.lastRevision >= revision) list = list.#before;
+    return list;
   }
 
   get parts(): readonly Uint8Array[] {

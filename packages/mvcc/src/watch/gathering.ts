@@ -11,23 +11,62 @@ export type Gathering<Handle> = {
   readonly withPrevious: EventList;
   /** Those that have a list, in the order in which they got it. */
   readonly touched: WatcherState<Handle>[];
+  /** Bytes of the events that were encoded. */
+  bytes: number;
+  readonly onEncode: (bytes: number) => void;
 };
 
 /** Nothing gathered yet. `revision` is for the headers. */
-export function newGathering<Handle>(index: WatcherIndex<WatcherState<Handle>>, revision: Revision): Gathering<Handle> {
-  return {
+export function newGathering<Handle>(
+  index: WatcherIndex<WatcherState<Handle>>,
+  revision: Revision,
+  onEncode: () => void,
+): Gathering<Handle> {
+  const gathering: Gathering<Handle> = {
     index,
     plain: EventList.root(revision, { withPrevious: false }),
     withPrevious: EventList.root(revision, { withPrevious: true }),
     touched: [],
+    bytes: 0,
+    onEncode: (bytes) => {
+      gathering.bytes += bytes;
+      onEncode();
+    },
   };
+  return gathering;
+}
+
+/**
+ * Gathers the whole revisions of `changes` until their events weigh `bytesMax`. A revision whose
+ * events are above `revisionBytesMax` is left out, with all that follows.
+ * @returns the first revision that is left out; undefined when none is.
+ */
+export function gatherRevisions<Handle>(
+  gathering: Gathering<Handle>,
+  changes: readonly Change[],
+  limits: Readonly<{ bytesMax: number; revisionBytesMax: number }>,
+): Revision | undefined {
+  let revision: Revision | undefined;
+  let bytesBefore = 0;
+  for (const change of changes) {
+    if (change.revision !== revision) {
+      if (revision !== undefined && gathering.bytes >= limits.bytesMax) return change.revision;
+      revision = change.revision;
+      bytesBefore = gathering.bytes;
+    } else if (gathering.bytes - bytesBefore > limits.revisionBytesMax) {
+      for (const watcher of gathering.touched) watcher.list = watcher.list?.before(revision);
+      return revision;
+    }
+    gather(gathering, change);
+  }
+  return undefined;
 }
 
 /** Adds a change to the lists of all that want it. */
-export function gather<Handle>(gathering: Gathering<Handle>, change: Change, onEncode: () => void): void {
+function gather<Handle>(gathering: Gathering<Handle>, change: Change): void {
   const { revision } = change;
   const isPut = change.kind === "put";
-  const event = new WatchEvent(change, onEncode);
+  const event = new WatchEvent(change, gathering.onEncode);
   gathering.index.match(change.keyLatin1, (members) => {
     for (const watcher of members) {
       if (watcher.next > revision || (isPut ? watcher.noPut : watcher.noDelete)) continue;

@@ -1,17 +1,20 @@
 import { assert, type Revision } from "@quorate/common";
-import type { Change, Committed } from "../mvcc.js";
+import type { Change, Committed, LargeCommit, RevisionReader } from "../mvcc.js";
 import type { EventList } from "./event-list.js";
-import { gather, newGathering } from "./gathering.js";
+import { gatherRevisions, newGathering } from "./gathering.js";
+import { MeasuredBatch, Survey } from "./large-revisions.js";
 import type { Watcher, WatchProgress, WatchRequest, WatchSink, WatchSource, WatchStats } from "./watch-types.js";
 import { WatcherIndex } from "./watcher-index.js";
-import { after, type Outlet, WatcherState } from "./watcher-state.js";
+import { after, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
 
 /** Bounds of the catching up. */
 export type WatchHubOptions = Readonly<{
   /** Distinct revisions in one history read, so in one batch. Default 1000. */
   revisionsMax: number;
-  /** Bytes of one history read. A single larger revision is read whole. Default 1 MiB. */
+  /** Bytes of one history read. A single larger revision is read whole, up to `revisionBytesMax`. Default 1 MiB. */
   bytesMax: number;
+  /** A revision with more bytes of changes or events goes to the sinks' `deliverLarge`. Default: none does. */
+  revisionBytesMax?: number;
   /** Watchers that share one history read. Default 512. */
   watchersMax: number;
 }>;
@@ -29,18 +32,22 @@ export const defaultWatchHubOptions: WatchHubOptions = { revisionsMax: 1000, byt
  */
 export class WatchHub<Handle> {
   #source: WatchSource;
-  readonly #options: WatchHubOptions;
+  readonly #options: Required<WatchHubOptions>;
   /** The last revision that was published: those who are synced have had all up to here. */
   #published: Revision;
   readonly #live = new WatcherIndex<WatcherState<Handle>>();
   /** Those that are behind, in turn. */
   readonly #behind = new Set<WatcherState<Handle>>();
+  /** Those that wait for a survey, by revision, and the survey in progress. */
+  readonly #large = new Map<Revision, Set<WatcherState<Handle>>>();
+  #survey: Survey<Handle> | undefined;
   readonly #outlets = new Map<WatchSink<Handle>, Outlet<Handle>>();
   readonly #blockedOutlets = new Set<Outlet<Handle>>();
   readonly #touchedOutlets: Outlet<Handle>[] = [];
   #isBusy = false;
   #watchers = 0;
   #blocked = 0;
+  #atLarge = 0;
   #compacted = 0;
   #pendingEvents = 0;
   #eventsTotal = 0;
@@ -53,7 +60,7 @@ export class WatchHub<Handle> {
   constructor(source: WatchSource, options: Partial<WatchHubOptions> = {}) {
     this.#source = source;
     this.#published = source.revision;
-    this.#options = { ...defaultWatchHubOptions, ...options };
+    this.#options = { revisionBytesMax: Number.POSITIVE_INFINITY, ...defaultWatchHubOptions, ...options };
   }
 
   /** Begins a watch. Nothing is delivered before this returns, so that the caller can announce it first. */
@@ -81,14 +88,14 @@ export class WatchHub<Handle> {
   /** True when it has had all events up to the present revision, and a start in the future has been reached. */
   isSynced(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
-    if (state.at !== "synced") return false;
+    if (state.at !== "synced" || this.#published < this.#source.revision) return false;
     return !state.isStartGiven || state.startRevision <= this.#source.revision;
   }
 
   stats(): WatchStats {
     return {
       watchers: this.#watchers,
-      slowWatchers: this.#behind.size + this.#blocked,
+      slowWatchers: this.#behind.size + this.#blocked + this.#atLarge,
       compactedWatchers: this.#compacted,
       pendingEvents: this.#pendingEvents,
       eventsTotal: this.#eventsTotal,
@@ -101,11 +108,13 @@ export class WatchHub<Handle> {
     let oldest = this.#published + 1;
     for (const { next } of this.#behind) oldest = Math.min(oldest, next);
     for (const { blocked } of this.#blockedOutlets) for (const { next } of blocked) oldest = Math.min(oldest, next);
+    for (const revision of this.#large.keys()) oldest = Math.min(oldest, revision);
     return this.#published + 1 - oldest;
   }
 
   /** Delivers what a transaction did to those that are up to date. To be called after each commit, in order, before anything else. */
-  publish(committed: Committed): void {
+  publish(committed: Committed | LargeCommit): void {
+    if (!("changes" in committed)) return this.#readFromHistory();
     const { changes } = committed;
     if (changes.length === 0) return;
     this.#enter();
@@ -115,7 +124,7 @@ export class WatchHub<Handle> {
       while (to < changes.length && changes[to]?.revision === revision) to += 1;
       assert(revision === this.#published + 1, "every revision is published once, in order");
       this.#published = revision;
-      if (this.#live.size > 0) this.#publishRevision(changes, { from, to }, revision);
+      if (this.#live.size > 0) this.#publishRevision(to - from === changes.length ? changes : changes.slice(from, to));
       from = to;
     }
     this.#exit();
@@ -127,13 +136,25 @@ export class WatchHub<Handle> {
    */
   restore(source: WatchSource): void {
     this.#source = source;
-    const synced = this.#live.members();
+    // Places in the history belong to one file.
+    this.#endSurvey();
+    for (const watcher of this.#behind) watcher.measured = undefined;
+    for (const { blocked } of this.#blockedOutlets) for (const watcher of blocked) watcher.measured = undefined;
+    this.#readFromHistory();
+  }
+
+  /** The store has revisions that were not published. Those who were up to date read them from its history. */
+  #readFromHistory(): void {
+    this.#fallBehind(this.#live.members(), after(this.#published));
+    this.#published = this.#source.revision;
+  }
+
+  #fallBehind(synced: Iterable<WatcherState<Handle>>, from: Revision): void {
     for (const watcher of synced) {
       this.#live.remove(watcher);
-      watcher.next = Math.max(watcher.next, after(this.#published)) as Revision;
-      this.#placeByPosition(watcher, source.revision);
+      watcher.next = Math.max(watcher.next, from) as Revision;
+      this.#placeByPosition(watcher, this.#source.revision);
     }
-    this.#published = source.revision;
   }
 
   /**
@@ -145,20 +166,34 @@ export class WatchHub<Handle> {
     if (this.#isBusy) return "more";
     this.#enter();
     this.#unblock();
-    for (let i = 0; i < slices && this.#behind.size > 0; i++) this.#advanceSlice(bytesMax);
+    for (let i = 0; i < slices && this.#behind.size + this.#large.size > 0; i++) {
+      if (this.#behind.size > 0) this.#advanceSlice(bytesMax);
+      if (this.#large.size > 0) this.#advanceSurvey(bytesMax);
+    }
+    if (this.#large.size === 0) this.#endSurvey();
     this.#exit();
-    if (this.#behind.size > 0) return "more";
+    return this.progress;
+  }
+
+  /** What `advance` has left to do. A `publish` of a large revision leaves "more". */
+  get progress(): WatchProgress {
+    if (this.#behind.size + this.#large.size > 0) return "more";
     return this.#blocked > 0 ? "waiting" : "idle";
   }
 
-  #publishRevision(changes: readonly Change[], { from, to }: { from: number; to: number }, revision: Revision): void {
-    const gathering = newGathering(this.#live, revision);
-    for (let i = from; i < to; i++) gather(gathering, changes[i] as Change, this.#countEncoding);
+  #publishRevision(changes: readonly Change[]): void {
+    const { revision } = changes[0] as Change;
+    const gathering = newGathering(this.#live, revision, this.#countEncoding);
+    if (gatherRevisions(gathering, changes, this.#options) !== undefined) {
+      const groups = new Set<readonly WatcherState<Handle>[]>();
+      for (const { keyLatin1 } of changes) this.#live.match(keyLatin1, (members) => groups.add(members));
+      return this.#fallBehind([...groups].flat(), revision);
+    }
     for (const watcher of gathering.touched) {
       const list = watcher.list as EventList;
       watcher.list = undefined;
       if (watcher.at !== "synced") continue; // A sink removed it meanwhile.
-      if (!this.#deliver(watcher, list)) this.#block(watcher, list);
+      if (!this.#deliver(watcher, list)) this.#block(watcher, list.firstRevision, list.count);
     }
   }
 
@@ -168,36 +203,102 @@ export class WatchHub<Handle> {
     const round = this.#takeRound();
     const [first] = round;
     if (first === undefined) return;
-    const { revisionsMax } = this.#options;
+    const { revisionsMax, revisionBytesMax } = this.#options;
     // A little earlier, if that takes others along that are close behind the first.
     const nearby = round.map((watcher) => watcher.next).filter((position) => position > first.next - revisionsMax);
     const from = Math.min(...nearby) as Revision;
-    const { changes, next } = this.#source.history(from, { revisionsMax, bytesMax });
-    assert(next > from, "a history read gets on");
+    const read = this.#source.history(from, { revisionsMax, bytesMax, revisionBytesMax });
     const index = new WatcherIndex<WatcherState<Handle>>();
-    const readers = round.filter((watcher) => watcher.next >= from && watcher.next < next);
+    const readers = round.filter((watcher) => watcher.next >= from && watcher.next < read.next);
     for (const reader of readers) index.add(reader);
-    const gathering = newGathering(index, revision);
-    for (const change of changes) gather(gathering, change, this.#countEncoding);
+    const gathering = newGathering(index, revision, this.#countEncoding);
+    const next = gatherRevisions(gathering, read.changes, { bytesMax, revisionBytesMax }) ?? read.next;
     for (const reader of readers) {
       index.remove(reader);
       const { list } = reader;
       reader.list = undefined;
-      if (reader.at !== "behind") continue; // A sink removed it meanwhile.
+      if (reader.at !== "behind" || reader.next >= next) continue; // A sink may have removed it meanwhile.
       const isDone = list === undefined || this.#deliver(reader, list);
       if (isDone) this.#continueFrom(reader, next);
-      else this.#block(reader, list);
+      else this.#block(reader, list.firstRevision, list.count);
     }
+    if (next === from) this.#awaitSurvey(from);
+  }
+
+  /** All that are behind at a revision which is too large for memory wait for one survey of it. */
+  #awaitSurvey(revision: Revision): void {
+    const waiting = this.#large.get(revision) ?? new Set();
+    for (const watcher of this.#behind) {
+      if (watcher.next !== revision || watcher.measured !== undefined) continue;
+      this.#leavePlace(watcher);
+      watcher.at = "large";
+      this.#atLarge += 1;
+      waiting.add(watcher);
+      this.#large.set(revision, waiting);
+    }
+  }
+
+  #advanceSurvey(bytesMax: number): void {
+    if (this.#survey !== undefined && !this.#large.has(this.#survey.revision)) this.#endSurvey();
+    if (this.#survey === undefined) {
+      const [revision, watchers] = this.#large.entries().next().value as [Revision, Set<WatcherState<Handle>>];
+      if (revision < (this.#source.compactedRevision ?? 0)) {
+        for (const watcher of watchers) this.#continueFrom(watcher, revision); // to be told so
+        return;
+      }
+      this.#survey = new Survey(revision, this.#openRevision(revision), watchers);
+    }
+    const { revision, reader, entries } = this.#survey;
+    if (!this.#survey.advance(bytesMax)) return;
+    for (const { watcher, measured } of entries) {
+      if (watcher.at !== "large") continue; // It was removed meanwhile.
+      if (measured === undefined) this.#continueFrom(watcher, after(revision));
+      else this.#deliverLarge(watcher, measured, reader.copy());
+    }
+    this.#endSurvey();
+  }
+
+  #endSurvey(): void {
+    this.#survey?.reader.close();
+    this.#survey = undefined;
+  }
+
+  #openRevision(revision: Revision): RevisionReader {
+    assert(this.#source.openRevision !== undefined, "a hub with `revisionBytesMax` has a source with `openRevision`");
+    return this.#source.openRevision(revision);
+  }
+
+  #deliverLarge(watcher: WatcherState<Handle>, measured: Measured, reader: RevisionReader): void {
+    const { sink } = watcher;
+    assert(sink.deliverLarge !== undefined, "a hub with `revisionBytesMax` has sinks with `deliverLarge`");
+    if (!sink.deliverLarge(watcher, new MeasuredBatch(reader, watcher, measured, this.#source.revision))) {
+      reader.close();
+      watcher.measured = measured;
+      return this.#block(watcher, watcher.next, measured.count);
+    }
+    this.#noteDelivered(watcher, measured.count);
+    this.#continueFrom(watcher, after(watcher.next));
+  }
+
+  /** Offers again what a full sink has refused. @returns false when a compaction has changed the events since. */
+  #deliverMeasured(watcher: WatcherState<Handle>, measured: Measured): boolean {
+    const reader = this.#openRevision(watcher.next);
+    watcher.measured = undefined;
+    if (reader.hasPrevious === measured.hasPrevious) this.#deliverLarge(watcher, measured, reader);
+    else reader.close();
+    return reader.hasPrevious === measured.hasPrevious;
   }
 
   /** The first ones in the queue, without those whose revisions are gone: they are told so. */
   #takeRound(): WatcherState<Handle>[] {
     const { compactedRevision } = this.#source;
     const round: WatcherState<Handle>[] = [];
+    let looked = 0;
     for (const watcher of this.#behind) {
-      if (round.length === this.#options.watchersMax) break;
+      if (looked === this.#options.watchersMax) break;
       if (compactedRevision === undefined || watcher.next >= compactedRevision) {
-        round.push(watcher);
+        looked += 1;
+        if (watcher.measured === undefined || !this.#deliverMeasured(watcher, watcher.measured)) round.push(watcher);
         continue;
       }
       this.#leavePlace(watcher);
@@ -212,26 +313,30 @@ export class WatchHub<Handle> {
 
   #deliver(watcher: WatcherState<Handle>, list: EventList): boolean {
     if (!watcher.sink.deliver(watcher, list)) return false;
-    this.#touch(watcher.outlet);
-    this.#eventsTotal += list.count;
-    this.#setPending(watcher, 0);
+    this.#noteDelivered(watcher, list.count);
     watcher.next = after(list.lastRevision);
     return true;
   }
 
+  #noteDelivered(watcher: WatcherState<Handle>, events: number): void {
+    this.#touch(watcher.outlet);
+    this.#eventsTotal += events;
+    this.#setPending(watcher, 0);
+  }
+
   #continueFrom(watcher: WatcherState<Handle>, next: Revision): void {
     if (watcher.at === "removed") return; // By its sink, after it took the events.
-    watcher.next = next;
     this.#leavePlace(watcher); // To the end of the queue, so that one with much history does not hold up the others.
+    watcher.next = next;
     this.#placeByPosition(watcher, this.#source.revision);
   }
 
-  #block(watcher: WatcherState<Handle>, list: EventList): void {
+  #block(watcher: WatcherState<Handle>, next: Revision, events: number): void {
     if (watcher.at === "removed") return; // By its sink, instead of taking the events.
     this.#leavePlace(watcher);
-    this.#setPending(watcher, list.count);
+    this.#setPending(watcher, events);
     watcher.at = "blocked";
-    watcher.next = list.firstRevision;
+    watcher.next = next;
     this.#blocked += 1;
     watcher.outlet.blocked.add(watcher);
     this.#blockedOutlets.add(watcher.outlet);
@@ -277,6 +382,13 @@ export class WatchHub<Handle> {
         watcher.outlet.blocked.delete(watcher);
         if (watcher.outlet.blocked.size === 0) this.#blockedOutlets.delete(watcher.outlet);
         break;
+      case "large": {
+        const waiting = this.#large.get(watcher.next);
+        waiting?.delete(watcher);
+        if (waiting?.size === 0) this.#large.delete(watcher.next);
+        this.#atLarge -= 1;
+        break;
+      }
       case "compacted":
         this.#compacted -= 1;
         break;

@@ -3,7 +3,8 @@ import type { KeyRange } from "../record/key-range.js";
 import type { Mvcc } from "../mvcc.js";
 
 /** What the hub reads of the store. */
-export type WatchSource = Pick<Mvcc, "revision" | "compactedRevision" | "history">;
+export type WatchSource = Pick<Mvcc, "revision" | "compactedRevision" | "history"> &
+  Partial<Pick<Mvcc, "openRevision">>;
 
 /** What to watch. */
 export type WatchRequest<Handle> = Readonly<{
@@ -38,6 +39,11 @@ export interface WatchSink<Handle> {
    * an `advance`. The batch is shared with other watchers and must not be changed.
    */
   deliver(watcher: Watcher<Handle>, batch: WatchBatch): boolean;
+  /**
+   * As `deliver`, for a revision above the hub's `revisionBytesMax`. A sink that takes the batch reads
+   * it at its consumer's pace and closes it; until then it must be full.
+   */
+  deliverLarge?(watcher: Watcher<Handle>, batch: LargeBatch): boolean;
   /** The watcher needs revisions that are gone. It gets nothing any more, and counts as not synced until it is removed. */
   compacted(watcher: Watcher<Handle>, compactedRevision: Revision): void;
   /** Called once at the end of a `publish` or `advance` that delivered something here: the moment for one write of it all. */
@@ -59,6 +65,17 @@ export interface WatchBatch {
   readonly parts: readonly Uint8Array[];
   /** All `parts` in one piece, ready to follow the other fields of the response. Made on first use. */
   readonly bytes: Uint8Array;
+}
+
+/** The events of one revision for one watcher, when they are too many to be in memory at once. */
+export interface LargeBatch extends Pick<WatchBatch, "revision" | "firstRevision" | "count" | "byteLength"> {
+  /**
+   * Reads about `bytesMax` more of the revision. `parts` are as those of a `WatchBatch`, and may be none.
+   * @throws MvccError "mvcc/replaced", "mvcc/closed".
+   */
+  next(bytesMax: number): Readonly<{ parts: readonly Uint8Array[]; isLast: boolean }>;
+  /** Lets physical compaction go on. */
+  close(): void;
 }
 
 /** What is left to do after an `advance`: go on at once, wait until a sink has room, or nothing. */

@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
 import type { KeyRange } from "../record/key-range.js";
-import { latin1FromBytes } from "../record/key-range.js";
+import { latin1FromBytes, spanHas } from "../record/key-range.js";
 import { type Interval, IntervalTree } from "./interval-tree.js";
 
 /** Something that watches a range. Owned by one index while it is in it. */
@@ -20,6 +20,10 @@ export function interestOf(range: KeyRange): Interest {
   if (range.kind === "key") return { kind: "key", key: latin1FromBytes(range.key) };
   const end = range.end === undefined ? undefined : latin1FromBytes(range.end);
   return { kind: "span", start: latin1FromBytes(range.start), end };
+}
+
+export function isInterested(interest: Interest, key: string): boolean {
+  return interest.kind === "key" ? key === interest.key : spanHas(interest, key);
 }
 
 type SpanGroup<Item> = Interval & { readonly members: Item[] };

@@ -8,10 +8,20 @@ import { type Indexed, type Interest, interestOf } from "./watcher-index.js";
  * - "synced": in the live index; it has all up to the present revision, or waits for a start in the future;
  * - "behind": in the queue of those that read history;
  * - "blocked": its sink had no room; it goes on from `next` once there is;
+ * - "large": `next` is too large for memory, and it waits for a survey of that revision;
  * - "compacted": it was told so, and waits to be removed;
  * - "removed".
  */
-export type Place = "synced" | "behind" | "blocked" | "compacted" | "removed";
+export type Place = "synced" | "behind" | "blocked" | "large" | "compacted" | "removed";
+
+/** Where a watcher's events lie in a large revision, and how large they are. */
+export type Measured = {
+  readonly hasPrevious: boolean;
+  readonly firstSeq: number;
+  lastSeq: number;
+  count: number;
+  byteLength: number;
+};
 
 /** A sink and those of its watchers that it had no room for. */
 export type Outlet<Handle> = {
@@ -38,6 +48,8 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   next: Revision;
   /** What is about to be delivered, while a revision or a slice of history is looked through. */
   list: EventList | undefined = undefined;
+  /** Its events in `next`, when that is a large revision and has been surveyed. */
+  measured: Measured | undefined = undefined;
   /** Events its sink refused. */
   pendingEvents = 0;
 

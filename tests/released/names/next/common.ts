@@ -37,3 +37,10 @@ export {
   fixedIn,
 } from "@quorate/common";
 export { IdMap } from "@quorate/common";
+export {
+  awaitSteps,
+  runSteps,
+  type Steps,
+  type Wait,
+  type WaitingSteps,
+} from "@quorate/common";

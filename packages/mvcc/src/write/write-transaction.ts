@@ -1,10 +1,8 @@
-import { assert, type ByteSlab, type LeaseId, type Revision } from "@quorate/common";
-import type { Head } from "./head/head.js";
-import { HeadVersion, type PreviousRecords } from "./head/head-layer.js";
-import type { KeyRange } from "./record/key-range.js";
-import type { RecentKeys } from "./cache/recent-keys.js";
-import type { RecordMemory } from "./record/record-memory.js";
-import { runHeadBytes, writeRunHead } from "./record/run.js";
+import { assert, assertNever, type LeaseId, type Revision } from "@quorate/common";
+import type { Head } from "../head/head.js";
+import { type HeadVersion, type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
+import { type KeyRange, textSpanOf } from "../record/key-range.js";
+import type { RecentKeys } from "../cache/recent-keys.js";
 import type {
   BucketChange,
   Change,
@@ -12,38 +10,25 @@ import type {
   DeleteResult,
   EntryId,
   KeyMeta,
+  KeyPut,
   PutResult,
   RangeQuery,
   RangeResult,
+  Write,
   WriteTransaction,
-} from "./mvcc.js";
-import { MvccError } from "./mvcc-error.js";
-import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
-import type { ReadView } from "./read/read-view.js";
-import { type LongRecord, mayStay } from "./record/long-record.js";
-import {
-  encodeLongRecord,
-  type FoundKey,
-  keyFieldBytes,
-  keyOf,
-  recordBytesOf,
-  type RecordNumbers,
-  recordValue,
-  writeKey,
-  writeRecord,
-} from "./record/record.js";
+} from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
+import type { ReadView } from "../read/read-view.js";
+import { type FoundKey, metaOf } from "../record/record.js";
+import { type VersionHost, VersionWriter } from "./version-writer.js";
 
 /** What a transaction works on: the store's insides. */
-export interface TransactionHost extends PreviousRecords {
+export interface TransactionHost extends PreviousRecords, VersionHost {
   readonly head: Head;
   readonly view: ReadView;
   readonly recent: RecentKeys;
-  readonly memory: RecordMemory;
-  /** For what comes before and after long values. */
-  readonly slab: ByteSlab;
   readonly bounds: ReadBounds;
-  /** The last `seq` given away. */
-  readonly lastSeq: number;
   /** Makes the outcome visible. */
   finish(outcome: TransactionOutcome | undefined): void;
 }
@@ -86,9 +71,7 @@ export class HeadTransaction implements WriteTransaction {
   readonly #entry: EntryId;
   readonly #logStart: number;
   readonly #bucketChanges: BucketChange[] = [];
-  #revision: Revision;
-  #sub = 0;
-  #seq: number;
+  readonly #versions: VersionWriter;
   #compact: Revision | undefined;
   #isOpen = true;
 
@@ -96,16 +79,15 @@ export class HeadTransaction implements WriteTransaction {
     this.#host = host;
     this.#entry = entry;
     this.#logStart = host.head.active.log.length;
-    this.#revision = (host.bounds.current + 1) as Revision;
-    this.#seq = host.lastSeq;
+    this.#versions = new VersionWriter(host);
   }
 
   get revision(): Revision {
-    return this.#revision;
+    return this.#versions.revision;
   }
 
   get hasChanges(): boolean {
-    return this.#sub > 0;
+    return this.#versions.hasChanges;
   }
 
   get(key: Uint8Array): { readonly meta: KeyMeta; readonly record: Uint8Array } | undefined {
@@ -120,44 +102,73 @@ export class HeadTransaction implements WriteTransaction {
 
   range(query: RangeQuery): RangeResult {
     const { bounds, view } = this.#host;
-    const seen = (this.hasChanges ? this.#revision : this.#revision - 1) as Revision;
+    const seen = this.#versions.lastRevision;
     if (query.revision === undefined) return readRange(view, query, undefined, seen);
     checkReadable(query.revision, bounds);
     return readRange(view, query, query.revision, seen);
   }
 
-  put(put: { key: Uint8Array; value: Uint8Array | "keep"; lease: LeaseId | undefined | "keep" }): PutResult {
+  put(put: KeyPut): PutResult {
     assert(this.#isOpen, "a transaction is written to while it is open");
-    assert(put.key.length > 0, "no key is empty");
-    const { view } = this.#host;
+    const { view, head } = this.#host;
     const found = view.find(put.key);
-    if (found === undefined && (put.value === "keep" || put.lease === "keep")) {
-      throw new MvccError({ code: "mvcc/key-not-found" });
-    }
-    const value = put.value === "keep" ? recordValue(view.recordOf(found as FoundKey)) : put.value;
-    const lease = put.lease === "keep" ? found?.lease : put.lease;
-    const createRevision = found === undefined ? this.#revision : found.createRevision;
-    const version = found === undefined ? 1 : found.version + 1;
-    const numbers = { createRevision, modRevision: this.#revision, version, lease };
-    const previousSeq = found === undefined ? 0 : found.seq;
-    this.#append(
-      put.key,
-      mayStay(value)
-        ? this.#long(put.key, value, numbers, previousSeq)
-        : this.#short(put.key, value, numbers, previousSeq),
-    );
+    this.#append(put.key, this.#versions.put(head.active, put, found));
     return new Replaced(view, found);
+  }
+
+  /**
+   * Carries out writes as long as they add at most `bytesMax` to what the caller holds anyway.
+   * @returns for each write, how many keys it has changed; undefined when they are too large.
+   */
+  tryWrites(writes: readonly Write[], bytesMax: number): number[] | undefined {
+    const { view } = this.#host;
+    const counts: number[] = [];
+    let bytes = 0;
+    const deleteAll = (keys: Iterable<Uint8Array>): void => {
+      const doomed: Uint8Array[] = [];
+      for (const key of keys) {
+        bytes += key.length + versionOverheadBytes;
+        if (bytes > bytesMax) return;
+        doomed.push(key);
+      }
+      for (const key of doomed) this.#delete(key);
+    };
+    for (const write of writes) {
+      const before = this.#versions.seq;
+      switch (write.kind) {
+        case "put":
+          this.put(write);
+          bytes += versionOverheadBytes;
+          if (write.value === "keep") bytes += (this.#host.head.active.log.at(-1) as HeadVersion).recordBytes;
+          break;
+        case "delete":
+          deleteAll(write.range.kind === "key" ? [write.range.key] : view.keys(textSpanOf(write.range)));
+          break;
+        case "delete-leased":
+          deleteAll(view.leasedKeys(write.lease, ""));
+          break;
+        case "next-revision":
+          this.nextRevision();
+          break;
+        case "bucket":
+          this.#bucketChanges.push(write);
+          break;
+        default:
+          assertNever(write, "write");
+      }
+      if (bytes > bytesMax) return undefined;
+      counts.push(this.#versions.seq - before);
+    }
+    return counts;
   }
 
   deleteRange(range: KeyRange, options: { wantPrevious: boolean; previousBytesMax?: number }): DeleteResult {
     assert(this.#isOpen, "a transaction is written to while it is open");
     const { view } = this.#host;
-    const doomed: Uint8Array[] = [];
     const previous: Uint8Array[] = [];
     const leases: { key: Uint8Array; lease: LeaseId }[] = [];
     // First all are read, then all are deleted: the walk and the writes share their structures.
-    if (range.kind === "key") doomed.push(range.key);
-    else for (const record of view.keyRecords(range, Infinity)) doomed.push(keyOf(record));
+    const doomed = range.kind === "key" ? [range.key] : [...view.keys(textSpanOf(range))];
     let deleted = 0;
     let bytesLeft = options.wantPrevious ? (options.previousBytesMax ?? Infinity) : 0;
     for (const key of doomed) {
@@ -189,19 +200,17 @@ export class HeadTransaction implements WriteTransaction {
   }
 
   nextRevision(): void {
-    if (!this.hasChanges) return;
-    this.#revision = (this.#revision + 1) as Revision;
-    this.#sub = 0;
+    this.#versions.nextRevision();
   }
 
   commit(): Committed {
     const { log } = this.#end();
-    const revision = (this.hasChanges ? this.#revision : this.#revision - 1) as Revision;
+    const revision = this.#versions.lastRevision;
     const changes: readonly (HeadVersion & Change)[] = log.slice(this.#logStart);
     this.#host.finish({
       entry: this.#entry,
       revision,
-      lastSeq: this.#seq,
+      lastSeq: this.#versions.seq,
       compact: this.#compact,
       bucketChanges: this.#bucketChanges,
       changes,
@@ -231,75 +240,12 @@ export class HeadTransaction implements WriteTransaction {
   /** Deletes a key and returns what it was; undefined when it did not exist. */
   #delete(key: Uint8Array): FoundKey | undefined {
     const found = this.#host.view.find(key);
-    if (found === undefined) return undefined;
-    const { memory } = this.#host;
-    const start = memory.reserve(keyFieldBytes(key));
-    const end = writeKey(memory.bytes, start, key);
-    const numbers = { createRevision: found.createRevision, modRevision: this.#revision, version: 0, lease: undefined };
-    this.#append(key, this.#placed(start, end, numbers, found.seq));
+    if (found !== undefined) this.#append(key, this.#versions.delete(this.#host.head.active, key, found));
     return found;
-  }
-
-  #short(key: Uint8Array, value: Uint8Array, numbers: RecordNumbers, previousSeq: number): HeadVersion {
-    const { memory } = this.#host;
-    const length = recordBytesOf(key, value, numbers);
-    const start = memory.reserve(length);
-    writeRecord(memory.bytes, start, key, value, numbers);
-    return this.#placed(start, start + length, numbers, previousSeq);
-  }
-
-  /** A version whose record has been written into the memory for records. */
-  #placed(start: number, end: number, numbers: RecordNumbers, previousSeq: number): HeadVersion {
-    const { memory } = this.#host;
-    const version = this.#version(memory.bytes, start, end, numbers, previousSeq, undefined);
-    writeRunHead(memory.view, start - runHeadBytes, end - start, version);
-    return version;
-  }
-
-  /** A version around a value that stays where it is. */
-  #long(key: Uint8Array, value: Uint8Array, numbers: RecordNumbers, previousSeq: number): HeadVersion {
-    const { front, long } = encodeLongRecord(this.#host.slab, key, value, numbers);
-    return this.#version(front, 0, front.length, numbers, previousSeq, long);
-  }
-
-  #version(
-    memory: Uint8Array,
-    start: number,
-    end: number,
-    numbers: RecordNumbers,
-    previousSeq: number,
-    long: LongRecord | undefined,
-  ): HeadVersion {
-    const { createRevision, modRevision, version, lease } = numbers;
-    const layer = this.#host.head.active;
-    const [sub, seq] = [this.#sub++, ++this.#seq];
-    return new HeadVersion(
-      layer,
-      memory,
-      start,
-      end,
-      modRevision,
-      sub,
-      seq,
-      previousSeq,
-      createRevision,
-      version,
-      lease,
-      long,
-    );
   }
 
   #append(key: Uint8Array, version: HeadVersion): void {
     this.#host.head.append(version);
     this.#host.recent.note(key, version);
   }
-}
-
-function metaOf(found: FoundKey): KeyMeta {
-  return {
-    createRevision: found.createRevision,
-    modRevision: found.revision,
-    version: found.version,
-    lease: found.lease,
-  };
 }

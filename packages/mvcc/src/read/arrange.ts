@@ -1,0 +1,69 @@
+import { ByteSlab, compareBytes } from "@quorate/common";
+import type { RangeQuery, RangeSort } from "../mvcc.js";
+import { keyOf, type ParsedRecord, parseRecord, recordValue, withoutValue } from "../record/record.js";
+
+/**
+ * How many records, in byte order of the keys, decide the answer to a query: all of them (`Infinity`) when filters or a sort order must see each, else one
+ * more than the limit.
+ */
+export function recordsNeeded(query: RangeQuery): number {
+  const sort = query.sort ?? byKey;
+  const needsAll = hasFilters(query) || !(sort.order === "none" || (sort.order === "ascend" && sort.target === "key"));
+  return needsAll ? Number.POSITIVE_INFINITY : (query.limit ?? Number.POSITIVE_INFINITY) + 1;
+}
+
+/** Filters, sorts, cuts and strips the records a query needs, given in byte order of the keys. For callers that read a range in pieces. */
+export function arrangeRecords(
+  query: RangeQuery,
+  found: readonly Uint8Array[],
+): { readonly records: readonly Uint8Array[]; readonly more: boolean } {
+  const sort = query.sort ?? byKey;
+  const limit = query.limit ?? Number.POSITIVE_INFINITY;
+  let records = found;
+  if (hasFilters(query)) records = records.filter((record) => passes(parseRecord(record), query));
+  if (!isInKeyOrder(query)) records = sortRecords(records, sort);
+  const more = records.length > limit;
+  if (more) records = records.slice(0, limit);
+  if (query.keysOnly === true) records = stripped(records, sort.target === "value");
+  return { records, more };
+}
+
+/** The records without their values; with their leases only when they were sorted by value, as etcd answers. */
+function stripped(records: readonly Uint8Array[], keepLease: boolean): Uint8Array[] {
+  const slab = new ByteSlab();
+  return records.map((record) => withoutValue(slab, record, { keepLease }));
+}
+
+const byKey: RangeSort = { order: "none", target: "key" };
+
+/** True when the result is in ascending order of the keys. */
+export function isInKeyOrder({ sort = byKey }: RangeQuery): boolean {
+  return sort.target === "key" && sort.order !== "descend";
+}
+
+export function hasFilters(query: RangeQuery): boolean {
+  const { minMod, maxMod, minCreate, maxCreate } = query;
+  return minMod !== undefined || maxMod !== undefined || minCreate !== undefined || maxCreate !== undefined;
+}
+
+export function passes(record: ParsedRecord, query: RangeQuery): boolean {
+  const { modRevision: mod, createRevision: create } = record;
+  if (query.maxMod !== undefined && mod > query.maxMod) return false;
+  if (query.minMod !== undefined && mod < query.minMod) return false;
+  if (query.maxCreate !== undefined && create > query.maxCreate) return false;
+  return query.minCreate === undefined || create >= query.minCreate;
+}
+
+/** Stable in both directions; etcd's order of equal ones is unspecified. Order "none" with a target means ascending. */
+function sortRecords(records: readonly Uint8Array[], sort: RangeSort): Uint8Array[] {
+  const sign = sort.order === "descend" ? -1 : 1;
+  if (sort.target === "key")
+    return sign === 1 ? [...records] : [...records].sort((a, b) => compareBytes(keyOf(b), keyOf(a)));
+  if (sort.target === "value") {
+    const valued = records.map((record) => ({ record, value: recordValue(record) }));
+    return valued.sort((a, b) => sign * compareBytes(a.value, b.value)).map((entry) => entry.record);
+  }
+  const field = sort.target === "version" ? "version" : sort.target === "create" ? "createRevision" : "modRevision";
+  const numbered = records.map((record) => ({ record, number: parseRecord(record)[field] }));
+  return numbered.sort((a, b) => sign * (a.number - b.number)).map((entry) => entry.record);
+}

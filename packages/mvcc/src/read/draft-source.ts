@@ -1,0 +1,100 @@
+import { ByteSlab, type Revision, type Steps } from "@quorate/common";
+import type { KeyPut, TakeRecords } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import { latin1FromBytes, type TextSpan } from "../record/key-range.js";
+import { Overlay } from "../record/overlay.js";
+import { encodeRecord, parseRecord, recordValue, withoutValue } from "../record/record.js";
+import type { RangeSource, ScanOptions } from "./range-source.js";
+import type { ReadPace } from "./read-pace.js";
+
+/** A put, and what the key was before it. Its record is made when it is read. */
+type DraftPut = Readonly<{ put: KeyPut; before: DraftPut | "deleted" | "untouched" }>;
+
+const slab = new ByteSlab();
+
+/** A state of the store with the writes of the next revision laid over it: what a transaction saw halfway through. */
+export class DraftSource implements RangeSource {
+  readonly #base: RangeSource;
+  readonly #revision: Revision;
+  readonly #overlay = new Overlay<DraftPut>();
+
+  /** @param revision the one that the writes have. */
+  constructor(base: RangeSource, revision: Revision) {
+    this.#base = base;
+    this.#revision = revision;
+  }
+
+  get pace(): ReadPace {
+    return this.#base.pace;
+  }
+
+  get recordBytes(): number {
+    return this.#base.recordBytes;
+  }
+
+  put(put: KeyPut): void {
+    const key = latin1FromBytes(put.key);
+    this.#overlay.put(key, { put, before: this.#overlay.get(key) });
+  }
+
+  delete(span: TextSpan): void {
+    this.#overlay.delete(span);
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#recordOf(key, this.#overlay.get(latin1FromBytes(key)));
+  }
+
+  *scan(span: TextSpan, { keysOnly, limit }: ScanOptions, take: TakeRecords): Steps<number> {
+    let taken = 0;
+    let wantsMore = true;
+    const pass: TakeRecords = (records) => {
+      wantsMore = take(records);
+      return wantsMore;
+    };
+    for (const part of this.#overlay.parts(span)) {
+      if (!wantsMore || taken >= limit) break;
+      if (part.put === undefined) {
+        taken += yield* this.#base.scan(part.span, { keysOnly, limit: limit - taken }, pass);
+        continue;
+      }
+      if (this.pace.isStepOver()) yield;
+      const record = this.#recordOf(part.put.put.key, part.put) as Uint8Array;
+      pass([keysOnly ? withoutValue(slab, record, { keepLease: false }) : record]);
+      taken += 1;
+    }
+    return taken;
+  }
+
+  *count(span: TextSpan): Steps<number> {
+    let count = 0;
+    for (const part of this.#overlay.parts(span)) {
+      if (this.pace.isStepOver()) yield;
+      count += part.put === undefined ? yield* this.#base.count(part.span) : 1;
+    }
+    return count;
+  }
+
+  keyWellBefore(end: string | undefined): string {
+    return this.#base.keyWellBefore(end);
+  }
+
+  #recordOf(key: Uint8Array, state: DraftPut["before"]): Uint8Array | undefined {
+    if (state === "deleted") return undefined;
+    if (state === "untouched") return this.#base.get(key);
+    const { put } = state;
+    const before = this.#recordOf(key, state.before);
+    if (before === undefined && (put.value === "keep" || put.lease === "keep")) {
+      throw new MvccError({ code: "mvcc/key-not-found" });
+    }
+    const old = before === undefined ? undefined : parseRecord(before);
+    const value = put.value === "keep" ? recordValue(before as Uint8Array) : put.value;
+    this.pace.spend(1, value.length);
+    return encodeRecord(slab, key, value, {
+      createRevision: old?.createRevision ?? this.#revision,
+      modRevision: this.#revision,
+      version: (old?.version ?? 0) + 1,
+      lease: put.lease === "keep" ? old?.lease : put.lease,
+    });
+  }
+}

@@ -1,0 +1,81 @@
+import type { Revision } from "@quorate/common";
+import type { Head } from "../head/head.js";
+import type { Change, RevisionReader } from "../mvcc.js";
+import { bodyChanges, type HistorySource, type StoredChange } from "./history.js";
+
+/** The changes of one revision, by their places in the history, which a flush does not change. */
+export class PinnedRevision implements RevisionReader {
+  readonly hasPrevious: boolean;
+  readonly close: () => void;
+  readonly #store: RevisionHost;
+  readonly #revision: Revision;
+  readonly #firstSeq: number;
+
+  constructor(store: RevisionHost, revision: Revision, hasPrevious: boolean) {
+    const { view, head } = store;
+    this.#store = store;
+    this.#revision = revision;
+    this.hasPrevious = hasPrevious;
+    this.close = store.pin((revision - 1) as Revision);
+    const inHead = revision > view.body.revision ? head.changesFrom(revision).next().value : undefined;
+    this.#firstSeq = inHead?.seq ?? view.body.seqOf(revision);
+  }
+
+  *changes(first: number, last: number): Generator<Change & { seq: number }> {
+    const store = this.#store;
+    store.check();
+    const from = Math.max(first, this.#firstSeq);
+    const changes = from <= store.view.body.lastSeq ? bodyChanges(store, from, last) : headChanges(store.head, from);
+    for (const change of changes) {
+      if (change.seq > last || change.revision !== this.#revision) return;
+      yield new PinnedChange(change, () => this.#previousOf(change));
+    }
+  }
+
+  copy(): RevisionReader {
+    return new PinnedRevision(this.#store, this.#revision, this.hasPrevious);
+  }
+
+  #previousOf({ key, keyLatin1, previousSeq }: StoredChange): Uint8Array | undefined {
+    const { view } = this.#store;
+    if (!this.hasPrevious) return undefined;
+    // The row that a change supersedes is its previous value, unless the key has changed twice in the revision.
+    if (previousSeq > 0 && previousSeq < this.#firstSeq) return view.recordOf({ seq: previousSeq });
+    return view.recordAt(key, keyLatin1, (this.#revision - 1) as Revision);
+  }
+}
+
+/** What the reader of a revision needs. `check` throws when the store cannot be read any more. */
+export type RevisionHost = Omit<HistorySource, "bounds"> &
+  Readonly<{ pin(revision: Revision): () => void; check(): void }>;
+
+/** A change whose previous value does not depend on compactions that come while it is pinned. */
+class PinnedChange implements Change {
+  readonly kind: Change["kind"];
+  readonly key: Uint8Array;
+  readonly keyLatin1: string;
+  readonly revision: Revision;
+  readonly sub: number;
+  readonly seq: number;
+  readonly record: Uint8Array;
+  readonly #previous: () => Uint8Array | undefined;
+
+  constructor(change: StoredChange, previous: () => Uint8Array | undefined) {
+    this.kind = change.kind;
+    this.key = change.key;
+    this.keyLatin1 = change.keyLatin1;
+    this.revision = change.revision;
+    this.sub = change.sub;
+    this.seq = change.seq;
+    this.record = change.record;
+    this.#previous = previous;
+  }
+
+  get previous(): Uint8Array | undefined {
+    return this.#previous();
+  }
+}
+
+function* headChanges(head: Head, firstSeq: number): Generator<StoredChange> {
+  for (let change = head.change(firstSeq); change !== undefined; change = head.change(change.seq + 1)) yield change;
+}

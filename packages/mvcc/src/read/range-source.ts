@@ -1,0 +1,126 @@
+import type { Revision, Steps } from "@quorate/common";
+import type { TakeRecords } from "../mvcc.js";
+import { isEmptySpan, type TextSpan } from "../record/key-range.js";
+import type { ReadPace } from "./read-pace.js";
+import { type Batch, overshootMax, type ReadView } from "./read-view.js";
+
+/** Keys that are looked at in one batch at most. */
+const batchRowsMax = 1000;
+
+/** `keysOnly`: records come without values and leases. `limit`: no more records are wanted. */
+export type ScanOptions = Readonly<{ keysOnly: boolean; limit: number }>;
+
+/** One state of the keys, which does not change while it is read in steps. */
+export interface RangeSource {
+  readonly pace: ReadPace;
+  /** The average size of a record in the whole store. */
+  readonly recordBytes: number;
+  get(key: Uint8Array): Uint8Array | undefined;
+  /**
+   * Hands the records of a span to `take` in key order, until that returns false.
+   * @returns how many it has handed over.
+   */
+  scan(span: TextSpan, options: ScanOptions, take: TakeRecords): Steps<number>;
+  count(span: TextSpan): Steps<number>;
+  /** A key that is probably a few hundred keys before `end`, or "". */
+  keyWellBefore(end: string | undefined): string;
+}
+
+/**
+ * The revision to read at now, or undefined while that is the newest state, which is faster to read.
+ * @throws MvccError when the store cannot be read any more.
+ */
+export type CurrentRevision = () => Revision | undefined;
+
+/** The store at one revision. Every batch is a read of its own, so the store may change between steps. */
+export class RevisionSource implements RangeSource {
+  readonly pace: ReadPace;
+  readonly #view: ReadView;
+  readonly #revision: CurrentRevision;
+
+  constructor(view: ReadView, revision: CurrentRevision, pace: ReadPace) {
+    this.#view = view;
+    this.#revision = revision;
+    this.pace = pace;
+  }
+
+  get recordBytes(): number {
+    return this.#view.body.averageRecordBytes;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    const record = this.#view.get(key, this.#revision());
+    this.pace.spend(1, record?.length ?? 0);
+    return record;
+  }
+
+  *scan(span: TextSpan, { keysOnly, limit }: ScanOptions, take: TakeRecords): Steps<number> {
+    let rest = isEmptySpan(span) ? undefined : span;
+    let taken = 0;
+    let { recordBytes } = this;
+    let skippedRows = 0;
+    // A function of its own, so that no batch stays referenced while the generator is suspended.
+    const readBatch = (from: TextSpan): TextSpan | undefined => {
+      // Reading beyond the limit is only worth it behind keys that do not exist at the revision.
+      const wanted = limit - taken;
+      const batch = this.#batch(from, { rows: wanted + skippedRows, recordBytes, keysOnly });
+      const records = batch.records.length > wanted ? batch.records.slice(0, wanted) : batch.records;
+      skippedRows += batch.rows - batch.records.length;
+      recordBytes = batch.bytes / batch.rows;
+      taken += records.length;
+      return (records.length === 0 || take(records)) && taken < limit ? batch.rest : undefined;
+    };
+    while (rest !== undefined && limit > 0) {
+      if (this.pace.isStepOver()) yield;
+      rest = readBatch(rest);
+    }
+    return taken;
+  }
+
+  *count(span: TextSpan): Steps<number> {
+    if (isEmptySpan(span)) return 0;
+    const view = this.#view;
+    const revision = this.#revision();
+    this.pace.spend(rowsOfCount, 0);
+    const known = revision === undefined ? view.count(span) : view.countRecent(span, revision);
+    if (known !== undefined) return known;
+    // Both ways are exact, and nothing says in advance which is shorter. They get equal shares of the work.
+    const byHistory = view.countByHistory(span, revision as Revision);
+    let rest: TextSpan | undefined = span;
+    let [walked, credit] = [0, 0];
+    while (rest !== undefined) {
+      if (this.pace.isStepOver()) yield;
+      this.#revision();
+      if (credit > 0) {
+        const batch = this.#batch(rest, { rows: walkRows, recordBytes: this.recordBytes, keysOnly: true });
+        walked += batch.records.length;
+        credit -= batch.bytes + batch.rows * walkedRowBytes;
+        rest = batch.rest;
+        continue;
+      }
+      const step = byHistory.next();
+      if (step.done === true) return step.value;
+      credit += step.value;
+      this.pace.spend(0, step.value);
+    }
+    return walked;
+  }
+
+  keyWellBefore(end: string | undefined): string {
+    return this.#view.body.keyWellBefore(end);
+  }
+
+  #batch(span: TextSpan, wanted: { rows: number; recordBytes: number; keysOnly: boolean }): Batch {
+    const bytes = this.pace.memory.stepBytes();
+    const rows = Math.min(wanted.rows, batchRowsMax, Math.ceil((bytes * overshootMax) / wanted.recordBytes));
+    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly: wanted.keysOnly });
+    this.pace.spend(batch.rows, batch.bytes);
+    return batch;
+  }
+}
+
+/** What a count costs, in keys that are looked at. */
+const rowsOfCount = 16;
+/** A count walks so many keys at a time. Each costs about as much as so many bytes of history do. */
+const walkRows = 128;
+const walkedRowBytes = 1024;

@@ -1,0 +1,192 @@
+import { ByteSlab, free, type Steps } from "@quorate/common";
+import type { RangeQuery, RangeSort, RangeTotals } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import {
+  bytesFromLatin1,
+  isEmptySpan,
+  latin1FromBytes,
+  spanAfter,
+  spanHas,
+  type TextSpan,
+  textSpanOf,
+} from "../record/key-range.js";
+import { keyLatin1Of, keyOf, parseRecord, withoutValue } from "../record/record.js";
+import { hasFilters, isInKeyOrder, passes, recordsNeeded } from "./arrange.js";
+import type { RangeSource } from "./range-source.js";
+import { type Rank, type Selected, Selection, selectedBytes } from "./selection.js";
+
+/** Where records are larger than this, filters and sorts scan only keys, and fetch the values that they return. */
+const scannedRecordBytesMax = 2048;
+
+const slab = new ByteSlab();
+
+/** Takes the next records of a result. */
+type Emit = (records: readonly Uint8Array[]) => void;
+
+/**
+ * Reads a range in steps and hands its result to `emit`, in order. What it holds at a time does not
+ * depend on the size of the range.
+ * @throws MvccError "mvcc/sort-too-large".
+ */
+export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit): Steps<RangeTotals> {
+  const { range } = query;
+  if (range.kind === "key") {
+    if (source.pace.isStepOver()) yield;
+    const { count, more, records } = readOneKey(source.get(range.key), query);
+    emit(records);
+    return { count, more };
+  }
+  const span = textSpanOf(range);
+  if (query.countOnly === true) return { count: yield* source.count(span), more: false };
+  const limit = query.limit ?? Number.POSITIVE_INFINITY;
+  if (isInKeyOrder(query) && !hasFilters(query)) {
+    const taken = yield* source.scan(span, { keysOnly: query.keysOnly === true, limit }, (records) => {
+      emit(records);
+      return true;
+    });
+    // What was read to its end has been counted.
+    const count = taken < limit ? taken : yield* source.count(span);
+    return { count, more: count > limit };
+  }
+  const matches = yield* new ArrangedRead(source, query, emit).read(span, limit);
+  return { count: yield* source.count(span), more: matches > limit };
+}
+
+/** The result of a query for a single key. */
+export function readOneKey(record: Uint8Array | undefined, query: RangeQuery): RangeTotals & { records: Uint8Array[] } {
+  if (record === undefined) return { count: 0, more: false, records: [] };
+  const matches = query.countOnly !== true && (!hasFilters(query) || passes(parseRecord(record), query));
+  if (!matches || query.limit === 0) return { count: 1, more: matches, records: [] };
+  return { count: 1, more: false, records: [query.keysOnly === true ? stripped(record, query) : record] };
+}
+
+/** etcd returns leases with keys only where it has sorted by value. */
+function stripped(record: Uint8Array, query: RangeQuery): Uint8Array {
+  return withoutValue(slab, record, { keepLease: query.sort?.target === "value" });
+}
+
+/** A range that is filtered, or not in key order. Its methods return the number of matches, or more than `limit` if there are more. */
+class ArrangedRead {
+  readonly #source: RangeSource;
+  readonly #query: RangeQuery;
+  readonly #emit: Emit;
+  readonly #isFiltered: boolean;
+  readonly #scansKeysOnly: boolean;
+
+  constructor(source: RangeSource, query: RangeQuery, emit: Emit) {
+    this.#source = source;
+    this.#query = query;
+    this.#emit = emit;
+    this.#isFiltered = hasFilters(query);
+    this.#scansKeysOnly =
+      query.sort?.target !== "value" && (query.keysOnly === true || source.recordBytes > scannedRecordBytesMax);
+  }
+
+  read(span: TextSpan, limit: number): Steps<number> {
+    const { sort } = this.#query;
+    if (sort === undefined || isInKeyOrder(this.#query)) return this.#filtered(span, limit);
+    return sort.target === "key" ? this.#descending(span, limit, sort) : this.#sorted(span, limit, sort);
+  }
+
+  *#filtered(span: TextSpan, limit: number): Steps<number> {
+    let matches = 0;
+    let rest: TextSpan | undefined = span;
+    while (rest !== undefined) {
+      // Values that have to be fetched may take several steps, so the scan stops at each batch of matches.
+      const unfetched: string[] = [];
+      const options = { keysOnly: this.#scansKeysOnly, limit: Number.POSITIVE_INFINITY };
+      let last: string | undefined;
+      yield* this.#source.scan(rest, options, (records) => {
+        const found = records.filter((record) => this.#matches(record));
+        const wanted = found.slice(0, Math.max(limit - matches, 0));
+        matches += found.length;
+        if (!this.#fetchesValues) this.#emit(wanted);
+        else if (wanted.length > 0) {
+          for (const record of wanted) unfetched.push(latin1FromBytes(record));
+          last = keyLatin1Of(records.at(-1) as Uint8Array);
+        }
+        return matches <= limit && last === undefined;
+      });
+      yield* this.#emitAll(unfetched.reverse());
+      rest = matches > limit || last === undefined ? undefined : spanAfter(rest, last);
+    }
+    return matches;
+  }
+
+  /** Sorts a few hundred keys at a time, from the end of the span. */
+  *#descending(span: TextSpan, limit: number, sort: RangeSort): Steps<number> {
+    let matches = 0;
+    for (let { end } = span; matches <= limit && !isEmptySpan({ start: span.start, end }); ) {
+      const before = this.#source.keyWellBefore(end);
+      const start = spanHas(span, before) ? before : span.start;
+      matches += yield* this.#sorted({ start, end }, limit - matches, sort);
+      end = start;
+    }
+    return matches;
+  }
+
+  /** Scans the span once for each part of the result that fits into memory. */
+  *#sorted(span: TextSpan, limit: number, sort: RangeSort): Steps<number> {
+    const { pace } = this.#source;
+    const options = { keysOnly: this.#scansKeysOnly, limit: recordsNeeded(this.#query) };
+    let after: Rank | undefined;
+    for (let emitted = 0; ; ) {
+      const bytes = pace.memory.reserveSort();
+      try {
+        const selection = new Selection(sort, { after, count: limit - emitted, bytes });
+        let [position, matches, matchBytes] = [0, 0, 0];
+        yield* this.#source.scan(span, options, (records) => {
+          for (const record of records) {
+            if (!this.#matches(record)) continue;
+            matches++;
+            matchBytes += selectedBytes(record, sort);
+            selection.offer(record, position++);
+            free(record);
+          }
+          return true;
+        });
+        const wanted = Math.min(limit, matches);
+        const reversed: string[] = [];
+        for (let last: Selected | undefined = selection.takeLast(); last !== undefined; last = selection.takeLast()) {
+          if (reversed.length === 0) after = last;
+          reversed.push(last.record);
+          pace.spend(1, 0);
+          if (pace.isStepOver()) yield;
+        }
+        emitted += reversed.length;
+        if (emitted < wanted && (matchBytes / matches) * wanted > pace.memory.sortedBytesMax) {
+          throw new MvccError({ code: "mvcc/sort-too-large" });
+        }
+        yield* this.#emitAll(reversed);
+        if (emitted >= wanted) return matches;
+      } finally {
+        pace.memory.releaseSort(bytes);
+      }
+    }
+  }
+
+  get #fetchesValues(): boolean {
+    return this.#scansKeysOnly && this.#query.keysOnly !== true;
+  }
+
+  #matches(record: Uint8Array): boolean {
+    if (!this.#isFiltered || passes(parseRecord(record), this.#query)) return true;
+    free(record);
+    return false;
+  }
+
+  /** Emits scanned records that were kept as strings, the last first. */
+  *#emitAll(reversed: string[]): Steps<void> {
+    const { pace } = this.#source;
+    while (reversed.length > 0) {
+      if (pace.isStepOver()) yield;
+      this.#emit([this.#completed(bytesFromLatin1(reversed.pop() as string))]);
+    }
+  }
+
+  #completed(record: Uint8Array): Uint8Array {
+    this.#source.pace.spend(1, record.length);
+    if (this.#fetchesValues) return this.#source.get(keyOf(record)) as Uint8Array;
+    return this.#query.keysOnly === true && !this.#scansKeysOnly ? stripped(record, this.#query) : record;
+  }
+}

@@ -1,0 +1,116 @@
+import { assert, type Revision, type SpanContext, type Steps } from "@quorate/common";
+import type { KeyMeta, KeyPut, RangeQuery, RangeTotals, ReadMemory, Snapshot, TakeRecords } from "../mvcc.js";
+import { type KeyRange, textSpanOf } from "../record/key-range.js";
+import { metaOf, parseRecord } from "../record/record.js";
+import { DraftSource } from "./draft-source.js";
+import { checkReadable, type ReadBounds } from "./range.js";
+import { type RangeSource, RevisionSource } from "./range-source.js";
+import { readInSteps } from "./range-steps.js";
+import { ReadPace } from "./read-pace.js";
+import type { ReadView } from "./read-view.js";
+
+/** What a snapshot needs of its store. */
+export interface SnapshotHost {
+  readonly view: ReadView;
+  /** @see CurrentRevision. */
+  readAt(revision: Revision): Revision | undefined;
+  /** Puts a span around a range. */
+  traced(steps: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals>;
+}
+
+/** A range that has not begun, and the revision that it reads. */
+export type TracedRange = Readonly<{
+  revision: Revision;
+  read(note: (records: number) => void): Steps<RangeTotals>;
+}>;
+
+/** @see Snapshot. */
+export class StoreSnapshot implements Snapshot {
+  readonly revision: Revision;
+  readonly compactedRevision: Revision | undefined;
+  readonly oldestRevision: Revision;
+  readonly #host: SnapshotHost;
+  readonly #pace: ReadPace;
+  readonly #base: RangeSource;
+  readonly #release: () => void;
+  #draft: DraftSource | undefined;
+
+  /** @param pin `oldest` is kept from physical compaction until `release` is called. */
+  constructor(
+    host: SnapshotHost,
+    bounds: ReadBounds,
+    pin: Readonly<{ oldest: Revision; release: () => void }>,
+    memory: ReadMemory,
+  ) {
+    this.#host = host;
+    this.revision = bounds.current;
+    this.compactedRevision = bounds.compacted;
+    this.oldestRevision = pin.oldest;
+    this.#release = pin.release;
+    this.#pace = new ReadPace(memory);
+    this.#base = this.#sourceAt(bounds.current);
+  }
+
+  isStepOver(): boolean {
+    return this.#pace.isStepOver();
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return (this.#draft ?? this.#base).get(key);
+  }
+
+  getMeta(key: Uint8Array): KeyMeta | undefined {
+    if (this.#draft === undefined && this.#host.readAt(this.revision) === undefined) {
+      this.#pace.spend(1, 0);
+      const found = this.#host.view.find(key);
+      return found === undefined ? undefined : metaOf(found);
+    }
+    const record = this.get(key);
+    return record === undefined ? undefined : parseRecord(record);
+  }
+
+  *scan(range: KeyRange, { keysOnly }: { keysOnly: boolean }, take: TakeRecords): Steps<void> {
+    yield* (this.#draft ?? this.#base).scan(textSpanOf(range), { keysOnly, limit: Number.POSITIVE_INFINITY }, take);
+  }
+
+  range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals> {
+    if (parent !== undefined) {
+      const read: TracedRange["read"] = (note) =>
+        this.range(query, (records) => {
+          note(records.length);
+          emit(records);
+        });
+      return this.#host.traced({ revision: query.revision ?? this.revision, read }, query, parent);
+    }
+    const { revision } = query;
+    if (revision === undefined) return readInSteps(this.#draft ?? this.#base, query, emit);
+    checkReadable(revision, { current: this.revision, compacted: this.compactedRevision });
+    assert(revision >= this.oldestRevision, "a snapshot is read at the revisions that it was opened for");
+    return readInSteps(this.#sourceAt(revision), query, emit);
+  }
+
+  put(put: KeyPut): void {
+    this.#drafted().put(put);
+  }
+
+  deleteRange(range: KeyRange): void {
+    this.#drafted().delete(textSpanOf(range));
+  }
+
+  forgetWrites(): void {
+    this.#draft = undefined;
+  }
+
+  close(): void {
+    this.#release();
+  }
+
+  #drafted(): DraftSource {
+    this.#draft ??= new DraftSource(this.#base, (this.revision + 1) as Revision);
+    return this.#draft;
+  }
+
+  #sourceAt(revision: Revision): RangeSource {
+    return new RevisionSource(this.#host.view, () => this.#host.readAt(revision), this.#pace);
+  }
+}

@@ -1,0 +1,114 @@
+import type { Revision } from "@quorate/common";
+import type { Change, RevisionReader } from "../mvcc.js";
+import { WatchEvent } from "./event-list.js";
+import type { LargeBatch } from "./watch-types.js";
+import { isInterested, WatcherIndex } from "./watcher-index.js";
+import type { Measured, WatcherState } from "./watcher-state.js";
+
+/** What looking at a change costs, in bytes of work. */
+const changeBytes = 128;
+
+/** A watcher as the survey sees it, so that the hub can remove the watcher itself at any time. */
+type Entry<Handle> = Pick<WatcherState<Handle>, "interest" | "place"> & {
+  readonly watcher: WatcherState<Handle>;
+  measured: Measured | undefined;
+};
+
+/**
+ * Reads a revision that does not fit into memory once for all its watchers, and finds out where the
+ * events of each one lie and how many bytes they take.
+ */
+export class Survey<Handle> {
+  readonly revision: Revision;
+  readonly reader: RevisionReader;
+  readonly entries: readonly Entry<Handle>[];
+  readonly #index = new WatcherIndex<Entry<Handle>>();
+  #nextSeq = 0;
+
+  constructor(revision: Revision, reader: RevisionReader, watchers: Iterable<WatcherState<Handle>>) {
+    this.revision = revision;
+    this.reader = reader;
+    this.entries = Array.from(watchers, (watcher) => ({
+      watcher,
+      interest: watcher.interest,
+      place: undefined,
+      measured: undefined,
+    }));
+    for (const entry of this.entries) this.#index.add(entry);
+  }
+
+  /** Reads about `bytesMax` more. @returns true when the whole revision has been read. */
+  advance(bytesMax: number): boolean {
+    const { hasPrevious } = this.reader;
+    let bytes = 0;
+    const count = (encoded: number): void => {
+      bytes += encoded;
+    };
+    for (const change of this.reader.changes(this.#nextSeq, Number.POSITIVE_INFINITY)) {
+      const { seq } = change;
+      const event = new WatchEvent(change, count);
+      this.#index.match(change.keyLatin1, (members) => {
+        for (const entry of members) {
+          if (isFiltered(entry.watcher, change)) continue;
+          entry.measured ??= { hasPrevious, firstSeq: seq, lastSeq: seq, count: 0, byteLength: 0 };
+          entry.measured.lastSeq = seq;
+          entry.measured.count += 1;
+          entry.measured.byteLength += event.bytes(entry.watcher.previous).length;
+        }
+        bytes += members.length;
+      });
+      this.#nextSeq = seq + 1;
+      bytes += change.record.length + changeBytes;
+      if (bytes >= bytesMax) return false;
+    }
+    return true;
+  }
+}
+
+/** The events of one watcher in a large revision, read again as its consumer takes them. */
+export class MeasuredBatch<Handle> implements LargeBatch {
+  readonly revision: Revision;
+  readonly firstRevision: Revision;
+  readonly count: number;
+  readonly byteLength: number;
+  readonly #reader: RevisionReader;
+  readonly #watcher: WatcherState<Handle>;
+  readonly #lastSeq: number;
+  #nextSeq: number;
+
+  /** @param revision for the response's header. */
+  constructor(reader: RevisionReader, watcher: WatcherState<Handle>, measured: Measured, revision: Revision) {
+    this.revision = revision;
+    this.firstRevision = watcher.next;
+    this.count = measured.count;
+    this.byteLength = measured.byteLength;
+    this.#reader = reader;
+    this.#watcher = watcher;
+    this.#nextSeq = measured.firstSeq;
+    this.#lastSeq = measured.lastSeq;
+  }
+
+  next(bytesMax: number): { parts: Uint8Array[]; isLast: boolean } {
+    const watcher = this.#watcher;
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    for (const change of this.#reader.changes(this.#nextSeq, this.#lastSeq)) {
+      if (isInterested(watcher.interest, change.keyLatin1) && !isFiltered(watcher, change)) {
+        const part = new WatchEvent(change, () => {}).bytes(watcher.previous);
+        parts.push(part);
+        bytes += part.length + changeBytes;
+      } else bytes += change.record.length + changeBytes;
+      this.#nextSeq = change.seq + 1;
+      if (bytes >= bytesMax) return { parts, isLast: change.seq === this.#lastSeq };
+    }
+    return { parts, isLast: true };
+  }
+
+  close(): void {
+    this.#reader.close();
+  }
+}
+
+function isFiltered(watcher: Pick<WatcherState<unknown>, "noPut" | "noDelete">, { kind }: Change): boolean {
+  return kind === "put" ? watcher.noPut : watcher.noDelete;
+}

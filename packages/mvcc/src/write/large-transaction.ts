@@ -1,0 +1,235 @@
+import { assertNever, type WaitingSteps } from "@quorate/common";
+import type { FenceEdits } from "../body/fences.js";
+import type { BodyJob } from "../body/jobs.js";
+import type { BodyKey } from "../body/reader.js";
+import type { Head } from "../head/head.js";
+import type { HeadLayer } from "../head/head-layer.js";
+import type { Scheduler } from "../jobs/scheduler.js";
+import type { BucketChange, Change, EntryId, KeyPut, Write } from "../mvcc.js";
+import type { MvccError } from "../mvcc-error.js";
+import type { ReadBounds } from "../read/range.js";
+import type { ReadView } from "../read/read-view.js";
+import { bytesFromLatin1, latin1FromBytes, spanAfter, type TextSpan, textSpanOf } from "../record/key-range.js";
+import { Overlay } from "../record/overlay.js";
+import type { FoundKey } from "../record/record.js";
+import { type VersionHost, VersionWriter } from "./version-writer.js";
+import type { TransactionOutcome } from "./write-transaction.js";
+
+/** What a large transaction works on. The write buffer is empty and stays so. */
+export interface LargeHost extends VersionHost {
+  readonly head: Head;
+  readonly view: ReadView;
+  readonly bounds: ReadBounds;
+  /** The database has committed. Makes the outcome visible. */
+  finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void;
+}
+
+/** `partBytes` of changes go to the database at a time, and are shown to `onPart` before. */
+export type LargeOptions = Readonly<{ partBytes: number; onPart(changes: readonly Change[]): void }>;
+
+/** A put of this transaction. `value` is "keep" while the key has the value that it had before the transaction. */
+type OwnPut = FoundKey & Pick<KeyPut, "key" | "value">;
+
+/** Keys that are deleted in one step at most, and how many are read at first. */
+const stepKeys = 2048;
+const firstRows = 8;
+
+/**
+ * Writes a transaction that is too large for memory. Its changes bypass the write buffer and go, part
+ * by part, into one transaction of the database. Readers, copies and a restart see none of them
+ * before that commits, and all of them afterwards.
+ *
+ * It cannot read its own parts, so it reads the state before it through an overlay of its writes.
+ */
+export class LargeTransaction {
+  readonly #host: LargeHost;
+  readonly #scheduler: Scheduler;
+  readonly #entry: EntryId;
+  readonly #options: LargeOptions;
+  readonly #versions: VersionWriter;
+  readonly #overlay = new Overlay<OwnPut>();
+  readonly #deletedLeases = new Set<bigint>();
+  readonly #bucketChanges: BucketChange[] = [];
+  readonly #edits: FenceEdits[] = [];
+  #part: HeadLayer;
+  /** The database works on a part. The next one is prepared meanwhile. */
+  #isWriting = false;
+  #resume: (() => void) | undefined;
+  #failure: Error | undefined;
+  #isEnded = false;
+
+  constructor(host: LargeHost, scheduler: Scheduler, entry: EntryId, options: LargeOptions) {
+    this.#host = host;
+    this.#scheduler = scheduler;
+    this.#entry = entry;
+    this.#options = options;
+    this.#versions = new VersionWriter(host);
+    this.#part = host.head.detachedLayer();
+    scheduler.reserve();
+  }
+
+  /**
+   * @returns for each write, how many keys it has changed.
+   * @throws MvccError; nothing has changed then.
+   */
+  *run(writes: readonly Write[]): WaitingSteps<number[]> {
+    const counts: number[] = [];
+    for (const write of writes) {
+      const before = this.#versions.seq;
+      yield* this.#write(write);
+      counts.push(this.#versions.seq - before);
+    }
+    yield* this.#send({ isLast: true });
+    yield* this.#written();
+    return counts;
+  }
+
+  /** Lets the database do other work again. What has not been committed is taken back. */
+  end(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#resume = undefined;
+    this.#scheduler.release({ job: { kind: "roll-back" }, done: () => {}, failed: () => {} });
+  }
+
+  /** The store cannot go on, or is being closed. */
+  fail(error: Error): void {
+    const resume = this.#resume;
+    this.#failure = error;
+    this.end();
+    resume?.();
+  }
+
+  *#write(write: Write): WaitingSteps<void> {
+    this.#check();
+    const { body } = this.#host.view;
+    switch (write.kind) {
+      case "put":
+        this.#put(write);
+        break;
+      case "delete": {
+        const span = textSpanOf(write.range);
+        for (const { span: part, put } of this.#overlay.parts(span)) {
+          if (put === undefined) yield* this.#deleteAll(part, (rest) => body.keys(rest, firstRows));
+          else this.#delete(put.key, put);
+          if (this.#isPartFull) yield* this.#send({ isLast: false });
+        }
+        this.#overlay.delete(span);
+        break;
+      }
+      case "delete-leased":
+        if (this.#deletedLeases.has(write.lease)) break;
+        this.#deletedLeases.add(write.lease);
+        yield* this.#deleteAll({ start: "", end: undefined }, ({ start }) =>
+          body.leasedKeys(write.lease, start, firstRows),
+        );
+        break;
+      case "next-revision":
+        this.#versions.nextRevision();
+        break;
+      case "bucket":
+        this.#bucketChanges.push(write);
+        break;
+      default:
+        assertNever(write, "write");
+    }
+    if (this.#isPartFull) yield* this.#send({ isLast: false });
+  }
+
+  #put(put: KeyPut): void {
+    const { view } = this.#host;
+    const { key } = put;
+    const text = latin1FromBytes(key);
+    const own = this.#overlay.get(text);
+    let { value } = put;
+    let found: FoundKey | undefined;
+    if (own === "untouched") found = view.find(key);
+    else if (own !== "deleted") {
+      if (value === "keep") value = own.value;
+      found = value === "keep" ? { ...own, record: view.get(key, undefined) } : own;
+    }
+    const written = this.#versions.put(this.#part, { key, value, lease: put.lease }, found);
+    this.#part.append(written);
+    const { seq, revision, createRevision, version, lease } = written;
+    this.#overlay.put(text, { seq, revision, createRevision, version, lease, key, value });
+  }
+
+  #delete(key: Uint8Array, found: Pick<BodyKey, "seq" | "createRevision">): void {
+    this.#part.append(this.#versions.delete(this.#part, key, found));
+  }
+
+  /** Deletes the keys that `read` finds in what is left of a span. */
+  *#deleteAll(span: TextSpan, read: (rest: TextSpan) => Iterable<BodyKey>): WaitingSteps<void> {
+    for (let rest = this.#deleteSome(span, read); rest !== undefined; rest = this.#deleteSome(rest, read)) {
+      if (this.#isPartFull) yield* this.#send({ isLast: false });
+      else yield;
+      this.#check();
+    }
+  }
+
+  /** @returns what is left of the span. */
+  #deleteSome(span: TextSpan, read: (rest: TextSpan) => Iterable<BodyKey>): TextSpan | undefined {
+    let count = 0;
+    for (const found of read(span)) {
+      this.#delete(bytesFromLatin1(found.key), found);
+      if (++count === stepKeys || this.#isPartFull) return spanAfter(span, found.key);
+    }
+    return undefined;
+  }
+
+  get #isPartFull(): boolean {
+    return this.#part.bytes >= this.#options.partBytes;
+  }
+
+  *#send({ isLast }: { isLast: boolean }): WaitingSteps<void> {
+    yield* this.#written();
+    const { head, bounds } = this.#host;
+    const { index, term } = this.#entry;
+    const { lastRevision: revision, seq: lastSeq } = this.#versions;
+    const bucketChanges = isLast ? this.#bucketChanges : [];
+    const compactedPlusOne = bounds.compacted === undefined ? 0 : bounds.compacted + 1;
+    const state = { appliedIndex: index, appliedTerm: term, revision, compactedPlusOne, lastSeq };
+    this.#options.onPart(this.#part.log);
+    const job: BodyJob = { kind: "flush", runs: [this.#part.takeRun()], bucketChanges, state, isPart: !isLast };
+    this.#part = head.detachedLayer();
+    this.#isWriting = true;
+    this.#scheduler.submit({
+      job,
+      done: ({ fenceEdits, runs = [] }) => {
+        head.reuseRuns(runs);
+        this.#edits.push(fenceEdits as FenceEdits);
+        const outcome = { entry: this.#entry, revision, lastSeq, compact: undefined, bucketChanges, changes: [] };
+        if (isLast) this.#host.finishLarge(outcome, this.#edits);
+        this.#wake();
+      },
+      failed: (error: MvccError) => {
+        this.#failure ??= error;
+        this.#wake();
+      },
+    });
+    // Whoever is told of the commit must be told before anything else runs, so the last part has no pause.
+    if (!isLast) yield;
+    this.#check();
+  }
+
+  /** Waits until the database has the last part that was sent. */
+  *#written(): WaitingSteps<void> {
+    if (this.#isWriting && this.#failure === undefined) {
+      yield (resume) => {
+        this.#resume = resume;
+      };
+    }
+    this.#check();
+  }
+
+  #wake(): void {
+    const resume = this.#resume;
+    this.#isWriting = false;
+    this.#resume = undefined;
+    resume?.();
+  }
+
+  #check(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+}

@@ -228,6 +228,13 @@ export class AuthStore {
     return rights.isRoot || rights[wanted].hasRange(range) ? allowed : refusals.denied;
   }
 
+  /** The first key from `key` on for which `authorize` would refuse; undefined when there is none. */
+  firstRefusedKey(identity: Identity | undefined, wanted: "read" | "write", key: Uint8Array): Uint8Array | undefined {
+    if (this.authorize(identity, wanted, { kind: "key", key }).kind !== "allowed") return key;
+    const rights = this.#isEnabled && identity !== undefined ? this.#rightsOf(identity.user) : undefined;
+    return rights === undefined || rights.isRoot ? undefined : rights[wanted].firstKeyOutside(key);
+  }
+
   /** May users, roles and members be changed, and maintenance be done? */
   authorizeAdmin(identity: Identity | undefined): Decision {
     if (!this.#isEnabled) return allowed;

@@ -21,6 +21,11 @@ export class KeySet {
     return span !== undefined && (span.end === undefined || compareBytes(key, span.end) < 0);
   }
 
+  /** The first key from `key` on that is not in this set; undefined when all are. */
+  firstKeyOutside(key: Uint8Array): Uint8Array | undefined {
+    return this.hasKey(key) ? this.#spanBefore(key)?.end : key;
+  }
+
   /**
    * True when every key of the range is in this set. Of a range that ends at or before its start, which holds nothing, both ends have to
    * lie in one span: etcd asks for that, and refuses others although they would read nothing.

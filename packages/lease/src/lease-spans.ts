@@ -37,12 +37,17 @@ export class LeaseSpans {
     });
   }
 
-  /** `lease.revoke` around `Lessor.revoke`. */
-  revoke<T extends { keys: readonly Uint8Array[] }>(parent: SpanContext, id: LeaseId, revoke: () => T): T {
+  /** `lease.revoke` around `Lessor.revoke`, with the same `keyCount`. */
+  revoke<T extends { keys: readonly Uint8Array[] }>(
+    parent: SpanContext,
+    id: LeaseId,
+    revoke: () => T,
+    keyCount?: number,
+  ): T {
     const span = this.#start("lease.revoke", parent, id);
     return run(span, () => {
       const revoked = revoke();
-      span.setAttribute("lease.keys", revoked.keys.length);
+      span.setAttribute("lease.keys", keyCount ?? revoked.keys.length);
       return revoked;
     });
   }

@@ -103,16 +103,17 @@ export class Lessor {
 
   /**
    * Ends a lease, whatever time it has left.
+   * @param keyCount for the event, from a caller that keeps track of the keys itself and attaches none.
    * @returns the keys that go with it, in byte order: the caller deletes them in one revision.
    * @throws LeaseError "lease/not-found".
    */
-  revoke(id: LeaseId): { keys: readonly Uint8Array[] } {
+  revoke(id: LeaseId, keyCount?: number): { keys: readonly Uint8Array[] } {
     const lease = this.#mustFind(id);
     this.#leases.delete(id);
     this.#deadlines.remove(lease.expiry);
     this.#checkpoints.remove(lease.checkpoint);
     const keys = sortedKeys(lease.keys);
-    this.#observe?.({ kind: "revoked", id, keyCount: keys.length, wasProposed: lease.isRevokeProposed });
+    this.#observe?.({ kind: "revoked", id, keyCount: keyCount ?? keys.length, wasProposed: lease.isRevokeProposed });
     return { keys };
   }
 

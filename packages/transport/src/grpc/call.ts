@@ -35,6 +35,16 @@ export interface CallEnd extends CallInfo {
    * its work then; without it a cancelled call counts against the stream limit until `reply` or `fail` is called, or `cancelledWorkMs` are over.
    */
   onCancel(run: () => void): void;
+  /**
+   * Sends the next bytes of a message that is too large to be in memory at once. `restBytes` more of
+   * it follow, and nothing else may be sent before they have. A unary call then ends with `end`.
+   * @returns false when more than the high-water mark waits: stop until `onDrain`.
+   */
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean;
+  /** What to run each time the unsent bytes have fallen to half the high-water mark after a send that said false. */
+  onDrain(run: () => void): void;
+  /** Ends the call with OK after all that was sent. */
+  end(trailers?: Metadata): void;
 }
 
 /** A call with one request message and one reply. */
@@ -58,10 +68,6 @@ export interface StreamCall extends CallEnd {
   sendParts(parts: readonly Uint8Array[]): boolean;
   /** Sends the response headers now, before any message. */
   sendHead(): void;
-  /** What to run each time the unsent bytes have fallen to half the high-water mark after a send that said false. */
-  onDrain(run: () => void): void;
-  /** Ends the call with OK after all that was sent. */
-  end(trailers?: Metadata): void;
   /** What gets each message. Nothing is read before it is set. `message` is only valid during the call: copy what is to stay. */
   onMessage(run: (message: Uint8Array) => void): void;
   /** What to run when the client has sent its last message and it has been handed over. */

@@ -1,11 +1,12 @@
 import type { Span } from "@opentelemetry/api";
+import { assert } from "@quorate/common";
 import type { PeerInfo } from "../http2/engine.js";
 import type { RequestHead } from "../http2/request-head.js";
 import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
 import type { WheelEntry } from "../wheel.js";
 import type { CallKind, ServerStreamHandler, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from "./call.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
-import { lengthOf, writeAnswer, writeMessage } from "./message-writer.js";
+import { lengthOf, writeAnswer, writeMessage, writePrefix } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
 import type { HandledRoute } from "./registry.js";
 import { Code, type Status } from "./status.js";
@@ -75,6 +76,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   private drainRun: (() => void) | undefined = undefined;
   private messageRun: ((message: Uint8Array) => void) | undefined = undefined;
   private halfCloseRun: (() => void) | undefined = undefined;
+  /** Bytes that are missing of a message which is sent in pieces. */
+  private restBytes = 0;
   private isPaused = false;
   private isFeeding = false;
   private isInputEnded = false;
@@ -321,6 +324,21 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     if (!this.stream.isHeadSent) this.sendHead();
     this.countSent(parts);
     return writeMessage(this.stream, parts);
+  }
+
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    if (this.isOver) return true;
+    const { stream, route } = this;
+    const length = lengthOf(parts);
+    if (this.restBytes === 0) {
+      this.sendHead();
+      route.sent++;
+      writePrefix(stream, length + restBytes);
+    } else assert(length + restBytes === this.restBytes, "a message is as long as its first piece has said");
+    this.restBytes = restBytes;
+    route.sentBytes += length;
+    for (const part of parts) stream.write(part);
+    return stream.push();
   }
 
   private countSent(parts: readonly Uint8Array[]): void {

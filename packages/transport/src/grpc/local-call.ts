@@ -30,6 +30,8 @@ export type LocalOrigin = Readonly<{
 export interface LocalReplies {
   /** One message in parts, which never change. @returns false for "no more until `resume`". */
   message(parts: readonly Uint8Array[]): boolean;
+  /** As `CallEnd.sendPiece`. Without it, the pieces are gathered and go to `message`. */
+  piece?(parts: readonly Uint8Array[], restBytes: number): boolean;
   /** The call is over; nothing comes after this. Not called after `cancel`. */
   end(status: Status): void;
 }
@@ -126,6 +128,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
    * Messages that came while nobody read: one, unless the caller goes on after it was told to stop.
    */
   #waiting: Uint8Array[] = [];
+  #pieces: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
   #onCancel: (() => void) | undefined;
@@ -316,6 +319,15 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     if (this.#isOver) return true;
     this.#count(parts);
     return this.#replies.message(parts);
+  }
+
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    if (this.#isOver) return true;
+    if (restBytes === 0) this.route.sent++;
+    this.route.sentBytes += lengthOf(parts);
+    if (this.#replies.piece !== undefined) return this.#replies.piece(parts, restBytes);
+    for (const part of parts) this.#pieces.push(part);
+    return restBytes > 0 || this.#replies.message(this.#pieces.splice(0));
   }
 
   #count(parts: readonly Uint8Array[]): void {

@@ -65,12 +65,17 @@ export function writeMessage(stream: Stream, parts: readonly Uint8Array[]): bool
     stream.connection.spoke();
     return true;
   }
+  writePrefix(stream, length);
+  for (const part of parts) stream.write(part);
+  return stream.push();
+}
+
+/** Queues what comes before a message of `length` bytes. */
+export function writePrefix(stream: Stream, length: number): void {
   const prefix = Buffer.allocUnsafe(prefixBytes);
   prefix[0] = 0;
   prefix.writeUInt32BE(length, 1);
   stream.write(prefix);
-  for (const part of parts) stream.write(part);
-  return stream.push();
 }
 
 /** A whole good answer: head (unless it has gone out), one message, trailers. The common case is one piece of output. */

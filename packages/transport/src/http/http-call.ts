@@ -30,8 +30,11 @@ export interface HttpCall {
   answer(status: number, headers: HeaderPairs, body: string): void;
   /** Begins an answer whose body comes in pieces. */
   head(status: number, headers: HeaderPairs): void;
-  /** Sends a piece. @returns false when enough waits to be sent: stop until `onDrain` runs. */
-  write(text: string): boolean;
+  /**
+   * Sends a piece. On a WebSocket that is one message, unless `isPart` says that the next piece continues it.
+   * @returns false when enough waits to be sent: stop until `onDrain` runs.
+   */
+  write(text: string, options?: Readonly<{ isPart: boolean }>): boolean;
   onDrain(run: () => void): void;
   end(): void;
   /** What to run when the client has gone before its answer was complete. */

@@ -86,9 +86,9 @@ class WebSocketCall implements HttpCall {
 
   head(): void {}
 
-  write(text: string): boolean {
+  write(text: string, { isPart } = { isPart: false }): boolean {
     if (this.#isEnded) return true;
-    this.#socket.send(text.trimEnd(), () => this.#sent());
+    this.#socket.send(isPart ? text : text.trimEnd(), { fin: !isPart }, () => this.#sent());
     this.#isFull ||= this.#socket.bufferedAmount > highWaterBytes;
     return !this.#isFull;
   }

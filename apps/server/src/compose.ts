@@ -487,11 +487,8 @@ const defaultPeerUrl = "http://localhost:2380";
 /** A log that exists says itself whose it is. */
 const saidByLog = { member: 0n as MemberId, cluster: 0n as ClusterId, members: [] };
 
-/** A watcher takes about 2.5 kB: with one for each 4 KiB of the heap there is room left for all else. */
-const heapBytesPerWatcher = 4096;
-
-/** A lease takes about 600 bytes. */
-const heapBytesPerLease = 2048;
+/** Watchers and leases each take less than half of this, so that V8's heap keeps space for all else. */
+const heapBytesEach = 2048;
 
 /** Groups of settings go as they are to the parts of the member that declare them. */
 function memberSettings(
@@ -500,8 +497,7 @@ function memberSettings(
   heapBytesMax: number | undefined,
 ): MemberSettings {
   const { name, raft, store, limits, bootstrap, maintenance } = config;
-  const roomFor = (bytes: number) =>
-    Math.floor(Math.min(heapBytesMax ?? Number.POSITIVE_INFINITY, config.memory.heapBytes) / bytes);
+  const countMax = Math.floor((heapBytesMax ?? Number.POSITIVE_INFINITY) / heapBytesEach);
   const peerURLs = bootstrap.advertisedPeerUrls.map(({ text }) => text);
   return {
     name,
@@ -527,7 +523,7 @@ function memberSettings(
     raft,
     store,
     memory: memoryOptionsOf(config, directories.member),
-    limits: { ...limits, watchersMax: roomFor(heapBytesPerWatcher), leasesMax: roomFor(heapBytesPerLease) },
+    limits: { ...limits, watchersMax: countMax, leasesMax: countMax, heapShareBytes: config.memory.heapBytes },
     bootstrap,
     auth: config.auth,
     maintenance,

@@ -71,15 +71,18 @@ export const publicErrors = {
     status: Code.ResourceExhausted,
     message: "grpc: trying to send message larger than max",
   },
-  "server/answer-exceeds-memory": {
-    status: Code.ResourceExhausted,
-    message:
-      "etcdserver: response is too large for the member's memory limit; request fewer keys or raise --memory-limit",
+  "server/response-lost": {
+    status: Code.Unknown,
+    message: "etcdserver: the request was applied, but its response could not be sent",
   },
-  "server/deletion-exceeds-memory": {
+  "server/too-many-lease-keys": {
     status: Code.ResourceExhausted,
     message:
-      "etcdserver: request deletes too many keys for the member's memory limit; delete smaller ranges or raise --memory-limit",
+      "etcdserver: the lease has too many keys to list them; ask without keys, or read the keys with a range request",
+  },
+  "server/watch-interrupted": {
+    status: Code.Unavailable,
+    message: "etcdserver: a compaction interrupted the events of a large revision; watch again",
   },
   "server/too-many-requests": { status: Code.Unknown, message: "etcdserver: too many requests" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },
@@ -203,6 +206,11 @@ export const publicErrors = {
     message: "etcdserver: mvcc: required revision is a future revision",
   },
   "mvcc/key-not-found": { status: Code.InvalidArgument, message: "etcdserver: key not found" },
+  "mvcc/sort-too-large": {
+    status: Code.ResourceExhausted,
+    message:
+      "etcdserver: the sorted result is too large for the member's memory limit; set a limit, request keys only or key order, or raise --memory-limit",
+  },
   "mvcc/closed": { status: Code.Unavailable, message: "etcdserver: server stopped" },
   "mvcc/replaced": {
     status: Code.Unavailable,
@@ -234,6 +242,9 @@ export const publicErrors = {
 /** The status and text for a fault. */
 export function publicError(fault: Fault): PublicError {
   const error = publicErrors[fault.code];
-  const hasReason = fault.code === "server/migrating" || fault.code === "server/migration-not-ready";
+  const hasReason =
+    fault.code === "server/response-lost" ||
+    fault.code === "server/migrating" ||
+    fault.code === "server/migration-not-ready";
   return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;
 }

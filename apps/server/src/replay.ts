@@ -2,14 +2,14 @@
 import { createHash } from "node:crypto";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
 import type { OpenReplica } from "@quorate/backup";
-import { type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
+import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
 import { Lessor } from "@quorate/lease";
 import { openMvcc } from "@quorate/mvcc";
 import { applyRequest } from "./core/apply/apply-request.js";
 import { AlarmTable } from "./core/state/alarm-table.js";
 import { Compatibility } from "./core/state/compatibility.js";
 import { Membership } from "./core/state/membership.js";
-import { loadLessor, type MemberState } from "./core/state/replicated-state.js";
+import { loadLessor, type MemberState, type KvOutcome } from "./core/state/replicated-state.js";
 import { loadAuth } from "./core/state/stored-auth.js";
 import { signerOf, viewEntry } from "./core/wire/entry-codec.js";
 import { HeaderWriter } from "./core/wire/message-builder.js";
@@ -49,6 +49,8 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
   };
   loadLessor(state.lessor, mvcc);
   state.auth.restore(loadAuth(mvcc));
+  /** The rest of an entry that takes more than one step. */
+  let unfinished: Promise<void> | undefined;
   return {
     get revision() {
       return mvcc.revision;
@@ -57,7 +59,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
       return mvcc.applied.index;
     },
     get isFull() {
-      return mvcc.isHeadFull();
+      return unfinished !== undefined || mvcc.isHeadFull();
     },
     apply({ index, term, kind, data }, revisionMax) {
       // A restored cluster has new members, so changes of the membership do not matter.
@@ -65,7 +67,15 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
       const view = viewEntry(data);
       const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
       const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax };
-      if (applyRequest(state, data, view, context).kind === "refused") mvcc.markApplied({ index, term });
+      const finish = ({ kind }: KvOutcome): void => {
+        if (kind === "refused") mvcc.markApplied({ index, term });
+      };
+      const outcome = applyRequest(state, data, view, context);
+      if ("kind" in outcome) return finish(outcome);
+      const first = outcome.next();
+      if (first.done === true) return finish(first.value);
+      const resumed = first.value === undefined ? Promise.resolve() : new Promise<void>(first.value);
+      unfinished = resumed.then(() => awaitSteps(outcome)).then(finish);
     },
     async settle() {
       // The store would wait for free space without end.
@@ -77,7 +87,11 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
         };
         look();
       });
-      await Promise.race([diskFull, mvcc.flush().then(() => mvcc.whenCompacted())]).finally(() => timer.cancel());
+      const written = Promise.resolve(unfinished)
+        .then(() => mvcc.flush())
+        .then(() => mvcc.whenCompacted());
+      unfinished = undefined;
+      await Promise.race([diskFull, written]).finally(() => timer.cancel());
     },
     async hashKv(revision) {
       if (revision < (mvcc.compactedRevision ?? 0)) return undefined;

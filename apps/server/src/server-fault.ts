@@ -14,8 +14,9 @@ export type ServerFault =
   | { code: "server/corrupt" }
   | { code: "server/request-too-large" }
   | { code: "server/answer-too-large" }
-  | { code: "server/answer-exceeds-memory" }
-  | { code: "server/deletion-exceeds-memory" }
+  | { code: "server/response-lost"; reason: string }
+  | { code: "server/too-many-lease-keys" }
+  | { code: "server/watch-interrupted" }
   | { code: "server/too-many-requests" }
   | { code: "server/no-leader" }
   | { code: "server/not-leader" }

@@ -9,7 +9,7 @@ export type Caller = Readonly<{ certificateName: string } | { token: string }>;
 export const root: Caller = { certificateName: "root" };
 
 /** What ends a call that a client makes: an answer, a status, or the connection's end. */
-class CallBase {
+abstract class CallBase {
   readonly path: string;
   readonly kind: CallKind;
   readonly metadata: Metadata;
@@ -18,6 +18,7 @@ class CallBase {
   readonly span = undefined;
   context: unknown = undefined;
   #cancelled: (() => void) | undefined;
+  #pieces: Uint8Array[] = [];
   protected over = false;
 
   constructor(path: string, kind: CallKind, caller: Caller) {
@@ -32,6 +33,17 @@ class CallBase {
   }
 
   setHead(): void {}
+
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    this.#pieces.push(...parts);
+    if (restBytes === 0 && !this.over) this.received(Buffer.concat(this.#pieces.splice(0)));
+    return true;
+  }
+
+  /** The last piece of a message has come. */
+  protected abstract received(message: Uint8Array): void;
+
+  onDrain(): void {}
 
   onCancel(run: () => void): void {
     this.#cancelled = run;
@@ -56,10 +68,19 @@ export type Ending = Readonly<{ message: Uint8Array } | { status: Status }>;
 /** A call with one answer. */
 export class SimUnary extends CallBase implements UnaryCall {
   readonly #ended: (ending: Ending) => void;
+  #whole: Uint8Array = new Uint8Array(0);
 
   constructor(path: string, ended: (ending: Ending) => void, caller: Caller) {
     super(path, "unary", caller);
     this.#ended = ended;
+  }
+
+  protected received(message: Uint8Array): void {
+    this.#whole = message;
+  }
+
+  end(): void {
+    this.reply(this.#whole);
   }
 
   reply(message: Uint8Array): void {
@@ -105,6 +126,10 @@ export class SimStream extends CallBase implements StreamCall {
     return true;
   }
 
+  protected received(message: Uint8Array): void {
+    this.#message(message);
+  }
+
   sendHead(): void {}
 
   end(): void {
@@ -116,8 +141,6 @@ export class SimStream extends CallBase implements StreamCall {
     this.over = true;
     this.#ended(status);
   }
-
-  onDrain(): void {}
 
   onMessage(run: (message: Uint8Array) => void): void {
     this.#toServer = run;

@@ -1,3 +1,4 @@
+import type { Change, Committed } from "@quorate/mvcc";
 import { join } from "node:path";
 import { assert, type ClusterId, type MemberId, type PeerReceiver, silentLogger, silentMeter } from "@quorate/common";
 import {
@@ -46,6 +47,10 @@ export class SimMember implements SimulatedProcess {
     const { truth, trace, nowMs } = witness;
     let member: Member | undefined;
     let field = 0;
+    /** Of a large entry. Those of its last attempt come last. */
+    const parts: Change[] = [];
+    const changed = (committed: Committed): void =>
+      truth.changed(id, committed, { atMs: nowMs(), isExpiry: field === EntryField.leaseWork });
     let hasWriteFailed = false;
     const isRemoved = (other: MemberId): boolean => member?.state.membership.isGone(other) === true;
     if (!world.disk.exists("/wal")) world.disk.makeDirectory("/wal");
@@ -73,8 +78,10 @@ export class SimMember implements SimulatedProcess {
           applied: (entryField) => {
             field = entryField;
           },
-          changed: (committed) =>
-            truth.changed(id, committed, { atMs: nowMs(), isExpiry: field === EntryField.leaseWork }),
+          changed,
+          changedPart: (changes) => parts.push(...changes),
+          changedLarge: ({ revision, changeCount }) =>
+            changed({ revision, changes: parts.splice(0).slice(-changeCount) }),
           leaderChanged: ({ isLeader }) => {
             if (!isLeader || member === undefined) return;
             const { term } = member.core.facts();

@@ -1,3 +1,5 @@
+import { responseBoundsMax } from "../core/contract/core-options.js";
+
 const mebibyte = 1024 * 1024;
 
 /** The runtime, its threads and the smallest useful buffers need this much. */
@@ -23,6 +25,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
   const shared = Math.max(limitBytes - frontThreads * frontThreadBytes, limitBytesMin);
   const share = (divisor: number, capMebibytes: number): number =>
     Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
+  const responseShare = (divisor: number, name: keyof typeof responseBoundsMax): number =>
+    share(divisor, responseBoundsMax[name] / mebibyte);
   return {
     limitBytes,
     /** While etcd's database is converted. The thread takes about three times as much. */
@@ -53,18 +57,24 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     admittedBytes: share(64, 16),
     /** Requests that have been received in part, or wait for a leader. */
     requestBytes: share(8, 512),
-    /** One range response. */
-    rangeBytes: share(6, 1024),
-    /** The response to a transaction or a deletion, which is copied several times. */
-    txnBytes: share(16, 512),
-    /** The keys that one request deletes. */
-    deletionBytes: Math.floor(shared / 4),
+    /** The changes of one entry. More of them bypass the write buffer, in parts of this size. */
+    transactionBytes: share(128, 4),
     /** Responses that are being built or wait for their clients. */
-    responseBytes: share(5, 1280),
+    responseBytes: responseShare(5, "responseBytes"),
+    /** One response that is kept in memory. A larger one is read twice: to be measured, and to be sent. */
+    rangeBytes: responseShare(12, "rangeBytes"),
+    /** What is read or sent at a time. */
+    pieceBytes: responseBoundsMax.pieceBytes,
+    /** Sorts in progress. A larger result takes several passes over its range. */
+    sortBytes: responseShare(12, "sortBytes"),
+    /** The keys in the response to `LeaseTimeToLive`. */
+    leaseKeysBytes: responseShare(16, "leaseKeysBytes"),
     /** Applied entries that wait for the backup target. Beyond this they are read from the WAL. */
     backupBytes: share(32, 16),
-    watchBytes: share(32, 128),
-    /** Watchers and leases live in the V8 heap; their number is limited by this. */
+    watchBytes: responseShare(32, "watchBytes"),
+    /** The events of one revision. More of them are read from the history for each watcher, in pieces. */
+    watchRevisionBytes: responseShare(64, "watchRevisionBytes"),
+    /** Watchers and leases live in the V8 heap; beyond this they are taken only while memory is plentiful. */
     heapBytes: Math.floor(shared / 3),
     /** V8's young generation in each worker thread. */
     workerYoungBytes: share(64, 12),

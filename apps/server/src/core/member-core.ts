@@ -58,6 +58,8 @@ import { Proposals } from "./propose/proposals.js";
 import { SpaceAlarm } from "./propose/space-alarm.js";
 import { MaintenanceJobs } from "./read/maintenance-jobs.js";
 import { Reads } from "./read/reads.js";
+import { Pacer } from "./respond/pacer.js";
+import { ResponseMemory } from "./respond/response-memory.js";
 import { InstallSnapshot } from "./snapshot/install-snapshot.js";
 import { LogCompaction } from "./snapshot/log-compaction.js";
 import { SnapshotReceiver } from "./snapshot/snapshot-receiver.js";
@@ -69,7 +71,6 @@ import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";
 import { type Watch, WatchStreams } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
-import { deletesTooMuch } from "./propose/deletion-limit.js";
 
 /**
  * What a core is built on: the state, and the consensus core with its log, as a start has found
@@ -102,7 +103,7 @@ export class MemberCore implements CoreLink {
   readonly #options: CoreOptions;
   readonly #ports: CorePorts;
   readonly #inbox: Inbox;
-  readonly #deletesTooMuch: (entry: Uint8Array) => boolean;
+  readonly #responseMemory: ResponseMemory;
   readonly #progress: Progress;
   readonly #requests: Requests;
   readonly #leadership: Leadership;
@@ -158,6 +159,9 @@ export class MemberCore implements CoreLink {
     const inbox = new Inbox(ports);
     const progress = new Progress(state.mvcc.applied, ports);
     const requests = new Requests(emit);
+    const memory = new ResponseMemory(options, ports);
+    const pacer = new Pacer({ memory, mvcc: state.mvcc }, ports);
+    const responses = { requests, memory, pacer };
     const headers = new AnswerHeaders({ state, progress });
     const spans = new ProposalSpans(
       ports.tracer,
@@ -186,7 +190,7 @@ export class MemberCore implements CoreLink {
     const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
     const report = new FrontReport(
       { state, progress, leadership, stall, emit },
-      { quotaBytes: options.store.quotaBytes, leasesMax: options.limits.leasesMax },
+      { ...options.limits, quotaBytes: options.store.quotaBytes },
       ports,
     );
 
@@ -273,17 +277,17 @@ export class MemberCore implements CoreLink {
         questions,
         spans: state.leaseSpans,
       },
-      options.limits,
+      { ...options.limits, leaseKeysBytes: memory.bounds.leaseKeysBytes },
       ports,
     );
     const leaseRequests = new LeaseRequests({ state, progress, requests, headers, leaseForwarding, access });
 
-    const watches = new WatchStreams(
-      { hub, state, headers, access, emit },
-      { ...options.limits, watchBytes: options.memory?.watchBytes },
+    const watches = new WatchStreams({ hub, state, headers, access, memory, pacer, emit }, options.limits, ports);
+    const reads = new Reads(
+      { state, gate, requests, responses, headers, access, stages, spans: readSpans },
+      options,
       ports,
     );
-    const reads = new Reads({ state, gate, requests, headers, access, stages, spans: readSpans }, options, ports);
     const maintenance = new MaintenanceJobs({ state, progress, requests, headers, leadership, report }, options, ports);
 
     const requestTraces = new RequestTraces({ state, log, ids, stages, others, questions }, options.limits, ports);
@@ -339,6 +343,7 @@ export class MemberCore implements CoreLink {
         ids,
         progress,
         requests,
+        responses,
         proposals,
         forwarded,
         spans,
@@ -394,8 +399,7 @@ export class MemberCore implements CoreLink {
     this.#options = options;
     this.#ports = ports;
     this.#inbox = inbox;
-    this.#deletesTooMuch = (entry) =>
-      options.memory !== undefined && deletesTooMuch(state.mvcc, entry, options.memory.deletionBytes);
+    this.#responseMemory = memory;
     this.#progress = progress;
     this.#requests = requests;
     this.#leadership = leadership;
@@ -441,7 +445,7 @@ export class MemberCore implements CoreLink {
       forwarded,
       stalledLeader,
       gate,
-      reads,
+      pacer,
       maintenance,
       leaseForwarding,
       progress,
@@ -502,7 +506,11 @@ export class MemberCore implements CoreLink {
 
   /** Bytes that the core's queues hold, for metrics. */
   memoryUse(): { logBytes: number; rangeBytes: number; watchBytes: number } {
-    return { logBytes: this.#log.bytes, rangeBytes: this.#reads.rangeBytes, watchBytes: this.#watches.inFlightBytes };
+    return {
+      logBytes: this.#log.bytes,
+      rangeBytes: this.#responseMemory.heldBytes,
+      watchBytes: this.#watches.inFlightBytes,
+    };
   }
 
   /** Begins to tick. */
@@ -532,8 +540,6 @@ export class MemberCore implements CoreLink {
     if (message === undefined) return;
     switch (message.kind) {
       case "propose":
-        if (this.#deletesTooMuch(message.entry))
-          return this.#requests.fail(message.serial, { code: "server/deletion-exceeds-memory" });
         if (message.client !== undefined) this.#changeNotes.proposed(message.serial, message.client);
         return this.#proposals.propose(message.serial, message.entry, message.trace);
       case "login":

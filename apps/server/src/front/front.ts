@@ -10,14 +10,26 @@ import {
   memberItself,
   type ToCore,
 } from "../core/contract/core-link.js";
-import { type CallerOptions, type Limits, type RaftOptions, electionTimeoutMs } from "../core/contract/core-options.js";
+import {
+  type CallerOptions,
+  electionTimeoutMs,
+  type Limits,
+  type RaftOptions,
+  type ResponseBounds,
+  responseBoundsOf,
+} from "../core/contract/core-options.js";
 import type { RequestIds } from "../core/wire/request-ids.js";
 import { type Fault, publicError } from "../public-errors.js";
 import { CallRecorder, type RequestMemory } from "./call-recorder.js";
+import { LargeReplies, type PiecewiseCall } from "./large-replies.js";
 import { LeaderStreams } from "./leader-streams.js";
+import { notePiece } from "./request-stats.js";
 
 /** What waits for one answer: a unary call, whose context is its question, or something inside the process. */
 export type Asker = Pick<UnaryCall, "isOver" | "reply" | "replyParts" | "fail"> & Partial<Pick<UnaryCall, "context">>;
+
+/** Only clients ask for responses that may come in pieces. */
+type LargeAsker = Asker & PiecewiseCall & Pick<UnaryCall, "end">;
 
 /** Takes the pieces of a streamed answer. */
 export interface ChunkReader {
@@ -27,7 +39,8 @@ export interface ChunkReader {
 
 /** Takes what a watch stream is sent. */
 export interface WatchReader {
-  message(parts: readonly Uint8Array[]): void;
+  /** A whole message; or, with `restBytes`, the next piece of one. */
+  message(parts: readonly Uint8Array[], restBytes: number | undefined): void;
   /** The stream ends for this reason. */
   end(fault: Fault): void;
 }
@@ -37,7 +50,7 @@ type Arrivals = { readonly sinceMs: number; serials: number[] };
 
 const sweepMs = 100;
 /** One key that hardly exists. */
-const probeQuery: RangeQuery = { range: { kind: "key", key: new Uint8Array([0]) }, limit: 1 };
+const probeQuery: RangeQuery = { range: { kind: "key", key: new Uint8Array([0]) }, limit: 1, keysOnly: true };
 const firstState: FrontState = {
   leader: undefined,
   isLearner: false,
@@ -57,6 +70,7 @@ const firstState: FrontState = {
  */
 export class Front {
   readonly limits: Limits;
+  readonly bounds: ResponseBounds;
   readonly takesCertificateNames: boolean;
   /** The core is in another thread, so that `state` may be a moment old. */
   readonly isRemote: boolean;
@@ -69,6 +83,7 @@ export class Front {
   readonly refusedLeases: RefusalLog;
   readonly #clock: Clock;
   readonly #calls = new IdMap<Asker>();
+  readonly #largeReplies: LargeReplies;
   readonly #chunkReaders = new IdMap<ChunkReader>();
   readonly #watchReaders = new Map<number, WatchReader>();
   readonly #streams = new Set<{ end(fault: Fault): void }>();
@@ -79,7 +94,13 @@ export class Front {
 
   constructor(
     parts: { link: CoreLink; ids: RequestIds; memory: RequestMemory },
-    options: { raft: RaftOptions; limits: Limits; auth?: CallerOptions | undefined; isRemote?: boolean },
+    options: {
+      raft: RaftOptions;
+      limits: Limits;
+      auth?: CallerOptions | undefined;
+      memory?: ResponseBounds | undefined;
+      isRemote?: boolean;
+    },
     ports: { clock: Clock; logger: Logger },
   ) {
     this.isRemote = options.isRemote ?? false;
@@ -87,6 +108,8 @@ export class Front {
     this.takesCertificateNames = options.auth?.takesCertificateNames ?? false;
     this.link = parts.link;
     this.ids = parts.ids;
+    this.bounds = responseBoundsOf(options);
+    this.#largeReplies = new LargeReplies(parts.link, this.bounds);
     this.#clock = ports.clock;
     this.recorder = new CallRecorder(parts.memory, ports);
     this.refusedLeases = new RefusalLog("refused leases", ports);
@@ -181,6 +204,7 @@ export class Front {
 
   /** The caller has gone: its answer is not waited for any more. */
   forget(serial: number): void {
+    this.#largeReplies.forget(serial);
     if (this.#calls.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
 
@@ -225,10 +249,12 @@ export class Front {
         return this.#reply(message.serial, message.parts);
       case "chunk":
         return this.#chunk(message.serial, message.parts, message.last);
+      case "piece":
+        return this.#piece(message);
       case "fail":
         return this.#fail(message.serial, message.fault);
       case "watch":
-        return this.#watchReaders.get(message.stream)?.message(message.parts);
+        return this.#watchReaders.get(message.stream)?.message(message.parts, message.restBytes);
       case "state":
         this.#state = message.state;
     }
@@ -286,6 +312,21 @@ export class Front {
     else call.replyParts(parts);
   }
 
+  #piece(piece: Extract<FromCore, { kind: "piece" }>): void {
+    const { serial } = piece;
+    const call = this.#calls.get(serial) as LargeAsker | undefined;
+    if (call === undefined) return this.link.send({ kind: "cancel", serial });
+    const ended = (): void => {
+      this.forget(serial);
+      if (call.isOver) endCancelled(call);
+      else if (this.recorder.isAsked(call)) this.recorder.findTrailers(call, "", (trailers) => call.end(trailers));
+      else call.end();
+    };
+    notePiece(call, piece.parts, piece.restBytes);
+    if (call.isOver) ended();
+    else this.#largeReplies.take(call, piece, ended);
+  }
+
   #chunk(serial: number, parts: readonly Uint8Array[], last: boolean): void {
     const reader = this.#chunkReaders.get(serial);
     if (last) this.#chunkReaders.delete(serial);
@@ -296,8 +337,11 @@ export class Front {
     const call = this.#calls.get(serial);
     if (call !== undefined) {
       this.#calls.delete(serial);
+      this.#largeReplies.forget(serial);
       return call.isOver ? endCancelled(call) : this.fail(call, fault);
     }
+    this.#watchReaders.get(serial)?.end(fault);
+    this.#watchReaders.delete(serial);
     const reader = this.#chunkReaders.get(serial);
     this.#chunkReaders.delete(serial);
     reader?.fail(fault);
@@ -330,7 +374,7 @@ export class Front {
     }
     // What gets on, such as a large range, is not given up. Its caller is looked after again.
     this.#newest().serials.push(serial);
-    this.link.send({ kind: "give-up", serial, waitedMs });
+    if (!this.#largeReplies.has(serial)) this.link.send({ kind: "give-up", serial, waitedMs });
   }
 }
 

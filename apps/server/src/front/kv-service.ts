@@ -87,7 +87,7 @@ function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
   const serializable = isSerializable(request);
   const trace = call.span?.spanContext();
   const newestRevision = serializable ? newestRevisionOf(request) : undefined;
-  const asked = { request: message.slice(), serializable, newestRevision, trace };
+  const asked = { request: new Uint8Array(message), serializable, newestRevision, trace };
   ask(front, call, { kind: "read-txn", serial: front.expect(call), caller: callerOf(front, call), ...asked });
 }
 

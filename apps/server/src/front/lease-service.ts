@@ -30,9 +30,7 @@ function grant(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, LeaseGrantRequest, message);
   if (request === undefined) return;
   if (!front.state.takesLeases) {
-    front.refusedLeases.add(
-      "no memory for more leases: the maximum follows from --memory-limit and Node's --max-old-space-size",
-    );
+    front.refusedLeases.add("no memory for more leases: let keys share leases, or raise --memory-limit on all members");
     return front.fail(call, { code: "server/too-many-leases" });
   }
   const fault = findQuotaFault(front, leaseGrantCost);

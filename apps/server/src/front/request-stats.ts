@@ -3,20 +3,18 @@ import {
   Compare_CompareResult,
   Compare_CompareTarget,
   DeleteRangeRequest,
-  DeleteRangeResponse,
   PutRequest,
   RangeRequest,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
-  RangeResponse,
   RequestOp,
   TxnRequest,
-  TxnResponse,
 } from "@quorate/proto";
 import { logTime } from "@quorate/telemetry";
 import type { CallInfo } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
 import { viewEntry } from "../core/wire/entry-codec.js";
+import { lengthOf } from "../core/wire/range-reply.js";
 
 /** A unary call that has ended, and when. */
 export type EndedCall = Readonly<{
@@ -40,6 +38,21 @@ type Stats = Readonly<{
 
 type StatsOfRequest = Omit<Stats, "responseBytes"> & Partial<Stats>;
 
+/** Of a response that was sent in pieces: its first part, its last one, and the bytes of all. */
+const piecewise = new WeakMap<object, { ends: Uint8Array[]; bytes: number }>();
+
+/** Remembers what the line about a call needs to know of a piece of its response. */
+export function notePiece(call: object, parts: readonly Uint8Array[], restBytes: number): void {
+  const [first] = parts;
+  if (first === undefined || first.length === 0) return;
+  const noted = piecewise.get(call) ?? { ends: [first.slice(0, leadingBytes)], bytes: lengthOf(parts) + restBytes };
+  piecewise.set(call, noted);
+  if (restBytes === 0) noted.ends.push(parts.at(-1) as Uint8Array);
+}
+
+/** The header of a response and the field after it fit into this. */
+const leadingBytes = 64;
+
 const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, responseBytes: -1, content: "" };
 
 /**
@@ -50,7 +63,8 @@ export function logRequestStats(
   { call, answer, tookMs, endedWallMs }: EndedCall,
   { logger, level }: { logger: Logger; level: "warn" | "debug" },
 ): void {
-  const stats = statsOf(call, answer ?? []);
+  const pieces = piecewise.get(call);
+  const stats = statsOf(call, pieces?.ends ?? answer ?? [], pieces?.bytes ?? lengthOf(answer ?? []));
   logger[level]("request stats", {
     "start time": logTime(endedWallMs - tookMs),
     "time spent": formatGoDuration(tookMs),
@@ -64,23 +78,21 @@ export function logRequestStats(
   });
 }
 
-function statsOf({ path, context }: EndedCall["call"], answer: readonly Uint8Array[]): Stats {
+function statsOf({ path, context }: EndedCall["call"], answer: readonly Uint8Array[], responseBytes: number): Stats {
   const question = context as ToCore | undefined;
-  const responseBytes = answer.reduce((sum, part) => sum + part.length, 0);
-  // Of an answer in several parts the last one holds the counts, and is a message of its own.
-  const last = answer.at(-1) ?? new Uint8Array();
+  const [first = new Uint8Array()] = answer;
   switch (question?.kind) {
     case "range": {
       const request = rangeRequestOf(question);
       const requestBytes = RangeRequest.encode(request).length;
-      const responses = Number(RangeResponse.decode(last).count);
+      const responses = trailingCount(answer.at(-1) ?? first);
       return { requests: 0, requestBytes, responses, responseBytes, content: describe(request) };
     }
     case "read-txn":
-      return { responseBytes, ...txnStats(question.request, last) };
+      return { responseBytes, ...txnStats(question.request, first) };
     case "propose": {
       const { start, end } = viewEntry(question.entry);
-      return { responseBytes, ...writeStats(path, question.entry.subarray(start, end), last) };
+      return { responseBytes, ...writeStats(path, question.entry.subarray(start, end), first) };
     }
     default:
       return uncounted;
@@ -93,7 +105,7 @@ function writeStats(path: string, request: Uint8Array, answer: Uint8Array): Stat
     case "/etcdserverpb.KV/Put":
       return { requests: 1, requestBytes, responses: 0, content: describe(PutRequest.decode(request)) };
     case "/etcdserverpb.KV/DeleteRange": {
-      const responses = Number(DeleteRangeResponse.decode(answer).deleted);
+      const responses = secondField(answer);
       return { requests: 0, requestBytes, responses, content: describe(DeleteRangeRequest.decode(request)) };
     }
     case "/etcdserverpb.KV/Txn":
@@ -105,9 +117,32 @@ function writeStats(path: string, request: Uint8Array, answer: Uint8Array): Stat
 
 function txnStats(request: Uint8Array, answer: Uint8Array): StatsOfRequest {
   const txn = TxnRequest.decode(request);
-  const operations = TxnResponse.decode(answer).succeeded ? txn.success : txn.failure;
+  const operations = secondField(answer) !== 0 ? txn.success : txn.failure;
   const requestBytes = operations.reduce((sum, operation) => sum + RequestOp.encode(operation).length, 0);
   return { requests: operations.length, requestBytes, responses: 0, content: describeTxn(txn) };
+}
+
+/** Field 2 of a response, a number that follows its header. The rest of the response may be missing. */
+function secondField(start: Uint8Array): number {
+  const at = start[0] === 0x0a ? 2 + (start[1] as number) : 0;
+  return start[at] === 0x10 ? varintAt(start, at + 1) : 0;
+}
+
+/** The count with which a `RangeResponse` ends, unless it is 0 and the response has only its header. */
+function trailingCount(end: Uint8Array): number {
+  if (end[0] === 0x0a && end.length === 2 + (end[1] as number)) return 0;
+  let at = end.length - 1;
+  while (at > 0 && (end[at - 1] as number) > 127) at--;
+  return end[at - 1] === 0x20 ? varintAt(end, at) : 0;
+}
+
+function varintAt(bytes: Uint8Array, from: number): number {
+  let value = 0;
+  for (let at = from, scale = 1; at < bytes.length; at++, scale *= 128) {
+    value += ((bytes[at] as number) & 127) * scale;
+    if ((bytes[at] as number) < 128) break;
+  }
+  return value;
 }
 
 /** etcd has a form of its own for transactions, because it has to leave out the values in them. */

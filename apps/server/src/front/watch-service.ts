@@ -1,14 +1,9 @@
 import { WatchRequest } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
+import { watchStreamBytesMin } from "../core/contract/core-options.js";
 import { readCaller } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
-
-/**
- * Bytes that must have left before the core is told. Below the core's lowest bound, so that it never
- * waits for news it will not get.
- */
-const reportBytes = 32_768;
 
 /** The watch service: carries requests to the core and answers back, in order. */
 export function registerWatch(services: GrpcServices, front: Front): void {
@@ -19,6 +14,11 @@ class WatchStream {
   readonly #front: Front;
   readonly #call: StreamCall;
   readonly #stream: number;
+  /**
+   * Bytes that must have left before the core is told. Below the core's lowest bound, so that it never
+   * waits for news it will not get.
+   */
+  readonly #reportBytes: number;
   #unreported = 0;
   #isFull = false;
 
@@ -26,8 +26,9 @@ class WatchStream {
     this.#front = front;
     this.#call = call;
     this.#stream = front.ids.next();
+    this.#reportBytes = watchStreamBytesMin(front.bounds) / 2;
     front.openWatch(this.#stream, readCaller(front, call), {
-      message: (parts) => this.#send(parts),
+      message: (parts, restBytes) => this.#send(parts, restBytes),
       end: (fault) => streamChunks.fail(call, fault),
     });
     front.leaderStreams.join(call, (fault) => {
@@ -43,16 +44,16 @@ class WatchStream {
     // Decoded here only to refuse what is malformed; the core reads the bytes again.
     if (decodeRequest(this.#call, WatchRequest, message) === undefined) return this.#front.closeWatch(this.#stream);
     const trace = this.#call.span?.spanContext();
-    this.#front.link.send({ kind: "watch-request", stream: this.#stream, request: message.slice(), trace });
+    this.#front.link.send({ kind: "watch-request", stream: this.#stream, request: new Uint8Array(message), trace });
   }
 
-  #send(parts: readonly Uint8Array[]): void {
+  #send(parts: readonly Uint8Array[], restBytes: number | undefined): void {
     if (this.#call.isOver) return;
     for (const part of parts) this.#unreported += part.length;
-    const hasRoom = this.#call.sendParts(parts);
+    const hasRoom = restBytes === undefined ? this.#call.sendParts(parts) : this.#call.sendPiece(parts, restBytes);
     if (this.#isFull) return;
     if (hasRoom) {
-      if (this.#unreported >= reportBytes) this.#report();
+      if (this.#unreported >= this.#reportBytes) this.#report();
       return;
     }
     // Who does not read answers may not ask for more of them: they would pile up here. etcd's

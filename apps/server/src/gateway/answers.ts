@@ -1,5 +1,6 @@
 import { Code, type HeaderPairs, type HttpCall, type LocalReplies, type Status } from "@quorate/transport";
 import type { Turn } from "../ports/turn.js";
+import { JsonStream } from "./json-stream.js";
 import { jsonPieces, sendPieces, sliceBytes } from "./large-answer.js";
 import { errorLine, type Refusal, refusalOf, streamRefusalOf } from "./refusals.js";
 import type { Route } from "./routes.js";
@@ -21,6 +22,8 @@ export type Recipient = Readonly<{
   /** Headers that are to be on every answer. */
   common: HeaderPairs;
   turn: Turn;
+  /** Tells the method that the client has room again. */
+  resume(): void;
 }>;
 
 /** Messages from here on are answered piece by piece. */
@@ -35,9 +38,39 @@ function jsonOf(route: Route, bytes: Uint8Array): string {
   return route.response.json.format(route.response.wire.decode(bytes) as object);
 }
 
+/** Writes the JSON of a message that comes in pieces. */
+class PiecewiseJson {
+  readonly #to: Recipient;
+  readonly #around: readonly [before: string, after: string];
+  #stream: JsonStream | undefined;
+
+  constructor(to: Recipient, around: readonly [before: string, after: string]) {
+    this.#to = to;
+    this.#around = around;
+  }
+
+  /** True from the first piece of a message until its last. */
+  get isUnfinished(): boolean {
+    return this.#stream !== undefined;
+  }
+
+  write(parts: readonly Uint8Array[], restBytes: number): boolean {
+    const { http, route } = this.#to;
+    const bytes = whole(parts);
+    const [before, after] = this.#around;
+    let text = this.#stream === undefined ? before : "";
+    this.#stream ??= new JsonStream(route.responseType, bytes.length + restBytes, sliceBytes);
+    for (const json of this.#stream.push(bytes)) text += json;
+    if (restBytes > 0) return http.write(text, { isPart: true });
+    this.#stream = undefined;
+    return http.write(text + after);
+  }
+}
+
 /** Answers with the one message of a unary call. */
 export class OneAnswer implements LocalReplies {
   readonly #to: Recipient;
+  #pieces: PiecewiseJson | undefined;
 
   constructor(to: Recipient) {
     this.#to = to;
@@ -55,8 +88,23 @@ export class OneAnswer implements LocalReplies {
     return true;
   }
 
+  piece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    const { http, common, resume } = this.#to;
+    if (this.#pieces === undefined) {
+      this.#pieces = new PiecewiseJson(this.#to, ["", ""]);
+      http.head(200, [...successHeaders, ...common]);
+      http.onDrain(resume);
+    }
+    return this.#pieces.write(parts, restBytes);
+  }
+
   end(status: Status): void {
-    if (status.code !== Code.OK) refuse(this.#to.http, refusalOf(status), this.#to.common);
+    const { http, common } = this.#to;
+    if (this.#pieces !== undefined) {
+      // The status has left. The body is not valid JSON then, and its last line says why.
+      if (this.#pieces.isUnfinished) http.write(`\n${errorLine(status)}`);
+      http.end();
+    } else if (status.code !== Code.OK) refuse(http, refusalOf(status), common);
   }
 }
 
@@ -66,15 +114,22 @@ export class OneAnswer implements LocalReplies {
  */
 export class ManyAnswers implements LocalReplies {
   readonly #to: Recipient;
+  readonly #pieces: PiecewiseJson;
   #hasBegun = false;
 
   constructor(to: Recipient) {
     this.#to = to;
+    this.#pieces = new PiecewiseJson(to, ['{"result":', "}\n"]);
   }
 
   message(parts: readonly Uint8Array[]): boolean {
     this.#begin();
     return this.#to.http.write(`{"result":${jsonOf(this.#to.route, whole(parts))}}\n`);
+  }
+
+  piece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    this.#begin();
+    return this.#pieces.write(parts, restBytes);
   }
 
   #begin(): void {
@@ -87,6 +142,7 @@ export class ManyAnswers implements LocalReplies {
     if (status.code !== Code.OK && !this.#hasBegun)
       return refuse(this.#to.http, streamRefusalOf(status), this.#to.common);
     this.#begin();
+    if (this.#pieces.isUnfinished) this.#to.http.write("\n");
     if (status.code !== Code.OK) this.#to.http.write(errorLine(status));
     this.#to.http.end();
   }

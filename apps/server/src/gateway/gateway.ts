@@ -112,9 +112,14 @@ export class Gateway implements HttpCalls {
       const message = encodeRequest(route, body);
       if ("code" in message) return refuse(http, refusalOf(message), common);
       const Answer = route.answersMany ? ManyAnswers : OneAnswer;
-      const local = this.#caller.call(route.path, origin, new Answer({ http, route, common, turn: this.#turn }));
+      const resume = (): void => local.resume();
+      const local = this.#caller.call(
+        route.path,
+        origin,
+        new Answer({ http, route, common, turn: this.#turn, resume }),
+      );
       http.onGone(() => local.cancel());
-      if (route.answersMany) http.onDrain(() => local.resume());
+      if (route.answersMany) http.onDrain(resume);
       local.request(message);
       local.halfClose();
     };
@@ -122,9 +127,14 @@ export class Gateway implements HttpCalls {
   }
 
   #serveMany(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {
-    const local = this.#caller.call(route.path, origin, new ManyAnswers({ http, route, common, turn: this.#turn }));
+    const resume = (): void => local.resume();
+    const local = this.#caller.call(
+      route.path,
+      origin,
+      new ManyAnswers({ http, route, common, turn: this.#turn, resume }),
+    );
     http.onGone(() => local.cancel());
-    http.onDrain(() => local.resume());
+    http.onDrain(resume);
     http.readBody(new ManyMessages(route, http, local, this.#budget));
   }
 }

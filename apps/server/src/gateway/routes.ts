@@ -16,6 +16,8 @@ export type Route = Readonly<{
    */
   takesMany: boolean;
   answersMany: boolean;
+  /** The full name of the response message. */
+  responseType: string;
   request: Readonly<{ json: JsonCodec; wire: MessageCodec<unknown> }>;
   response: Readonly<{ json: JsonCodec; wire: MessageCodec<unknown> }>;
 }>;
@@ -34,6 +36,7 @@ function routeOf(method: MethodDescriptor): Route {
   let response: Route["response"] | undefined;
   return {
     path: method.path,
+    responseType: method.response,
     takesMany: method.clientStreaming,
     answersMany: method.serverStreaming,
     get request() {

@@ -5,6 +5,7 @@ import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
 import type { BackupSource } from "../core/contract/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
+import { responseBoundsOf } from "../core/contract/core-options.js";
 import { pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
 import { AlarmTable } from "../core/state/alarm-table.js";
@@ -26,9 +27,7 @@ import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { noteDamage } from "./damaged-database.js";
 import { recoverMember, type RecoveredMember } from "./recover.js";
 
-/**
- * Bytes of history that watchers are given in one piece. A single larger revision is given whole.
- */
+/** Bytes of history that watchers are given in one piece. */
 const historyBytesMax = 8_388_608;
 
 /** A running member without its ports: log, database, core and one front. */
@@ -83,7 +82,8 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const startMs = ports.clock.wallMs();
   const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
   const hub = new WatchHub<Watch>(recovered.mvcc, {
-    bytesMax: Math.min(historyBytesMax, (settings.memory?.watchBytes ?? Number.POSITIVE_INFINITY) / 4),
+    bytesMax: Math.min(historyBytesMax, responseBoundsOf(settings).watchBytes / 4),
+    revisionBytesMax: responseBoundsOf(settings).watchRevisionBytes,
   });
   const router = new FrontRouter(ids);
   const network = ports.network ?? ports.connect?.({ member, cluster }, state);
@@ -179,6 +179,5 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     headers: new HeaderWriter(identity.cluster, identity.member),
     authSpans: authTracer && new AuthSpans(authTracer),
     leaseSpans,
-    txnBytesMax: settings.memory?.txnBytes,
   };
 }

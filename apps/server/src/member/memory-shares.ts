@@ -13,6 +13,7 @@ export function storeMemoryOf({ memory }: MemberSettings): Partial<MvccOptions> 
       readerPageBytes: memory.readerPageCacheBytes,
     },
     blockFile: memory.blockFile,
+    transactionBytes: memory.transactionBytes,
     checkpointBytes: memory.checkpointBytes,
     threadYoungBytes: memory.workerYoungBytes,
   };

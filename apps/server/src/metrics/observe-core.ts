@@ -34,6 +34,10 @@ export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): Core
     durations.set(field, cell);
     return cell;
   };
+  const changed = (committed: Pick<Committed, "changes">): void => {
+    countChanges(etcd, committed);
+    prefixes?.changed(committed);
+  };
   let defragmentations = 0;
   return {
     applied: (field, seconds, isDone) => {
@@ -44,10 +48,8 @@ export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): Core
       if (field === EntryField.leaseGrant) etcd.etcd_debugging_lease_granted_total.add();
       if (field === EntryField.leaseRevoke) etcd.etcd_debugging_lease_revoked_total.add();
     },
-    changed: (committed) => {
-      countChanges(etcd, committed);
-      prefixes?.changed(committed);
-    },
+    changed,
+    changedPart: (changes) => changed({ changes }),
     ranged: (seconds, isDone) => {
       etcd.etcd_mvcc_range_total.add();
       etcd.etcd_server_range_duration_seconds.with(String(isDone)).observe(seconds);
@@ -90,7 +92,7 @@ export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): Core
 
 const slowApplySeconds = 0.1;
 
-function countChanges(etcd: EtcdMetrics, { changes }: Committed): void {
+function countChanges(etcd: EtcdMetrics, { changes }: Pick<Committed, "changes">): void {
   for (const change of changes) {
     if (change.kind === "delete") etcd.etcd_mvcc_delete_total.add();
     else {

@@ -46,7 +46,7 @@ export class WatchedPrefixes {
   }
 
   /** Keys were changed. Without prefixes it costs nothing. */
-  changed({ changes }: Committed): void {
+  changed({ changes }: Pick<Committed, "changes">): void {
     if (this.#watched.length === 0) return;
     for (const { kind, keyLatin1, record } of changes) {
       for (const { start, puts, deletes, bytes } of this.#watched) {

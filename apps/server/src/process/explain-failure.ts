@@ -180,6 +180,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "mvcc/compacted": internal,
   "mvcc/future-revision": internal,
   "mvcc/key-not-found": internal,
+  "mvcc/sort-too-large": internal,
   "mvcc/closed": internal,
   "mvcc/replaced": internal,
   "mvcc/bad-record": internal,

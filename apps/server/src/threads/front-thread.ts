@@ -111,12 +111,12 @@ class FrontThread {
 
   #join({ member, startMs, store }: Extract<ToFrontThread, { kind: "join" }>): void {
     const { config, place } = this.#data;
-    const { raft, limits, auth } = config;
+    const { raft, limits, auth, memory } = config;
     const ports = { clock: this.#clock, logger: this.#logger };
     const ids = new RequestIds(member, startMs, place);
     const front = new Front(
       { link: this.#link, ids, memory: this.#memory },
-      { raft, limits, auth, isRemote: true },
+      { raft, limits, auth, memory, isRemote: true },
       ports,
     );
     const services = new FrontServices(front, ports);

@@ -1,7 +1,6 @@
 import { AssertionError, type Clock, type Logger } from "@quorate/common";
-import { Mirror, type MirrorPlace, MvccError } from "@quorate/mvcc";
+import { Mirror, type MirrorPlace, MvccError, recordsNeeded } from "@quorate/mvcc";
 import type { FromCore, ToCore } from "../core/contract/core-link.js";
-import { isArranged } from "../core/read/range-jobs.js";
 import { isSampled } from "../core/tracing/sampled.js";
 import { encodeRangeReply, lengthOf } from "../core/wire/range-reply.js";
 import { ReadDemand } from "./read-demand.js";
@@ -183,13 +182,16 @@ export class OwnReads {
     const { clock, ask, answer, ranged } = this.#ports;
     const { serial, query } = range;
     const startMs = clock.monotonicMs();
-    if (mirror.isLarger(query, rangeBytesMax)) return ask(range);
-    // How large the newest values are is not known before they are read. What is arranged afterwards has to be read whole.
-    const isBounded = query.range.kind === "span" && query.keysOnly !== true && !isArranged(query);
+    // Filters and sorts scan the whole range, and how large the newest values are is not known before they are read.
+    const scansAll = query.range.kind === "span" && recordsNeeded({ ...query, limit: 0 }) > 1;
+    if (scansAll || mirror.isLarger(query, rangeBytesMax)) return ask(range);
     let parts: Uint8Array[];
     try {
-      parts = encodeRangeReply(header, mirror.range(isBounded ? { ...query, bytesMax: rangeBytesMax } : query));
-      if (isBounded && lengthOf(parts) >= rangeBytesMax) return ask(range);
+      parts = encodeRangeReply(
+        header,
+        mirror.range(query.range.kind === "key" ? query : { ...query, bytesMax: rangeBytesMax }),
+      );
+      if (lengthOf(parts) >= rangeBytesMax) return ask(range);
     } catch (error) {
       if (error instanceof MvccError) return ask(range); // it may have to wait for its revision
       throw error;

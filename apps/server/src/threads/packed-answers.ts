@@ -3,7 +3,7 @@ import type { MemberId } from "@quorate/common";
 import type { FromCore, FrontState } from "../core/contract/core-link.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
-const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5 } as const;
+const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5, piece: 6, watchPiece: 7 } as const;
 
 /** What is said of a member's state. */
 const State = { leader: 1, learner: 2, needsCallers: 4, quota: 8, room: 16, leases: 32, memory: 64 } as const;
@@ -31,9 +31,15 @@ export class AnswerPacker {
         packer.byte(message.last ? Kind.lastChunk : Kind.chunk);
         packer.number(message.serial);
         return packer.joined(message.parts);
+      case "piece":
+        packer.byte(Kind.piece);
+        packer.number(message.serial);
+        packer.number(message.restBytes);
+        return packer.joined(message.parts);
       case "watch":
-        packer.byte(Kind.watch);
+        packer.byte(message.restBytes === undefined ? Kind.watch : Kind.watchPiece);
         packer.number(message.stream);
+        if (message.restBytes !== undefined) packer.number(message.restBytes);
         return packer.joined(message.parts);
       case "state":
         return this.#addState(message.state);
@@ -78,6 +84,10 @@ function nextAnswer(unpacker: ByteUnpacker): FromCore {
       return { kind: "chunk", serial: unpacker.number(), parts: [unpacker.bytes()], last: kind === Kind.lastChunk };
     case Kind.watch:
       return { kind: "watch", stream: unpacker.number(), parts: [unpacker.bytes()] };
+    case Kind.piece:
+      return { kind: "piece", serial: unpacker.number(), restBytes: unpacker.number(), parts: [unpacker.bytes()] };
+    case Kind.watchPiece:
+      return { kind: "watch", stream: unpacker.number(), restBytes: unpacker.number(), parts: [unpacker.bytes()] };
     case Kind.state:
       return { kind: "state", state: readState(unpacker) };
     default:

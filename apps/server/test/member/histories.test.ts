@@ -1,7 +1,10 @@
+import { SimulatedRandom } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { HistoryRun } from "../model/run-history.js";
 import { histories, type Operation } from "../model/operations.js";
+import { SlowReaders } from "../model/slow-readers.js";
+import { drawMemory } from "../support/drawn-limits.js";
 import { Harness } from "../support/harness.js";
 
 const runs = Number(process.env.RUNS ?? 60);
@@ -9,16 +12,21 @@ const runs = Number(process.env.RUNS ?? 60);
 const shrinks = process.env.SHRINK !== undefined;
 
 /** @returns the number of steps. */
-async function runHistory(history: readonly Operation[], harnessSeed: number): Promise<number> {
-  const harness = await Harness.started({ seed: harnessSeed, options: { snapshotCount: 9, catchUpEntries: 5 } });
+async function runHistory(history: readonly Operation[], seed: number, hasLimits: boolean): Promise<number> {
+  const random = new SimulatedRandom(seed);
+  const memory = hasLimits ? drawMemory(random) : undefined;
+  const readers = memory && new SlowReaders(random, memory);
+  const options = { snapshotCount: 9, catchUpEntries: 5, memory };
+  const harness = await Harness.started({ seed, options, ...(readers && { memoryGauge: readers.gauge }) });
   try {
-    const run = new HistoryRun(harness);
+    const run = new HistoryRun(harness, readers);
     await run.begin();
     for (const [at, operation] of history.entries()) {
       await run.step(operation).catch((cause: unknown) => {
         throw new Error(`step ${at + 1}: ${String(cause)}`, { cause });
       });
     }
+    await run.end();
   } finally {
     await harness.dispose();
   }
@@ -41,10 +49,13 @@ type Details = Readonly<{
 }>;
 
 describe("a member under random histories", () => {
-  it("answers as the model does", async () => {
+  it.each([
+    ["answers as the model does", false],
+    ["answers as the model does or refuses without effect, whatever its limits", true],
+  ])("%s", async (_, hasLimits) => {
     let steps = 0;
     const property = fc.asyncProperty(histories, fc.nat(), async (history, harnessSeed) => {
-      steps += await runHistory(history, harnessSeed);
+      steps += await runHistory(history, harnessSeed, hasLimits);
     });
     const details = await fc.check(property, { numRuns: runs, endOnFailure: !shrinks });
     if (details.failed) throw new Error(reportOf(details), { cause: details.errorInstance });

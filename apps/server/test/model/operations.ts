@@ -31,12 +31,18 @@ export type Operation =
 /** Watch streams that are open at once. */
 export const streamCount = 2;
 
-const names = ["a", "ab", "a\0", "b", "\xff", "\xff\xff", "k", ...Array.from({ length: 12 }, (_, i) => `k${i}`)];
+const names = [
+  ...["a", "ab", "a\0", "b", "\xff", "\xff\xff", "k"],
+  ...Array.from({ length: 12 }, (_, i) => `k${i}`),
+  // Too long for the cache of recent keys, and too long to be read together with others.
+  "k3".padEnd(1500, "x"),
+  "k7".padEnd(17_000, "x"),
+];
 const key = fc.oneof({ weight: 30, arbitrary: fc.constantFrom(...names) }, { weight: 1, arbitrary: fc.constant("") });
 const value = fc.oneof(
   fc.constantFrom("", "v", "w", "\0", "\xff\xfe", "\n\n"),
   fc.string({ maxLength: 12, unit: "binary-ascii" }),
-  fc.integer({ min: 100, max: 3000 }).map((length) => "long".repeat(length / 4)),
+  fc.integer({ min: 100, max: 3200 }).map((length) => "long".repeat(length > 3000 ? 5000 : length / 4)),
 );
 const rangeEnd = fc.oneof(
   { weight: 5, arbitrary: fc.constant("") },
@@ -164,8 +170,13 @@ const { txn } = fc.letrec<{ txn: TxnRequest; operation: RequestOp }>((tie) => ({
     failure: fc.array(tie("operation"), { maxLength: 3, depthIdentifier: "txn" }),
   }),
 }));
+/** Most keys are scanned for it, however few it returns. */
+const wideRange = range.map((request) => ({ ...request, key: "a", rangeEnd: "\0" }));
 const readTxn: fc.Arbitrary<TxnRequest> = fc
-  .record({ compare: fc.array(compare, { maxLength: 2 }), ranges: fc.array(range, { maxLength: 3 }) })
+  .record({
+    compare: fc.array(compare, { maxLength: 2 }),
+    ranges: fc.array(fc.oneof(range, wideRange), { maxLength: 3 }),
+  })
   .map(({ compare: compares, ranges }) => ({
     compare: compares,
     success: ranges.map((request) => ({ request: { kind: "requestRange" as const, value: request } })),
@@ -232,9 +243,9 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
       kind: fc.constant("txn" as const),
       request: fc.oneof(
         { weight: 12, arbitrary: txn },
-        { weight: 3, arbitrary: readTxn },
+        { weight: 6, arbitrary: readTxn },
         { weight: 1, arbitrary: largeTxn },
-        { weight: 2, arbitrary: fillTxn },
+        { weight: 4, arbitrary: fillTxn },
       ),
     }),
   },

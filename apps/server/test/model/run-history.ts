@@ -5,19 +5,27 @@ import { type Answer, answerOf, decodeResponse, encodeRequest, pathOf } from "..
 import type { PlainMessage } from "../support/plain.js";
 import { Model } from "./model.js";
 import { type Operation, type RelativeRevision, streamCount, type Write } from "./operations.js";
+import { resourceExhausted, type SlowReaders } from "./slow-readers.js";
 
 const unanswered = Symbol("unanswered");
 
-/** Carries out a history on a member and on the model, and compares all that clients see. */
+/**
+ * Carries out a history on a member and on the model, and compares all that clients see.
+ *
+ * With `readers`, the member has small limits and its clients read slowly. It may then refuse a read,
+ * and divide ranges and events into messages in another way. Nothing else may differ.
+ */
 export class HistoryRun {
   readonly #harness: Harness;
   readonly #model = new Model({ clusterId, memberId });
+  readonly #readers: SlowReaders | undefined;
   #streams: FakeStream[] = [];
   #term = 0;
   #steps = 0;
 
-  constructor(harness: Harness) {
+  constructor(harness: Harness, readers?: SlowReaders) {
     this.#harness = harness;
+    this.#readers = readers;
   }
 
   async begin(): Promise<void> {
@@ -27,9 +35,17 @@ export class HistoryRun {
   async step(operation: Operation): Promise<void> {
     await this.#carryOut(operation);
     this.#model.advance(this.#harness.clock.monotonicMs());
+    const expectsEvents = [...this.#model.watches.streams.values()].some(({ sent }) => sent.length > 0);
+    if (expectsEvents && this.#readers?.holdAll) await this.#readAll();
+    await this.#readWatches();
     this.#compareWatches();
+    await this.#readers?.readSome(this.#harness);
     this.#steps += 1;
     if (this.#steps % 6 === 0) this.#harness.noteDatabase();
+  }
+
+  async end(): Promise<void> {
+    await this.#readAll();
   }
 
   async #carryOut(operation: Operation): Promise<void> {
@@ -80,7 +96,25 @@ export class HistoryRun {
   }
 
   async #same(method: string, request: PlainMessage, expected: Answer): Promise<void> {
-    expect(await this.#harness.ask(method, request)).toEqual(expected);
+    if (this.#readers === undefined) return expect(await this.#harness.ask(method, request)).toEqual(expected);
+    await this.#readers.ask(this.#harness, method, request, expected);
+  }
+
+  /** Lets the slow clients finish, which may take a little time. */
+  async #readAll(): Promise<void> {
+    if (this.#readers === undefined) return;
+    await this.#readers.readAll(this.#harness);
+    await this.#harness.advance(5);
+    this.#model.advance(this.#harness.clock.monotonicMs());
+  }
+
+  /** Reads the watch streams until nothing more comes. */
+  async #readWatches(): Promise<void> {
+    if (this.#readers === undefined) return;
+    while (this.#streams.some((stream) => stream.queuedBytes > 0)) {
+      for (const stream of this.#streams) stream.drain();
+      await this.#harness.settle();
+    }
   }
 
   #write(write: Write): Answer {
@@ -102,9 +136,11 @@ export class HistoryRun {
       const { method, request } = requestOf(write);
       return { method, call: this.#harness.begin(method, request) };
     });
+    const expected = writes.map((write) => this.#write(write));
     await this.#harness.settle();
+    await this.#readAll();
     const answers = calls.map(({ method, call }) => answerOf(method, call));
-    expect(answers).toEqual(writes.map((write) => this.#write(write)));
+    expect(answers).toEqual(expected);
   }
 
   async #range(operation: Extract<Operation, { kind: "range" }>): Promise<void> {
@@ -114,15 +150,26 @@ export class HistoryRun {
     const expected = this.#model.rangeStream(request);
     const call = this.#harness.stream(pathOf("KV/RangeStream"), encodeRequest("KV/RangeStream", request));
     await this.#harness.settle();
+    await this.#readAll();
     const chunks = call.take().map((message) => decodeResponse("KV/RangeStream", message));
     if ("error" in expected) expect({ status: call.status, chunks }).toEqual({ status: expected.error, chunks: [] });
-    else expect({ status: call.status, chunks }).toEqual({ status: { code: 0, message: "" }, chunks: expected.chunks });
+    else if (this.#readers !== undefined && call.status?.code === resourceExhausted) expect(chunks).toEqual([]);
+    else {
+      expect(call.status).toEqual({ code: 0, message: "" });
+      if (this.#readers === undefined) expect(chunks).toEqual(expected.chunks);
+      else expect(joinedChunks(chunks)).toEqual(joinedChunks(expected.chunks));
+    }
   }
 
   /** The space is freed before anything else happens, so that what is left of the compacted revision is certain. */
   async #compact(operation: Extract<Operation, { kind: "compact" }>): Promise<void> {
     const request = { revision: this.#revision(operation.revision), physical: operation.physical };
-    await this.#same("KV/Compact", request, this.#model.compact(request));
+    const expected = this.#model.compact(request);
+    const call = this.#harness.begin("KV/Compact", request);
+    await this.#harness.settle();
+    await this.#readAll(); // their revisions may be compacted by now
+    while (!call.isOver) await this.#harness.advance(10);
+    expect(answerOf("KV/Compact", call)).toEqual(expected);
     await this.#harness.advance(30);
   }
 
@@ -157,6 +204,7 @@ export class HistoryRun {
   }
 
   async #restart(by: "stop" | "process" | "power"): Promise<void> {
+    await this.#readAll();
     if (by === "stop") await this.#harness.stop();
     else await this.#harness.crash(by);
     const ended = by === "stop" ? { code: 14, message: "etcdserver: server stopped" } : undefined;
@@ -166,6 +214,7 @@ export class HistoryRun {
 
   /** The member dies while it works on a put: afterwards that is there whole or not at all, and if it was answered it is there. */
   async #crashInFlight(operation: Extract<Operation, { kind: "crash-in-flight" }>): Promise<void> {
+    await this.#readAll();
     const call = this.#harness.begin("KV/Put", operation.request);
     // No time passes: all that a put takes happens at once.
     for (let timers = 0; timers < operation.timers && !call.isOver; timers++) await this.#harness.clock.step();
@@ -196,7 +245,9 @@ export class HistoryRun {
     expect(Number(raftTerm)).toBeGreaterThan(this.#term);
     this.#term = Number(raftTerm);
     this.#model.lead(this.#term, nowMs);
-    this.#streams = Array.from({ length: streamCount }, () => this.#harness.stream(pathOf("Watch/Watch")));
+    this.#streams = Array.from({ length: streamCount }, () =>
+      this.#harness.stream(pathOf("Watch/Watch"), undefined, { room: this.#readers?.drawRoom() }),
+    );
     for (let stream = 0; stream < streamCount; stream++) this.#model.watches.open(stream);
   }
 
@@ -205,7 +256,9 @@ export class HistoryRun {
       const sent = (this.#streams[stream] as FakeStream)
         .take()
         .map((message) => decodeResponse("Watch/Watch", message));
-      expect(byWatcher(sent)).toEqual(byWatcher(this.#model.watches.take(stream)));
+      const expected = this.#model.watches.take(stream);
+      if (this.#readers === undefined) expect(byWatcher(sent)).toEqual(byWatcher(expected));
+      else expect(byWatcher(sent.flatMap(byRevision))).toEqual(byWatcher(expected.flatMap(byRevision)));
       expect((this.#streams[stream] as FakeStream).status).toBeUndefined();
     }
   }
@@ -233,4 +286,18 @@ function requestOf(write: Write): { method: string; request: PlainMessage } {
 /** Between the watchers of a stream there is no order; each one's own messages have one. */
 function byWatcher(messages: readonly PlainMessage[]): Partial<Record<string, PlainMessage[]>> {
   return Object.groupBy(messages, ({ watchId }) => String(watchId));
+}
+
+/** A message for each revision. A revision that was divided between messages gives too many. */
+function byRevision(message: PlainMessage): PlainMessage[] {
+  const events = message.events as unknown as { kv: { modRevision: bigint } }[];
+  if (events.length === 0) return [message];
+  const groups = Map.groupBy(events, ({ kv }) => kv.modRevision);
+  return [...groups.values()].map((group) => ({ ...message, header: {}, events: group }) as PlainMessage);
+}
+
+/** The keys of all chunks, and what the last one says of the range. */
+function joinedChunks(chunks: readonly PlainMessage[]): PlainMessage {
+  const responses = chunks.map(({ rangeResponse }) => rangeResponse as PlainMessage);
+  return { ...responses.at(-1), kvs: responses.flatMap(({ kvs }) => kvs as PlainMessage[]) };
 }

@@ -7,7 +7,7 @@ const certified = (commonName: string): PeerInfo => ({ ...peer, isTls: true, com
 const ok: Status = { code: Code.OK, message: "" };
 
 /** What both kinds of call share: how it ended, and what the handler wants to hear of. */
-class FakeEnd {
+abstract class FakeEnd {
   readonly path: string;
   readonly kind: CallKind;
   readonly metadata: Metadata;
@@ -23,13 +23,22 @@ class FakeEnd {
   trailers: Metadata | undefined;
   /** Hears of the end, as a listener's `onHandled` does. */
   onEnded: ((code: number) => void) | undefined;
+  /** Bytes the client has room for before `send` says that it is enough. */
+  room: number;
   #onCancel: (() => void) | undefined;
+  #onDrain: (() => void) | undefined;
+  #queued = 0;
+  #isDraining = false;
+  /** The pieces of the message that is being sent, and how many of its bytes have yet to come. */
+  #pieces: Uint8Array[] = [];
+  #restBytes = 0;
 
   constructor(path: string, kind: CallKind, options: CallOptions) {
     this.path = path;
     this.kind = kind;
     this.metadata = options.metadata ?? emptyMetadata;
     this.span = options.span;
+    this.room = options.room ?? Number.POSITIVE_INFINITY;
     this.peer = options.certificateName === undefined ? peer : certified(options.certificateName);
   }
 
@@ -37,11 +46,49 @@ class FakeEnd {
     return this.status !== undefined;
   }
 
+  get queuedBytes(): number {
+    return this.#queued;
+  }
+
   setHead(): void {}
+
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    if (this.isOver) return true;
+    const piece = Buffer.concat(parts);
+    if (this.#restBytes > 0 && piece.length + restBytes !== this.#restBytes) {
+      throw new Error("a message is not as long as it was announced");
+    }
+    this.#restBytes = restBytes;
+    this.#pieces.push(piece);
+    this.#queued += piece.length;
+    if (restBytes === 0) this.received(Buffer.concat(this.#pieces.splice(0)));
+    this.#isDraining ||= this.#queued > this.room;
+    return !this.#isDraining;
+  }
+
+  /** A whole message has arrived. */
+  protected abstract received(message: Uint8Array): void;
+
+  onDrain(run: () => void): void {
+    this.#onDrain = run;
+  }
+
+  /** The client has read everything that waited. */
+  drain(): void {
+    this.#queued = 0;
+    if (!this.#isDraining) return;
+    this.#isDraining = false;
+    this.#onDrain?.();
+  }
 
   fail(status: Status, trailers?: Metadata): void {
     this.trailers = trailers;
     this.finish({ code: status.code, message: status.message });
+  }
+
+  end(trailers?: Metadata): void {
+    this.trailers = trailers;
+    this.finish(ok);
   }
 
   onCancel(run: () => void): void {
@@ -70,7 +117,7 @@ export type CallOptions = Readonly<{
   span?: Span | undefined;
   /** The name in the client's verified certificate. */
   certificateName?: string | undefined;
-  /** Of a stream: bytes the client has room for from the start. Absent: for everything. */
+  /** Bytes the client has room for from the start. Absent: for everything. */
   room?: number | undefined;
 }>;
 
@@ -88,8 +135,12 @@ export class FakeUnary extends FakeEnd implements UnaryCall {
 
   replyParts(parts: readonly Uint8Array[], trailers?: Metadata): void {
     this.trailers = trailers;
-    if (!this.isOver) this.message = Buffer.concat(parts);
+    this.received(Buffer.concat(parts));
     this.finish(ok);
+  }
+
+  protected received(message: Uint8Array): void {
+    if (!this.isOver) this.message = message;
   }
 }
 
@@ -99,52 +150,26 @@ export class FakeStream extends FakeEnd implements StreamCall {
   #sent: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
-  #onDrain: (() => void) | undefined;
-  /** Bytes the client has room for before `send` says that it is enough. */
-  room: number;
   /** Bytes and messages sent in all. */
   sentBytes = 0;
   sentMessages = 0;
   isPaused = false;
-  #queued = 0;
-  #isDraining = false;
-
-  constructor(path: string, kind: CallKind, options: CallOptions = {}) {
-    super(path, kind, options);
-    this.room = options.room ?? Number.POSITIVE_INFINITY;
-  }
-
-  get queuedBytes(): number {
-    return this.#queued;
-  }
 
   send(message: Uint8Array): boolean {
     return this.sendParts([message]);
   }
 
   sendParts(parts: readonly Uint8Array[]): boolean {
-    if (this.isOver) return true;
-    const message = Buffer.concat(parts);
+    return this.sendPiece(parts, 0);
+  }
+
+  protected received(message: Uint8Array): void {
     this.#sent.push(message);
     this.sentBytes += message.length;
     this.sentMessages += 1;
-    this.#queued += message.length;
-    if (this.#queued > this.room) {
-      this.#isDraining = true;
-      return false;
-    }
-    return true;
   }
 
   sendHead(): void {}
-
-  end(): void {
-    this.finish(ok);
-  }
-
-  onDrain(run: () => void): void {
-    this.#onDrain = run;
-  }
 
   onMessage(run: (message: Uint8Array) => void): void {
     this.#onMessage = run;
@@ -177,19 +202,11 @@ export class FakeStream extends FakeEnd implements StreamCall {
     this.#sent = [];
     return sent;
   }
-
-  /** The client has read everything that waited. */
-  drain(): void {
-    this.#queued = 0;
-    if (!this.#isDraining) return;
-    this.#isDraining = false;
-    this.#onDrain?.();
-  }
 }
 
-/** Hands out a copy of a message that is only good during the call, in a larger buffer, as the transport's are. */
+/** Hands out a copy of a message that is only good during the call, in a larger Buffer, as the transport's are: its `slice` is no copy. */
 export function lend(message: Uint8Array, use: (lent: Uint8Array) => void): void {
-  const buffer = new Uint8Array(message.length + 16).fill(0xee);
+  const buffer = Buffer.alloc(message.length + 16, 0xee);
   buffer.set(message, 7);
   const lent = buffer.subarray(7, 7 + message.length);
   use(lent);

@@ -6,7 +6,7 @@ import type { Caller, ClientQuestion } from "../contract/core-link.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { ifSampled } from "../tracing/sampled.js";
 import { EntryField, fieldOf, signEntry, viewEntry } from "../wire/entry-codec.js";
-import { faultOf, findKeysRefusal, findLeaseRefusal, findTxnRefusal } from "./key-access.js";
+import { faultOf, findKeysRefusal, findLeaseKeysRefusal, findLeaseRefusal, findTxnRefusal } from "./key-access.js";
 import { checkPermission } from "./traced-check.js";
 
 /**
@@ -24,9 +24,9 @@ const anonymous: Identified = { identity: undefined };
  * signed into it here: rights may have changed on the way.
  */
 export class Access {
-  readonly #state: Pick<MemberState, "auth" | "lessor" | "authSpans" | "compatibility">;
+  readonly #state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">;
 
-  constructor(state: Pick<MemberState, "auth" | "lessor" | "authSpans" | "compatibility">) {
+  constructor(state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">) {
     this.#state = state;
   }
 
@@ -119,7 +119,7 @@ export class Access {
         if (auth.authorizeAdmin(identity).kind === "allowed") return undefined;
         let fault = faultOf(auth.authorizeAnyUser(identity));
         for (const lease of lessor.list()) {
-          fault ??= findKeysRefusal(auth, identity, "read", lessor.keysOf(lease) ?? []);
+          fault ??= findLeaseKeysRefusal(this.#state, identity, "read", lease);
         }
         return fault;
       }

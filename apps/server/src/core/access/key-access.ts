@@ -7,7 +7,7 @@ import type { MemberState } from "../state/replicated-state.js";
 import { requestedLease } from "../wire/from-wire.js";
 
 /** What rights are looked up in. */
-type Holders = Pick<MemberState, "auth" | "lessor">;
+type Holders = Pick<MemberState, "auth" | "lessor" | "mvcc">;
 
 /**
  * May this user put this key? A put needs the right to write the key; with a lease, the right to
@@ -85,9 +85,26 @@ function findOperationRefusal(
 
 /** May this user write every key that hangs on a lease? A lease that is unknown has none. */
 export function findLeaseRefusal(holders: Holders, identity: Identity | undefined, lease: LeaseId): Fault | undefined {
-  const { auth, lessor } = holders;
-  if (auth.authorizeAdmin(identity).kind === "allowed") return undefined;
-  return findKeysRefusal(auth, identity, "write", lessor.keysOf(lease) ?? []);
+  if (holders.auth.authorizeAdmin(identity).kind === "allowed") return undefined;
+  return findLeaseKeysRefusal(holders, identity, "write", lease);
+}
+
+/** Looks for a key of the lease in each gap between the user's permissions, so the number of its keys does not matter. */
+export function findLeaseKeysRefusal(
+  { auth, lessor, mvcc }: Holders,
+  identity: Identity | undefined,
+  wanted: "read" | "write",
+  lease: LeaseId,
+): Fault | undefined {
+  if (!lessor.has(lease)) return undefined;
+  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined; ) {
+    const [key] = mvcc.leasedKeys(lease, from);
+    if (key === undefined) return undefined;
+    const fault = findKeysRefusal(auth, identity, wanted, [key]);
+    if (fault !== undefined) return fault;
+    from = auth.firstRefusedKey(identity, wanted, key);
+  }
+  return undefined;
 }
 
 /** May this user read, or write, each of these keys? */

@@ -1,4 +1,5 @@
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration, type Wait, type WaitingSteps } from "@quorate/common";
+import { MvccError } from "@quorate/mvcc";
 import { decodeConfChange, type Entry, type RaftNode, type MemoryLog } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -15,8 +16,9 @@ import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { Logins } from "../propose/logins.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
+import { type ResponseParts, respond } from "../respond/responses.js";
 import { databaseBytesOf, putOverheadBytes } from "../state/quota.js";
-import { type MemberState, refuse } from "../state/replicated-state.js";
+import { type ApplyContext, type MemberState, type KvOutcome, refuse } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { Stages } from "../tracing/stages.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
@@ -31,6 +33,16 @@ import { ApplyQueue } from "./apply-queue.js";
 import { applyRequest } from "./apply-request.js";
 import { logAuthChange } from "./log-auth-change.js";
 
+/** A request whose entry is being applied, and what was found out before that. */
+type Applying = Readonly<{
+  entry: Entry;
+  view: EntryView;
+  context: ApplyContext;
+  span: ReturnType<ProposalSpans["applying"]>;
+  revisionBefore: number;
+  isOverQuota: boolean;
+}>;
+
 type Answer = Readonly<{ reply: Uint8Array } | { fault: Fault }>;
 
 /** Requests of the log whose size counts against the quota. */
@@ -43,6 +55,7 @@ type ApplierParts = Readonly<{
   ids: RequestIds;
   progress: Progress;
   requests: Requests;
+  responses: ResponseParts;
   proposals: Proposals;
   forwarded: ForwardedProposals;
   spans: ProposalSpans;
@@ -77,6 +90,7 @@ export class Applier {
   readonly #lastOfStart: number;
   /** The serial of the last entry of this member's own in the run that is being applied. */
   #lastOwn: number | undefined;
+  readonly #onPart: ApplyContext["onPart"] = (changes) => this.#ports.observe.changedPart?.(changes);
 
   constructor(parts: ApplierParts, options: Pick<CoreOptions, "store" | "limits" | "bootstrap">, ports: CorePorts) {
     this.#parts = parts;
@@ -120,13 +134,14 @@ export class Applier {
     this.#queue.stop();
   }
 
-  #apply(entry: Entry): void {
-    const applied = { index: entry.index, term: entry.term };
+  #apply(entry: Entry): WaitingSteps<void> | undefined {
     const refusal = this.#parts.migration.examine(entry);
+    if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, refusal);
+    const applied = { index: entry.index, term: entry.term };
     this.#parts.progress.applied = applied;
-    if (entry.kind !== "normal") this.#applyConfChange(entry);
-    else if (entry.data.length === 0) this.#parts.state.mvcc.markApplied(applied);
-    else this.#applyRequest(entry, refusal);
+    if (entry.kind === "normal") this.#parts.state.mvcc.markApplied(applied);
+    else this.#applyConfChange(entry);
+    return undefined;
   }
 
   #applyConfChange(entry: Entry): void {
@@ -143,11 +158,10 @@ export class Applier {
     leaveCluster.membersChanged();
   }
 
-  #applyRequest(entry: Entry, refusal: Fault | undefined): void {
-    const { state, watches, ids, spans, stages, notes, witness, spaceAlarm } = this.#parts;
+  #applyRequest(entry: Entry, refusal: Fault | undefined): WaitingSteps<void> | undefined {
+    const { state, ids, spans, responses } = this.#parts;
     const { index, term } = entry;
-    const { observe, clock } = this.#ports;
-    const nowMs = clock.monotonicMs();
+    const nowMs = this.#ports.clock.monotonicMs();
     const view = viewEntry(entry.data);
     const isAwaited = ids.mayBeAwaited(view);
     const isOverQuota = costly.has(view.field) && this.#isOverQuota(view.end - view.start);
@@ -155,16 +169,62 @@ export class Applier {
     const identity = view.authRevision === 0 ? undefined : signerOf(entry.data, view);
     const isReplay = index <= this.#lastOfStart;
     const trace = span?.context;
-    const context = { index, term, nowMs, isAwaited, identity, isReplay, trace };
-    const revisionBefore = state.mvcc.revision;
+    const memory = responses.memory.forWrites;
+    const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, onPart: this.#onPart };
+    const applying = { entry, view, context, span, revisionBefore: state.mvcc.revision, isOverQuota };
+    if (isAwaited) this.#parts.forwarded.delete(view.serial);
     const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : refuse(refusal);
+    const first = "kind" in outcome ? { done: true as const, value: outcome } : outcome.next();
+    if (first.done !== true) return this.#goOn(applying, outcome as WaitingSteps<KvOutcome>, first.value);
+    this.#finish(applying, first.value);
+    return undefined;
+  }
+
+  /** Runs the steps of a request that did not end with its first one. */
+  *#goOn(applying: Applying, steps: WaitingSteps<KvOutcome>, first: Wait | undefined): WaitingSteps<void> {
+    const { progress } = this.#parts;
+    if (applying.context.isAwaited) this.#keepWaiting(applying.view.serial);
+    try {
+      for (let wait = first; ; ) {
+        progress.steps++;
+        yield wait;
+        const step = steps.next();
+        if (step.done === true) return this.#finish(applying, step.value);
+        wait = step.value;
+      }
+    } catch (error) {
+      if (!(error instanceof MvccError)) throw error;
+      // The store was closed or has failed. The entry is in the log for the next start.
+      if (error.fault.code !== "mvcc/closed") this.#ports.fatal(error);
+      yield () => {};
+    } finally {
+      steps.return(refuse({ code: "server/stopped" }));
+    }
+  }
+
+  /** A caller is not told that its request has timed out while that is being applied. */
+  #keepWaiting(serial: number): void {
+    const { requests, progress, proposals } = this.#parts;
+    let { steps } = progress;
+    requests.enter(serial, {
+      giveUp: (_, waitedMs) => {
+        if (progress.steps === steps) proposals.giveUp(serial, waitedMs);
+        steps = progress.steps;
+      },
+    });
+  }
+
+  #finish({ entry, view, context, span, revisionBefore, isOverQuota }: Applying, outcome: KvOutcome): void {
+    const { state, watches, stages, notes, witness, spaceAlarm, progress, responses } = this.#parts;
+    const { observe, clock } = this.#ports;
+    const { index, term, nowMs, isAwaited, identity, isReplay } = context;
+    progress.applied = { index, term };
     const tookMs = clock.monotonicMs() - nowMs;
     observe.applied(view.field, tookMs / 1000, outcome.kind === "done");
     stages.applied(index, nowMs, tookMs);
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
       this.#lastOwn = view.serial;
-      this.#parts.forwarded.delete(view.serial);
     }
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs);
     if (outcome.kind === "refused") {
@@ -175,8 +235,9 @@ export class Applier {
     }
     const { committed, ttlSeconds } = outcome;
     if (ttlSeconds !== undefined) observe.leaseGranted?.(ttlSeconds);
-    if (committed !== undefined && committed.changes.length > 0) {
-      observe.changed(committed);
+    if (committed !== undefined && committed.revision > revisionBefore) {
+      if ("changes" in committed) observe.changed(committed);
+      else observe.changedLarge?.(committed);
       // What is applied after a start or while catching up was made at another time.
       const wallMs = clock.wallMs();
       if (!isReplay && witness.isTimely(term, nowMs + tookMs, wallMs)) {
@@ -198,12 +259,13 @@ export class Applier {
       logAuthChange(this.#ports.logger, entry.data, view);
     } else if (view.field === EntryField.alarm) this.#alarmLog.applied(state.alarms);
     if (!isAwaited) return;
+    const { reply } = outcome;
     if (isOverQuota) {
+      if (!(reply instanceof Uint8Array)) reply.snapshot.close();
       spaceAlarm.raise();
-      return this.#answer(view, entry.data, { fault: { code: "server/no-space" } });
-    }
-    const { unanswerable: fault, reply } = outcome;
-    this.#answer(view, entry.data, fault === undefined ? { reply } : { fault });
+      this.#answer(view, entry.data, { fault: { code: "server/no-space" } });
+    } else if (reply instanceof Uint8Array) this.#answer(view, entry.data, { reply });
+    else respond(responses, { serial: view.serial, body: reply, isApplied: true });
   }
 
   #warnSlow(view: EntryView, tookMs: number): void {

@@ -1,12 +1,19 @@
-import type { LeaseId, Revision } from "@quorate/common";
-import { keyRangeFromWire, MvccError, type WriteTransaction } from "@quorate/mvcc";
+import type { Revision, WaitingSteps } from "@quorate/common";
+import { keyRangeFromWire, MvccError, type Write, type WriteTransaction, type Written } from "@quorate/mvcc";
 import type { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from "@quorate/proto";
-import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
-import { clampedRevision, requestedLease } from "../wire/from-wire.js";
+import {
+  type ApplyContext,
+  headerAt,
+  type KvOutcome,
+  type MemberState,
+  type Outcome,
+  refuse,
+} from "../state/replicated-state.js";
+import { clampedRevision, putFromWire } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import { LeaseAttachments } from "./lease-attachments.js";
-import { answerBytesMax, executePlan, tooLargeFault } from "./txn-execute.js";
-import { planTxn } from "./txn-plan.js";
+import type { ResponseBody } from "../wire/response-writer.js";
+import { openTxnSnapshot, planTxn, writesOf } from "./txn-plan.js";
+import { writeDeleteResponse, writeTxnResponse } from "./txn-response.js";
 import { findPlanFault, findPutFault } from "./txn-validate.js";
 
 const builder = new MessageBuilder();
@@ -20,15 +27,9 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
     txn.abort();
     return refuse(fault);
   }
-  const lease: LeaseId | undefined | "keep" = request.ignoreLease ? "keep" : requestedLease(request.lease);
-  const put = txn.put({ key: request.key, value: request.ignoreValue ? "keep" : request.value, lease });
+  const put = txn.put(putFromWire(request));
   const previous = request.prevKv && context.isAwaited ? put.previous : undefined; // read only when asked for, and only before the commit
   const committed = txn.commit();
-  if (lease !== "keep" && (lease !== undefined || put.previousLease !== undefined)) {
-    const attachments = new LeaseAttachments();
-    attachments.moved(request.key, put.previousLease, lease);
-    attachments.carryOut(state.lessor);
-  }
   const header = headerAt(state, committed.revision, context.term);
   // Without a previous value the answer is the header alone. Its bytes are never written to again,
   // so they can be shared.
@@ -37,43 +38,48 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
 }
 
 /** Deletes the keys of a range. */
-export function applyDeleteRange(state: MemberState, request: DeleteRangeRequest, context: ApplyContext): Outcome {
-  const txn = beginTransaction(state, context);
+export function* applyDeleteRange(
+  state: MemberState,
+  request: DeleteRangeRequest,
+  context: ApplyContext,
+): WaitingSteps<KvOutcome> {
   const range = keyRangeFromWire(request.key, request.rangeEnd);
-  const wantPrevious = request.prevKv && context.isAwaited;
-  const previousBytesMax = state.txnBytesMax ?? answerBytesMax;
-  const result = txn.deleteRange(range, { wantPrevious, previousBytesMax });
-  const committed = txn.commit();
-  const attachments = new LeaseAttachments();
-  attachments.deleted(result.leases);
-  attachments.carryOut(state.lessor);
-  let bytes = 0;
-  for (const record of result.previous) bytes += record.length;
-  if (bytes >= previousBytesMax) {
-    return { kind: "done", reply: nothing, committed, unanswerable: tooLargeFault(state) };
+  const snapshot =
+    request.prevKv && context.isAwaited ? state.mvcc.openSnapshot({ memory: context.memory }) : undefined;
+  let reply: ResponseBody | undefined;
+  try {
+    const { committed, counts } = yield* write(state, [{ kind: "delete", range }], context);
+    const [deleted = 0] = counts;
+    const header = headerAt(state, committed.revision, context.term);
+    reply = snapshot && { snapshot, write: (out) => writeDeleteResponse(out.raw(header), snapshot, request, deleted) };
+    return { kind: "done", reply: reply ?? builder.raw(header).number(2, deleted).take(), committed };
+  } finally {
+    if (reply === undefined) snapshot?.close();
   }
-  builder.raw(headerAt(state, committed.revision, context.term)).number(2, result.deleted);
-  for (const record of result.previous) builder.bytes(3, record);
-  return { kind: "done", reply: builder.take(), committed };
 }
 
 /** Runs a transaction: chooses its branches, checks them whole, and only then writes. */
-export function applyTxn(state: MemberState, request: TxnRequest, context: ApplyContext): Outcome {
-  const txn = beginTransaction(state, context);
-  const plan = planTxn(request, txn);
-  const fault = findPlanFault(state, txn, plan);
-  const executed = fault === undefined ? executePlan(state, txn, plan, context) : { fault };
-  if (executed.fault !== undefined) {
-    txn.abort();
-    return refuse(executed.fault);
+export function* applyTxn(state: MemberState, request: TxnRequest, context: ApplyContext): WaitingSteps<KvOutcome> {
+  const snapshot = openTxnSnapshot(state.mvcc, request, context.memory);
+  let reply: ResponseBody | undefined;
+  try {
+    const plan = yield* planTxn(request, snapshot);
+    const fault = findPlanFault(state, snapshot, plan);
+    if (fault !== undefined) return refuse(fault);
+    const { committed, counts } = yield* write(state, writesOf(plan), context);
+    // If no caller waits, nothing is read: a start that applies the log again does not gather its answers.
+    if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
+    const header = headerAt(state, committed.revision, context.term);
+    reply = { snapshot, write: (out) => writeTxnResponse(out.raw(header), { plan, snapshot, counts }) };
+    return { kind: "done", reply, committed };
+  } catch (error) {
+    // A delete "from a key on" may have taken a key that a later put keeps. etcd's members crash on
+    // that entry, at each start.
+    if (!(error instanceof MvccError) || error.fault.code !== "mvcc/key-not-found") throw error;
+    return refuse({ code: "server/key-not-found" });
+  } finally {
+    if (reply === undefined) snapshot.close();
   }
-  const committed = txn.commit();
-  executed.attachments.carryOut(state.lessor);
-  if (executed.body === undefined) {
-    return { kind: "done", reply: nothing, committed, unanswerable: tooLargeFault(state) };
-  }
-  builder.raw(headerAt(state, committed.revision, context.term)).raw(executed.body);
-  return { kind: "done", reply: builder.take(), committed };
 }
 
 /** Forgets the values that were superseded up to a revision. Their space is freed later. */
@@ -91,6 +97,12 @@ export function applyCompaction(state: MemberState, request: CompactionRequest, 
   }
   const committed = txn.commit();
   return { kind: "done", reply: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
+}
+
+/** Applies the writes of an entry, however many keys they change. */
+export function write(state: MemberState, writes: readonly Write[], context: ApplyContext): WaitingSteps<Written> {
+  const { index, term, trace: link, onPart } = context;
+  return state.mvcc.write({ index, term }, writes, { link, onPart });
 }
 
 /** Begins the writes of an entry. The flush that brings them to disk links to the entry's trace. */

@@ -1,11 +1,11 @@
-import type { LeaseId, LogIndex } from "@quorate/common";
+import type { LeaseId, LogIndex, WaitingSteps } from "@quorate/common";
 import { LeaseError } from "@quorate/lease";
-import type { WriteTransaction } from "@quorate/mvcc";
+import type { Write } from "@quorate/mvcc";
 import type { LeaseGrantRequest, LeaseRevokeRequest, LeaseWork } from "@quorate/proto";
 import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
-import { saveLease, removeStoredLease } from "../state/stored-leases.js";
+import { removedLease, savedLease, saveLease } from "../state/stored-leases.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import { beginTransaction } from "./apply-kv.js";
+import { beginTransaction, write } from "./apply-kv.js";
 
 const builder = new MessageBuilder();
 const nothing = new Uint8Array(0);
@@ -28,14 +28,17 @@ export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, 
 }
 
 /** Ends a lease and deletes its keys, in key order, at one revision. */
-export function applyLeaseRevoke(state: MemberState, request: LeaseRevokeRequest, context: ApplyContext): Outcome {
+export function* applyLeaseRevoke(
+  state: MemberState,
+  request: LeaseRevokeRequest,
+  context: ApplyContext,
+): WaitingSteps<Outcome> {
   const id = request.ID as LeaseId;
+  const written = state.lessor.has(id) ? yield* write(state, endingOf(id), context) : undefined;
   return refusable(() => {
-    const { keys } = revoke(state, id, context);
-    const txn = beginTransaction(state, context);
-    deleteLease(txn, id, keys);
-    const committed = txn.commit();
-    return { kind: "done", reply: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
+    revoke(state, id, written?.counts[0] ?? 0, context); // refuses a lease that is unknown
+    const reply = builder.raw(headerAt(state, state.mvcc.revision, context.term)).take();
+    return { kind: "done", reply, committed: written?.committed };
   });
 }
 
@@ -48,31 +51,48 @@ export function applyLeaseRevoke(state: MemberState, request: LeaseRevokeRequest
  * Nor has it any on a lease that was revoked and granted anew after the leader looked. Both are the
  * same on every member.
  */
-export function applyLeaseWork(state: MemberState, work: LeaseWork, context: ApplyContext): Outcome {
-  const txn = beginTransaction(state, context);
+export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: ApplyContext): WaitingSteps<Outcome> {
+  const writes: Write[] = [];
+  /** The leases that end, each with the place of the write that deletes its keys. */
+  const ended = new Map<LeaseId, number>();
   if (Number(work.term) === context.term) {
     const seen = Number(work.seenIndex) as LogIndex;
+    let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;
     for (const ID of work.expired) {
-      if (context.revisionMax !== undefined && txn.revision > context.revisionMax) break;
+      if (revisionsLeft <= 0) break;
       const id = ID as LeaseId;
-      if (state.lessor.isStale(id, seen)) continue;
-      const { keys } = revoke(state, id, context);
-      deleteLease(txn, id, keys);
-      if (keys.length > 0) txn.nextRevision();
+      if (state.lessor.isStale(id, seen) || ended.has(id)) continue;
+      ended.set(id, writes.length);
+      writes.push(...endingOf(id));
+      if (context.revisionMax !== undefined && hasKeys(state, id)) revisionsLeft--;
     }
     for (const { ID, remainingTTL } of work.checkpoints) {
       const id = ID as LeaseId;
-      if (state.lessor.isStale(id, seen)) continue;
+      if (state.lessor.isStale(id, seen) || ended.has(id)) continue;
       const record = state.lessor.checkpoint(id, remainingTTL === 0n ? undefined : Number(remainingTTL));
-      if (record !== undefined) saveLease(txn, record);
+      if (record !== undefined) writes.push(savedLease(record));
     }
   }
-  const committed = txn.commit();
+  const { committed, counts } = yield* write(state, writes, context);
+  for (const [id, at] of ended) revoke(state, id, counts[at] as number, context);
   return { kind: "done", reply: nothing, committed };
 }
 
-function revoke({ lessor, leaseSpans }: MemberState, id: LeaseId, { trace }: ApplyContext) {
-  return (trace && leaseSpans?.revoke(trace, id, () => lessor.revoke(id))) ?? lessor.revoke(id);
+/** True when any key is attached to a lease. */
+export function hasKeys({ mvcc }: Pick<MemberState, "mvcc">, id: LeaseId): boolean {
+  const [first] = mvcc.leasedKeys(id);
+  return first !== undefined;
+}
+
+function endingOf(id: LeaseId): Write[] {
+  return [{ kind: "delete-leased", lease: id }, removedLease(id), { kind: "next-revision" }];
+}
+
+/** The lease leaves the table when its keys have left the store, so that clients see both at once. */
+function revoke({ lessor, leaseSpans }: MemberState, id: LeaseId, keyCount: number, { trace }: ApplyContext): void {
+  const end = () => lessor.revoke(id, keyCount);
+  if (trace === undefined || leaseSpans === undefined) end();
+  else leaseSpans.revoke(trace, id, end, keyCount);
 }
 
 function refusable(apply: () => Outcome): Outcome {
@@ -82,9 +102,4 @@ function refusable(apply: () => Outcome): Outcome {
     if (error instanceof LeaseError) return refuse(error.fault);
     throw error;
   }
-}
-
-function deleteLease(txn: WriteTransaction, id: LeaseId, keys: readonly Uint8Array[]): void {
-  for (const key of keys) txn.deleteRange({ kind: "key", key }, { wantPrevious: false });
-  removeStoredLease(txn, id);
 }

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import type { Clock, WaitingSteps } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 
@@ -11,7 +11,8 @@ const lookEvery = 64;
 
 /** Applies the entries that the queue hands out, one after the other. */
 export interface ApplyTarget {
-  apply(entry: Entry): void;
+  /** @returns the steps that are left of an entry which takes more than one. */
+  apply(entry: Entry): WaitingSteps<void> | undefined;
   /** False while the store's head is full: apply has to wait for the disk. */
   hasRoom(): boolean;
   /** Runs `run` once there may be room again. */
@@ -30,6 +31,8 @@ export class ApplyQueue {
   readonly #turn: Turn;
   #queue: Entry[] = [];
   #next = 0;
+  /** The steps of the entry at `#next`, once it has begun. */
+  #steps: WaitingSteps<void> | undefined;
   #isWaiting = false;
   #isStopped = false;
 
@@ -56,14 +59,24 @@ export class ApplyQueue {
     if (!this.#isWaiting) this.#work();
   }
 
-  /** Forgets the entries that are not applied yet. */
+  /** Forgets the entries that are not applied yet. One that has begun is taken back. */
   drop(): void {
+    this.#abandon();
     this.#queue = [];
     this.#next = 0;
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#abandon();
+  }
+
+  #abandon(): void {
+    const steps = this.#steps;
+    if (steps === undefined) return;
+    this.#steps = undefined;
+    this.#isWaiting = false;
+    steps.return();
   }
 
   #work(): void {
@@ -71,12 +84,15 @@ export class ApplyQueue {
     if (this.#isStopped) return;
     const start = this.#clock.monotonicMs();
     let last: Entry | undefined;
-    while (this.#next < this.#queue.length && this.#target.hasRoom()) {
-      last = this.#queue[this.#next++] as Entry;
-      this.#target.apply(last);
-      if (this.#next % lookEvery === 0 && this.#clock.monotonicMs() - start >= sliceMs) break;
+    while (this.#next < this.#queue.length && (this.#steps !== undefined || this.#target.hasRoom())) {
+      const entry = this.#queue[this.#next] as Entry;
+      this.#steps ??= this.#target.apply(entry);
+      if (this.#steps !== undefined && !this.#step(this.#steps)) break;
+      last = entry;
+      if (++this.#next % lookEvery === 0 && this.#clock.monotonicMs() - start >= sliceMs) break;
     }
     if (last !== undefined) this.#target.applied(last);
+    if (this.#steps !== undefined) return;
     if (this.backlog === 0) {
       this.#queue = [];
       this.#next = 0;
@@ -85,5 +101,19 @@ export class ApplyQueue {
     this.#isWaiting = true;
     if (this.#target.hasRoom()) this.#turn(() => this.#work());
     else this.#target.onRoom(() => this.#work());
+  }
+
+  /** @returns true when the entry has been applied. Otherwise its next step has been arranged for. */
+  #step(steps: WaitingSteps<void>): boolean {
+    const step = steps.next();
+    if (step.done === true) {
+      this.#steps = undefined;
+      return true;
+    }
+    this.#isWaiting = true;
+    (step.value ?? this.#turn)(() => {
+      if (this.#steps === steps) this.#work();
+    });
+    return false;
   }
 }

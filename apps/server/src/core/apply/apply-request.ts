@@ -1,4 +1,4 @@
-import { AssertionError, type LeaseId } from "@quorate/common";
+import { AssertionError, type LeaseId, type WaitingSteps } from "@quorate/common";
 import {
   AlarmRequest,
   AlarmType,
@@ -18,7 +18,13 @@ import {
 import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../access/key-access.js";
 import { checkPermission } from "../access/traced-check.js";
 import { txnCost } from "../state/quota.js";
-import { type ApplyContext, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
+import {
+  type ApplyContext,
+  type KvOutcome,
+  type MemberState,
+  type Outcome,
+  refuse,
+} from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
 import { applyAlarm, applyClusterVersion, applyDowngrade, applyMemberAttributes } from "./apply-cluster.js";
@@ -38,11 +44,16 @@ const refusedWhenCorrupt: ReadonlySet<number> = new Set([
 
 /**
  * Applies one request of the log to the state: the same answer and the same change on every member.
- * Alarms come first, as in etcd.
+ * Alarms come first, as in etcd. A request that may touch any number of keys is applied in steps.
  * @throws AssertionError for a request no version of this server has written: to skip it would let
  *   members diverge.
  */
-export function applyRequest(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
+export function applyRequest(
+  state: MemberState,
+  data: Uint8Array,
+  view: EntryView,
+  context: ApplyContext,
+): Outcome | WaitingSteps<KvOutcome> {
   if (refusedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
     return refuse({ code: "server/corrupt" });
   }

@@ -1,6 +1,5 @@
-import { compareBytes, type Revision } from "@quorate/common";
-import type { RangeQuery, RangeResult } from "@quorate/mvcc";
-import { keyRangeFromWire } from "@quorate/mvcc";
+import { compareBytes, free, type Revision, type Steps } from "@quorate/common";
+import { keyRangeFromWire, type Mvcc, type ReadMemory, type Snapshot, type Write } from "@quorate/mvcc";
 import {
   type Compare,
   Compare_CompareTarget as CompareTarget,
@@ -9,58 +8,101 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import { Compare_CompareResult as CompareResult } from "@quorate/proto";
-
-/** What a plan is made from: the state before the transaction. */
-export interface TxnView {
-  range(query: RangeQuery): RangeResult;
-}
+import { putFromWire } from "../wire/from-wire.js";
 
 /** A transaction whose branches are chosen, at every depth. */
 export type TxnPlan = Readonly<{ succeeded: boolean; steps: readonly TxnStep[] }>;
 /** One operation of the branch taken; a nested transaction has its own plan. */
 export type TxnStep = Readonly<{ operation: RequestOp; nested: TxnPlan | undefined }>;
 
+/** The state before a transaction, with the older revisions that its ranges may name. */
+export function openTxnSnapshot(mvcc: Mvcc, request: TxnRequest, memory: ReadMemory | undefined): Snapshot {
+  const oldest = Math.max(Math.min(oldestNamed(request), mvcc.revision), mvcc.compactedRevision ?? 0) as Revision;
+  return mvcc.openSnapshot({ oldest, memory });
+}
+
+function oldestNamed({ success, failure }: TxnRequest): number {
+  let oldest = Number.POSITIVE_INFINITY;
+  for (const branch of [success, failure]) {
+    for (const { request } of branch) {
+      if (request?.kind === "requestTxn") oldest = Math.min(oldest, oldestNamed(request.value));
+      else if (request?.kind === "requestRange" && request.value.revision > 0n) {
+        oldest = Math.min(oldest, Number(request.value.revision));
+      }
+    }
+  }
+  return oldest;
+}
+
 /**
  * Evaluates all comparisons, those of nested transactions too, on the state before the first write,
  * and chooses the branches.
  */
-export function planTxn(request: TxnRequest, view: TxnView): TxnPlan {
-  const succeeded = request.compare.every((compare) => holds(compare, view));
-  const branch = succeeded ? request.success : request.failure;
-  const steps = branch.map((operation) => ({
-    operation,
-    nested: operation.request?.kind === "requestTxn" ? planTxn(operation.request.value, view) : undefined,
-  }));
+export function* planTxn(request: TxnRequest, snapshot: Snapshot): Steps<TxnPlan> {
+  let succeeded = true;
+  for (const compare of request.compare) {
+    if (snapshot.isStepOver()) yield;
+    succeeded =
+      compare.rangeEnd.length === 0 ? holdsForKey(compare, snapshot) : yield* holdsForRange(compare, snapshot);
+    if (!succeeded) break;
+  }
+  const steps: TxnStep[] = [];
+  for (const operation of succeeded ? request.success : request.failure) {
+    const inner = operation.request?.kind === "requestTxn" ? operation.request.value : undefined;
+    steps.push({ operation, nested: inner === undefined ? undefined : yield* planTxn(inner, snapshot) });
+  }
   return { succeeded, steps };
+}
+
+/** The puts and deletions of a plan, in order. */
+export function writesOf({ steps }: TxnPlan, writes: Write[] = []): Write[] {
+  for (const { operation, nested } of steps) {
+    const { request } = operation;
+    if (nested !== undefined) writesOf(nested, writes);
+    else if (request?.kind === "requestPut") writes.push(putFromWire(request.value));
+    else if (request?.kind === "requestDeleteRange") {
+      writes.push({ kind: "delete", range: keyRangeFromWire(request.value.key, request.value.rangeEnd) });
+    }
+  }
+  return writes;
+}
+
+function holdsForKey(compare: Compare, snapshot: Snapshot): boolean {
+  if (compare.target === CompareTarget.VALUE) {
+    const record = snapshot.get(compare.key);
+    return record !== undefined && holdsFor(compare, KeyValue.decode(record));
+  }
+  const meta = snapshot.getMeta(compare.key);
+  if (meta === undefined) return holdsFor(compare, absent);
+  const { createRevision, modRevision, version, lease = 0n } = meta;
+  return holdsFor(compare, { value: empty, createRevision, modRevision, version, lease });
 }
 
 /**
  * True when the comparison holds for every key of its range. A range without keys is compared with
  * zeros, and never holds for a value.
  */
-function holds(compare: Compare, view: TxnView): boolean {
-  const { records } = view.range({
-    range: keyRangeFromWire(compare.key, compare.rangeEnd),
-    revision: undefined,
-    limit: undefined,
-    sort: { order: "none", target: "key" },
-    keysOnly: false,
-    countOnly: false,
-    minMod: undefined,
-    maxMod: undefined,
-    minCreate: undefined,
-    maxCreate: undefined,
+function* holdsForRange(compare: Compare, snapshot: Snapshot): Steps<boolean> {
+  const { target } = compare;
+  const keysOnly = target !== CompareTarget.VALUE && target !== CompareTarget.LEASE;
+  let holds: boolean | undefined;
+  yield* snapshot.scan(keyRangeFromWire(compare.key, compare.rangeEnd), { keysOnly }, (records) => {
+    holds = records.every((record) => holdsFor(compare, KeyValue.decode(record)));
+    for (const record of records) free(record);
+    return holds;
   });
-  if (records.length === 0) {
-    return compare.target !== CompareTarget.VALUE && holdsFor(compare, absent);
-  }
-  return records.every((record) => holdsFor(compare, KeyValue.decode(record)));
+  return holds ?? (target !== CompareTarget.VALUE && holdsFor(compare, absent));
 }
+
+/** What a comparison may look at. */
+type Compared = Readonly<
+  { value: Uint8Array } & Record<"createRevision" | "modRevision" | "version" | "lease", bigint | number>
+>;
 
 const absent: KeyValue = KeyValue.create({});
 const empty = new Uint8Array(0);
 
-function holdsFor(compare: Compare, kv: KeyValue): boolean {
+function holdsFor(compare: Compare, kv: Compared): boolean {
   const difference = differenceOf(compare, kv);
   switch (compare.result) {
     case CompareResult.EQUAL:
@@ -80,7 +122,7 @@ function holdsFor(compare: Compare, kv: KeyValue): boolean {
  * The sign of (what the key has) - (what the comparison names). A named value of another kind than
  * the target counts as zero or empty.
  */
-function differenceOf(compare: Compare, kv: KeyValue): number {
+function differenceOf(compare: Compare, kv: Compared): number {
   const named = compare.targetUnion;
   switch (compare.target) {
     case CompareTarget.VALUE:
@@ -98,7 +140,7 @@ function differenceOf(compare: Compare, kv: KeyValue): number {
   }
 }
 
-function signOf(a: bigint, b: bigint): number {
+function signOf(a: bigint | number, b: bigint): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 

@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import type { WriteTransaction } from "@quorate/mvcc";
+import type { Snapshot } from "@quorate/mvcc";
 import type { PutRequest, RangeRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
@@ -13,15 +13,11 @@ type Revisions = Pick<MemberState["mvcc"], "revision" | "compactedRevision">;
  * Looks through the path a transaction will take, in order, before anything is written.
  * @returns the first fault.
  */
-export function findPlanFault(
-  state: MemberState,
-  txn: Pick<WriteTransaction, "get">,
-  plan: TxnPlan,
-): Fault | undefined {
+export function findPlanFault(state: Pick<MemberState, "lessor">, txn: Snapshot, plan: TxnPlan): Fault | undefined {
   for (const { operation, nested } of plan.steps) {
     const request = operation.request;
     let fault: Fault | undefined;
-    if (request?.kind === "requestRange") fault = findRevisionFault(state.mvcc, request.value);
+    if (request?.kind === "requestRange") fault = findRevisionFault(txn, request.value);
     else if (request?.kind === "requestPut") fault = findPutFault(state, txn, request.value);
     else if (nested !== undefined) fault = findPlanFault(state, txn, nested);
     if (fault !== undefined) return fault;
@@ -32,12 +28,12 @@ export function findPlanFault(
 /** A put needs the lease it names, and the key when it keeps something of it. */
 export function findPutFault(
   state: Pick<MemberState, "lessor">,
-  txn: Pick<WriteTransaction, "get">,
+  txn: Pick<Snapshot, "getMeta">,
   request: PutRequest,
 ): Fault | undefined {
   const lease = requestedLease(request.lease);
   if (lease !== undefined && !state.lessor.has(lease)) return { code: "lease/not-found", id: lease };
-  if ((request.ignoreValue || request.ignoreLease) && txn.get(request.key) === undefined) {
+  if ((request.ignoreValue || request.ignoreLease) && txn.getMeta(request.key) === undefined) {
     return { code: "server/key-not-found" };
   }
   return undefined;

@@ -161,9 +161,15 @@ export type FromCore =
    * the next.
    */
   | { kind: "chunk"; serial: number; parts: readonly Uint8Array[]; last: boolean }
+  /**
+   * The next bytes of a large response, of which `restBytes` follow. The first piece is empty. The core
+   * waits for a `pull` before it sends the next.
+   */
+  | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; restBytes: number }
+  /** Ends a request, or the watch stream with that number. */
   | { kind: "fail"; serial: number; fault: Fault }
-  /** One encoded `WatchResponse`, in parts. */
-  | { kind: "watch"; stream: number; parts: readonly Uint8Array[] }
+  /** One encoded `WatchResponse`, in parts; or, with `restBytes`, the next piece of one. */
+  | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; restBytes?: number | undefined }
   | { kind: "state"; state: FrontState };
 
 /** One front's line to the core. */

@@ -1,5 +1,5 @@
 import type { Clock, Logger, PeerNetwork, Random, Tracer } from "@quorate/common";
-import type { Committed } from "@quorate/mvcc";
+import type { Change, Committed, LargeCommit } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
 import type { NoteFile } from "../../ports/note-file.js";
 import type { Turn } from "../../ports/turn.js";
@@ -88,6 +88,8 @@ export type Limits = Readonly<{
   watchProgressMs: number;
   /** Watchers that this member takes, over all streams. Absent: as many as come. */
   watchersMax?: number | undefined;
+  /** Memory of watchers, and of leases, beyond which more are taken only while the process has memory to spare. */
+  heapShareBytes?: number | undefined;
   /** Leases that the cluster may have while this member grants more. Absent: as many as come. */
   leasesMax?: number | undefined;
 }>;
@@ -110,14 +112,49 @@ export type MemoryOptions = Readonly<
     | "segmentBytes"
     | "requestBytes"
     | "rangeBytes"
-    | "txnBytes"
-    | "deletionBytes"
+    | "pieceBytes"
+    | "sortBytes"
+    | "transactionBytes"
+    | "leaseKeysBytes"
+    | "watchRevisionBytes"
     | "responseBytes"
     | "watchBytes"
     | "workerYoungBytes",
     number
   > & { blockFile: Readonly<{ directory: string | undefined; bytesMax: number }> }
 >;
+
+/** The shares that bound responses. */
+export type ResponseBounds = Pick<
+  MemoryOptions,
+  "responseBytes" | "rangeBytes" | "pieceBytes" | "sortBytes" | "leaseKeysBytes" | "watchBytes" | "watchRevisionBytes"
+>;
+
+const mebibyte = 1024 * 1024;
+
+/** The largest shares of responses. A member without a memory budget has these. */
+export const responseBoundsMax: ResponseBounds = {
+  responseBytes: 1280 * mebibyte,
+  rangeBytes: 512 * mebibyte,
+  pieceBytes: mebibyte / 4,
+  sortBytes: 512 * mebibyte,
+  // Another member's answer has to fit into one message of the peer protocol.
+  leaseKeysBytes: 48 * mebibyte,
+  watchBytes: 128 * mebibyte,
+  watchRevisionBytes: 16 * mebibyte,
+};
+
+export function responseBoundsOf(options: Readonly<{ memory?: ResponseBounds | undefined }>): ResponseBounds {
+  return options.memory ?? responseBoundsMax;
+}
+
+/** Bytes that each watch stream may have on their way, however much the others have. */
+export function watchStreamBytesMin({ watchBytes }: ResponseBounds): number {
+  return Math.min(65_536, watchBytes);
+}
+
+/** The largest gRPC message that etcd sends, and that clients accept. */
+export const messageBytesMax = 2 ** 31 - 1;
 
 /** What the core needs to know of memory that it does not hold itself. */
 export interface MemoryGauge {
@@ -220,6 +257,9 @@ export interface CoreObserver {
   applied(field: number, seconds: number, isDone: boolean): void;
   /** Keys were changed. */
   changed(committed: Committed): void;
+  /** In place of `changed` for a large entry: its changes in parts before the commit, again after a retry; then the commit. */
+  changedPart?(changes: readonly Change[]): void;
+  changedLarge?(committed: LargeCommit): void;
   ranged(seconds: number, isDone: boolean): void;
   proposalFailed(): void;
   /** `isNew`: there is a leader, and it is not the one of before. */

@@ -7,10 +7,12 @@ type Wait = { readonly index: LogIndex; readonly timer: Timer; run(isApplied: bo
 export class Progress {
   /** The last entry that this member knows to be committed. */
   commit: LogIndex;
-  /** The last entry that was applied, or is being applied right now. */
+  /** The last entry that was applied. */
   applied: EntryId;
   /** Entries that are committed and wait to be applied. */
   backlog = 0;
+  /** Counts the steps of entries that take more than one, which is progress too. */
+  steps = 0;
   readonly #clock: Clock;
   #waits: Wait[] = [];
 

@@ -47,6 +47,12 @@ export class Requests {
     this.#emit({ kind: "chunk", serial, parts, last: isLast });
   }
 
+  /** The next bytes of a response that is too large to be handed over at once. */
+  replyInPieces(serial: number, parts: readonly Uint8Array[], restBytes: number): void {
+    if (restBytes === 0) this.#owners.delete(serial);
+    this.#emit({ kind: "piece", serial, parts, restBytes });
+  }
+
   fail(serial: number, fault: Fault): void {
     this.#owners.delete(serial);
     this.#emit({ kind: "fail", serial, fault });

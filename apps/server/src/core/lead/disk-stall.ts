@@ -27,7 +27,7 @@ class Wait {
  * It counts ticks, so a pause of the whole process is not blamed on the disk.
  */
 export class DiskStall {
-  readonly #progress: Pick<Progress, "applied" | "backlog">;
+  readonly #progress: Pick<Progress, "applied" | "backlog" | "steps">;
   readonly #options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
   readonly #logger: Logger;
   readonly #log = new Wait();
@@ -40,7 +40,7 @@ export class DiskStall {
   #longestTicks = { current: 0, previous: 0 };
 
   constructor(
-    parts: { progress: Pick<Progress, "applied" | "backlog"> },
+    parts: { progress: Pick<Progress, "applied" | "backlog" | "steps"> },
     options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">,
     ports: { logger: Logger },
   ) {
@@ -89,10 +89,10 @@ export class DiskStall {
   /** @returns true when a stall has begun or ended. */
   ticked(): boolean {
     const { electionTicks } = this.#options;
-    const { applied, backlog } = this.#progress;
+    const { applied, backlog, steps } = this.#progress;
     const waitedMs = this.waitMs;
     this.#log.ticked(this.#writesDone, { isWaiting: this.#writesBegun > this.#writesDone });
-    this.#database.ticked(applied.index, { isWaiting: backlog > 0 || this.#isInstalling });
+    this.#database.ticked(applied.index + steps, { isWaiting: backlog > 0 || this.#isInstalling });
     this.#rememberLongest();
     const wasStalled = this.isStalled;
     if (this.#log.ticks >= electionTicks) this.#cause = "log";

@@ -4,7 +4,11 @@ import { databaseBytesOf } from "../state/quota.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
-import type { MemoryGauge } from "../contract/core-options.js";
+import type { Limits, MemoryGauge } from "../contract/core-options.js";
+import { HeapShare } from "../contract/heap-share.js";
+
+/** What a lease takes in the heap, with its row of the side table. */
+const leaseBytes = 1000;
 
 type ReportParts = Readonly<{
   state: MemberState;
@@ -20,20 +24,20 @@ type ReportParts = Readonly<{
 export class FrontReport {
   readonly #parts: ReportParts;
   readonly #quotaBytes: number | undefined;
-  readonly #leasesMax: number;
+  readonly #leases: HeapShare;
   readonly #hasRoom: () => boolean;
   readonly #memory: MemoryGauge | undefined;
   #told: FrontState | undefined;
 
   constructor(
     parts: ReportParts,
-    options: { quotaBytes: number | undefined; leasesMax: number | undefined },
+    options: { quotaBytes: number | undefined } & Pick<Limits, "leasesMax" | "heapShareBytes">,
     ports: { hasRoom?: (() => boolean) | undefined; memoryGauge?: MemoryGauge | undefined },
   ) {
     this.#memory = ports.memoryGauge;
     this.#parts = parts;
     this.#quotaBytes = options.quotaBytes;
-    this.#leasesMax = options.leasesMax ?? Number.POSITIVE_INFINITY;
+    this.#leases = new HeapShare({ countMax: options.leasesMax, shareBytes: options.heapShareBytes }, ports);
     this.#hasRoom = ports.hasRoom ?? (() => true);
   }
 
@@ -51,7 +55,7 @@ export class FrontReport {
       applyBacklog: progress.backlog,
       hasRoom: this.#hasRoom(),
       hasMemory: this.#memory?.pressure() !== "critical",
-      takesLeases: lessor.size < this.#leasesMax,
+      takesLeases: this.#leases.takes(lessor.size, lessor.size * leaseBytes),
     };
     if (this.#told !== undefined && isSameState(this.#told, state)) return;
     this.#told = state;

@@ -176,14 +176,16 @@ export class LeaseExpiry {
 
   /**
    * The encoded `LeaseTimeToLiveResponse` without its header. A lease that is unknown has a TTL of
-   * -1.
+   * -1. Undefined when the keys take more than `keysBytesMax`.
    */
-  timeToLive(id: LeaseId, wantsKeys: boolean): Uint8Array {
+  timeToLive(id: LeaseId, wantsKeys: boolean, keysBytesMax: number): Uint8Array | undefined {
     const message = new MessageBuilder().wide(2, id);
     const found = this.#state.lessor.timeToLive(id, this.#clock.monotonicMs());
     if (found === undefined) return message.wide(3, -1n).take();
     message.number(3, found.remainingSeconds).number(4, found.grantedSeconds);
-    if (wantsKeys) for (const key of this.#state.lessor.keysOf(id) ?? []) message.bytes(5, key);
+    for (const key of wantsKeys ? this.#state.mvcc.leasedKeys(id) : []) {
+      if (message.bytes(5, key).length > keysBytesMax) return undefined;
+    }
     return message.take();
   }
 

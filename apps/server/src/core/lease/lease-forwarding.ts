@@ -1,4 +1,12 @@
-import type { Clock, LeaseId, MemberId, PeerNetwork, SpanContext, Timer } from "@quorate/common";
+import {
+  type Clock,
+  type LeaseId,
+  type MemberId,
+  PeerError,
+  type PeerNetwork,
+  type SpanContext,
+  type Timer,
+} from "@quorate/common";
 import type { LeaseRequestSpan, LeaseSpans } from "@quorate/lease";
 import type { RaftNode } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
@@ -30,7 +38,7 @@ export const applyWaitMs = 1000;
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
 
 /** Undefined when this member cannot answer now. */
-type LeaderAnswer = { result: Uint8Array } | undefined;
+type LeaderAnswer = LeaseAnswer<Uint8Array> | undefined;
 
 /** A question on its way to the leader. */
 type Errand = {
@@ -67,13 +75,14 @@ export class LeaseForwarding {
   readonly #network: PeerNetwork | undefined;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #keysBytesMax: number;
   readonly #onRenewed: () => void;
   readonly #errands = new Set<Errand>();
   #retry: Timer | undefined;
 
   constructor(
     parts: ForwardingParts,
-    options: { requestTimeoutMs: number },
+    options: { requestTimeoutMs: number; leaseKeysBytes: number },
     ports: { clock: Clock; observe: Pick<CoreObserver, "leaseRenewed">; network?: PeerNetwork | undefined },
   ) {
     this.#parts = parts;
@@ -81,6 +90,7 @@ export class LeaseForwarding {
     this.#clock = ports.clock;
     this.#onRenewed = () => ports.observe.leaseRenewed();
     this.#timeoutMs = options.requestTimeoutMs;
+    this.#keysBytesMax = options.leaseKeysBytes;
     parts.questions.register(PeerQuestion.leaseRenew, (body) =>
       this.#answer("renew", body, (tell) => this.#renewHere(decodeLeaseQuestion(body).lease, tell)),
     );
@@ -181,7 +191,11 @@ export class LeaseForwarding {
           () => hop.end(),
           () => hop.end({ fault: "server/no-response" }),
         );
-      asked.then((result) => this.#end(errand, { result }), again); // whatever went wrong, there is time to try again
+      asked.then(
+        (result) => this.#end(errand, { result }),
+        // Whatever else went wrong, there is time to try again.
+        (error) => (isTooManyKeys(error) ? this.#end(errand, { fault: tooManyKeys }) : again()),
+      );
     }
   }
 
@@ -216,7 +230,10 @@ export class LeaseForwarding {
   }
 
   #timeToLiveHere(lease: LeaseId, wantsKeys: boolean, tell: (answer: LeaderAnswer) => void): void {
-    const answer = (): void => tell({ result: this.#parts.leaseExpiry.timeToLive(lease, wantsKeys) });
+    const answer = (): void => {
+      const result = this.#parts.leaseExpiry.timeToLive(lease, wantsKeys, this.#keysBytesMax);
+      tell(result === undefined ? { fault: tooManyKeys } : { result });
+    };
     this.#whenConfirmed(() => this.#whenCaughtUp(answer, tell), tell);
   }
 
@@ -256,11 +273,19 @@ export class LeaseForwarding {
       const span = trace && this.#parts.spans?.request(operation, trace, decodeLeaseQuestion(body).lease);
       here((answer) => {
         span?.end(answer === undefined ? { fault: "server/not-leader" } : {});
-        if (answer !== undefined) resolve(answer.result);
-        else reject(new Error("server/not-leader"));
+        if (answer !== undefined && "result" in answer) resolve(answer.result);
+        else reject(new Error(answer?.fault.code ?? "server/not-leader"));
       });
     });
   }
+}
+
+const tooManyKeys = { code: "server/too-many-lease-keys" } as const;
+
+function isTooManyKeys(error: unknown): boolean {
+  return (
+    error instanceof PeerError && error.fault.code === "peer/refused" && error.fault.reason.includes(tooManyKeys.code)
+  );
 }
 
 function secondsOf(bytes: Uint8Array): LeaseAnswer<number> {

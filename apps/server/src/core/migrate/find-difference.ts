@@ -1,9 +1,10 @@
 import { type Identity, isGrantable } from "@quorate/auth";
-import { type EtcdDifference, etcdDifference, type LeaseId } from "@quorate/common";
+import { type EtcdDifference, etcdDifference, type LeaseId, runSteps } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import { faultOf, findDeleteRefusal, findLeaseRefusal, findTxnRefusal } from "../access/key-access.js";
+import { hasKeys } from "../apply/apply-lease.js";
 import { planTxn, type TxnPlan } from "../apply/txn-plan.js";
 import { findRevisionFault } from "../apply/txn-validate.js";
 import { txnCost } from "../state/quota.js";
@@ -49,7 +50,7 @@ export function findDifference(
 
 function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   const { state, identity } = given;
-  const writes = (): boolean => hasWrite(planTxn(txn, state.mvcc));
+  const writes = (): boolean => hasWrite(planOf(state, txn));
   if (isFull(state) && txnCost(txn) > 0) {
     const isOnlyNested = txnCost(mapOperations(txn, withoutNested)) === 0;
     const nested = isOnlyNested ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
@@ -63,7 +64,7 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   }
   if (!given.isOlder(etcdDifference.txnRevision)) return undefined;
   if (revisionFaultOf(state, [...txn.success, ...txn.failure]) === undefined) return undefined;
-  const plan = planTxn(txn, state.mvcc);
+  const plan = planOf(state, txn);
   const taken = hasWrite(plan) ? revisionFaultOf(state, plan.succeeded ? txn.success : txn.failure) : undefined;
   return found(given, etcdDifference.txnRevision, taken);
 }
@@ -88,7 +89,7 @@ function ofRevoke(given: Case, lease: LeaseId): FoundDifference | undefined {
   const fault = findLeaseRefusal(state, identity, lease);
   if (fault !== undefined) return uncheckedWhenFull(given, fault);
   const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
-  if (!isOld || (state.lessor.keysOf(lease)?.length ?? 0) === 0) return undefined;
+  if (!isOld || !hasKeys(state, lease)) return undefined;
   if (isFull(state) && given.isOlder(etcdDifference.noSpacePermission)) return undefined;
   return found(given, etcdDifference.rootRevoke, { code: "auth/old-revision" });
 }
@@ -137,6 +138,15 @@ function found(given: Case, difference: EtcdDifference, fault: Fault | undefined
 }
 
 const isFull = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
+
+function planOf({ mvcc }: MemberState, txn: TxnRequest): TxnPlan {
+  const snapshot = mvcc.openSnapshot();
+  try {
+    return runSteps(planTxn(txn, snapshot));
+  } finally {
+    snapshot.close();
+  }
+}
 
 function hasWrite({ steps }: TxnPlan): boolean {
   return steps.some(({ operation: { request }, nested }) =>

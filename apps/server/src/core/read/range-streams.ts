@@ -1,151 +1,143 @@
-import type { SpanContext } from "@quorate/common";
-import { arrangeRecords, type KeyRange, type Mvcc, MvccError, type RangeCursor, type RangeQuery } from "@quorate/mvcc";
+import type { Revision, SpanContext, Steps } from "@quorate/common";
+import type { RangeQuery, RangeTotals, Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../../public-errors.js";
-import type { AnswerHeaders } from "../contract/answer-headers.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { RequestOwner } from "../contract/requests.js";
+import type { PacedJob } from "../respond/pacer.js";
+import type { ResponseParts } from "../respond/responses.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import { encodeRangeEnd, encodeRangeReply, encodeRecords, lengthOf } from "../wire/range-reply.js";
-import { isArranged } from "./range-jobs.js";
+import { encodeRangeReply, lengthOf } from "../wire/range-reply.js";
 
 /** Keys in the first chunk. */
 const firstChunkKeys = 10;
-const sliceBytes = 1_048_576;
 
-type Stream = {
-  readonly cursor: RangeCursor;
-  /**
-   * Asked before each chunk: the caller may have lost the right to read the range since the last.
-   */
-  readonly findRefusal: () => Fault | undefined;
-  readonly limit: number;
-  readonly keysOnly: boolean;
-  taken: number;
-  chunkKeys: number;
-};
-const everything: KeyRange = { kind: "span", start: new Uint8Array(0), end: undefined };
+/** A `RangeStream` call. */
+export type StreamedRange = Readonly<{
+  serial: number;
+  query: RangeQuery;
+  snapshot: Snapshot;
+  /** Field 1 of the last chunk. */
+  header: Uint8Array;
+  /** Below half of this a chunk is small. None is larger than twice this, unless it has only one key. */
+  chunkBytes: number;
+  /** Asked before each chunk: the caller may have lost the permission to read the range since the last. */
+  findRefusal: () => Fault | undefined;
+  trace: SpanContext | undefined;
+}>;
+
+const noHeader = new Uint8Array(0);
+const noTotals: RangeTotals = { count: 0, more: false };
 
 /**
- * Answers `RangeStream`: a range in chunks, all at one revision. The number of keys in a chunk
- * doubles while chunks are small and halves when they are large. Only the last one has the header
- * and the counts.
+ * Answers `RangeStream`: a range in chunks, all at one revision. As in etcd, the number of keys in a
+ * chunk doubles while chunks are small, and only the last one has the header and the counts.
  */
-export class RangeStreams implements RequestOwner {
-  readonly #mvcc: Mvcc;
-  readonly #requests: Requests;
-  readonly #headers: AnswerHeaders;
-  readonly #chunkBytes: number;
-  readonly #fatal: (error: Error) => void;
-  readonly #streams = new Map<number, Stream>();
+export class RangeStream implements PacedJob, RequestOwner {
+  readonly isRefusable = true;
+  readonly #parts: ResponseParts;
+  readonly #call: StreamedRange;
+  readonly #steps: Steps<RangeTotals>;
+  /** Undefined until the range has been read to its end. */
+  #totals: RangeTotals | undefined;
+  /** Records that have been read and not sent. */
+  readonly #ahead: Uint8Array[] = [];
+  #aheadBytes = 0;
+  #chunkKeys = firstChunkKeys;
 
-  /** @param options `chunkBytes`: below half of it a chunk is small, above twice it is large. */
-  constructor(
-    parts: { mvcc: Mvcc; requests: Requests; headers: AnswerHeaders },
-    options: { chunkBytes: number },
-    ports: { fatal: (error: Error) => void },
-  ) {
-    this.#mvcc = parts.mvcc;
-    this.#requests = parts.requests;
-    this.#headers = parts.headers;
-    this.#chunkBytes = options.chunkBytes;
-    this.#fatal = ports.fatal;
+  constructor(parts: ResponseParts, call: StreamedRange) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#steps = this.#read();
   }
 
-  /** @param findRefusal says why the caller may not read the range, as of now. */
-  start(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined, trace?: SpanContext): void {
-    this.#guard(serial, () => this.#open(serial, query, findRefusal, trace));
+  get oldestRevision(): Revision {
+    return this.#call.snapshot.oldestRevision;
   }
 
-  /** Sends the next chunk. */
-  pull(serial: number): void {
-    const stream = this.#streams.get(serial);
-    if (stream === undefined) return;
-    const fault = stream.findRefusal();
-    if (fault === undefined) return this.#guard(serial, () => this.#next(serial, stream));
-    this.cancel(serial);
-    this.#requests.fail(serial, fault);
+  start(): void {
+    const { requests, memory, pacer } = this.#parts;
+    requests.enter(this.#call.serial, this);
+    if (memory.isFull) pacer.schedule(this, { sends: true });
+    else pacer.run(this);
   }
 
-  #open(serial: number, query: RangeQuery, findRefusal: () => Fault | undefined, trace: SpanContext | undefined): void {
-    if (query.countOnly === true) return this.#whole(serial, query, trace);
-    const cursor = this.#mvcc.openRange(query, trace);
-    const limit = Math.min(query.limit ?? cursor.count, cursor.count);
+  step(): void {
+    if (!this.#hasChunk()) this.#totals = this.#steps.next().value;
+    if (this.#hasChunk()) this.#sendChunk();
+    else this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  pull(): void {
+    const fault = this.#call.findRefusal();
+    if (fault === undefined) this.#parts.pacer.schedule(this, { sends: true });
+    else this.abort(fault);
+  }
+
+  cancel(): void {
+    this.#parts.pacer.forget(this);
+    this.#steps.return(noTotals);
+    this.#call.snapshot.close();
+    this.#hold(-this.#aheadBytes);
+  }
+
+  abort(fault: Fault): void {
+    this.cancel();
+    this.#parts.requests.fail(this.#call.serial, fault);
+  }
+
+  *#read(): Steps<RangeTotals> {
+    const { snapshot, query, trace } = this.#call;
+    let { sort } = query;
     // etcd sorts each chunk by itself and begins the next behind its last key, so that keys are
     // missing or come twice. Here an answer of one chunk is sorted, and a longer one comes in the
     // order of the keys.
-    if (limit <= firstChunkKeys && isArranged(query)) {
-      cursor.close();
-      return this.#whole(serial, query, trace);
+    if (sort !== undefined && sort.target !== "key" && (query.limit ?? Number.POSITIVE_INFINITY) > firstChunkKeys) {
+      const { count } = yield* snapshot.range({ ...query, countOnly: true }, () => {});
+      if (count > firstChunkKeys) sort = undefined;
     }
-    const stream: Stream = {
-      cursor,
-      findRefusal,
-      limit,
-      keysOnly: query.keysOnly === true,
-      taken: 0,
-      chunkKeys: firstChunkKeys,
+    const take = (records: readonly Uint8Array[]): void => {
+      this.#ahead.push(...records);
+      this.#hold(lengthOf(records));
     };
-    this.#streams.set(serial, stream);
-    this.#requests.enter(serial, this);
-    this.#next(serial, stream);
+    return yield* snapshot.range({ ...query, sort }, take, trace);
   }
 
-  /**
-   * The revision may have been compacted or lie in the future, or a snapshot may have replaced the
-   * database.
-   */
-  #guard(serial: number, read: () => void): void {
-    try {
-      read();
-    } catch (error) {
-      this.cancel(serial);
-      if (error instanceof MvccError) this.#requests.fail(serial, error.fault);
-      else this.#fatal(error instanceof Error ? error : new Error(String(error)));
+  get #chunkBytesMax(): number {
+    const { memory } = this.#parts;
+    return memory.isTight ? memory.pieceBytes : Math.min(2 * this.#call.chunkBytes, memory.bounds.rangeBytes);
+  }
+
+  /** A chunk leaves when it is known whether it is the last one. */
+  #hasChunk(): boolean {
+    const { length } = this.#ahead;
+    if (this.#totals !== undefined) return true;
+    return length > this.#chunkKeys || (length > 1 && this.#aheadBytes > this.#chunkBytesMax);
+  }
+
+  #sendChunk(): void {
+    const { requests, pacer } = this.#parts;
+    const { serial, header, chunkBytes } = this.#call;
+    const bytesMax = this.#chunkBytesMax;
+    let [count, bytes] = [0, 0];
+    for (const { length } of this.#ahead) {
+      if (count === this.#chunkKeys || (count > 0 && bytes + length > bytesMax)) break;
+      count++;
+      bytes += length;
     }
+    const records = this.#ahead.splice(0, count);
+    const totals = this.#ahead.length === 0 ? this.#totals : undefined;
+    const parts = encodeRangeReply(totals === undefined ? noHeader : header, { ...(totals ?? noTotals), records });
+    const length = lengthOf(parts);
+    this.#hold(-bytes);
+    if (count === this.#chunkKeys && length < chunkBytes / 2) this.#chunkKeys *= 2;
+    if (totals === undefined) pacer.awaitClient(this);
+    else this.cancel();
+    // One `RangeStreamResponse` around a `RangeResponse`. The front may ask for the next before this returns.
+    const prefix = new MessageBuilder().prefix(1, length).take();
+    requests.replyPiece(serial, [prefix, ...parts], { isLast: totals !== undefined });
   }
 
-  #next(serial: number, stream: Stream): void {
-    const wanted = Math.min(stream.chunkKeys, stream.limit - stream.taken);
-    const parts: Uint8Array[] = [];
-    let taken = 0;
-    while (taken < wanted) {
-      const { records } = stream.cursor.next({ maxRecords: wanted - taken, maxBytes: sliceBytes });
-      taken += records.length;
-      encodeRecords(
-        parts,
-        stream.keysOnly ? arrangeRecords({ range: everything, keysOnly: true }, records).records : records,
-      );
-    }
-    stream.taken += taken;
-    const last = stream.taken >= stream.limit;
-    if (last) {
-      const { count, storeRevision } = stream.cursor;
-      parts.unshift(this.#headers.at(storeRevision));
-      parts.push(encodeRangeEnd(count > stream.limit, count));
-      this.cancel(serial);
-    }
-    const bytes = lengthOf(parts);
-    if (bytes < this.#chunkBytes / 2) stream.chunkKeys *= 2;
-    else if (bytes > this.#chunkBytes * 2) stream.chunkKeys = Math.max(1, stream.chunkKeys >> 1);
-    this.#send(serial, parts, last); // at the very end: the front may ask for the next chunk before this returns
-  }
-
-  cancel(serial: number): void {
-    this.#streams.get(serial)?.cursor.close();
-    this.#streams.delete(serial);
-  }
-
-  stop(): void {
-    for (const serial of [...this.#streams.keys()]) this.cancel(serial);
-  }
-
-  #whole(serial: number, query: RangeQuery, trace: SpanContext | undefined): void {
-    const result = this.#mvcc.range(query, trace);
-    this.#send(serial, encodeRangeReply(this.#headers.at(result.revision), result), true);
-  }
-
-  /** Sends one `RangeStreamResponse` around a `RangeResponse`. */
-  #send(serial: number, parts: readonly Uint8Array[], last: boolean): void {
-    const prefix = new MessageBuilder().prefix(1, lengthOf(parts)).take();
-    this.#requests.replyPiece(serial, [prefix, ...parts], { isLast: last });
+  #hold(bytes: number): void {
+    this.#aheadBytes += bytes;
+    this.#parts.memory.heldBytes += bytes;
   }
 }

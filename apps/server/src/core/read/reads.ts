@@ -1,25 +1,26 @@
-import { type Clock, RefusalLog, type SpanContext, type Timer } from "@quorate/common";
-import { type MirrorState, MvccError, type RangeQuery, type RangeResult } from "@quorate/mvcc";
+import { type Clock, RefusalLog, type Steps, type Timer } from "@quorate/common";
+import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Access } from "../access/access.js";
-import { readPlan, tooLargeFault } from "../apply/txn-execute.js";
-import { planTxn } from "../apply/txn-plan.js";
+import { openTxnSnapshot, planTxn, type TxnPlan } from "../apply/txn-plan.js";
+import { writeTxnResponse } from "../apply/txn-response.js";
 import { findPlanFault } from "../apply/txn-validate.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
+import { type ResponseParts, respond } from "../respond/responses.js";
 import { memberToWire } from "../state/membership.js";
 import type { MemberState } from "../state/replicated-state.js";
-import type { ReadSpans } from "../tracing/read-spans.js";
+import type { ReadSpan, ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import { lengthOf } from "../wire/range-reply.js";
-import { RangeJobs } from "./range-jobs.js";
-import { RangeStreams } from "./range-streams.js";
+import { encodeRangeReply, writeRange } from "../wire/range-reply.js";
+import type { ResponseWriter } from "../wire/response-writer.js";
+import { RangeStream } from "./range-streams.js";
 
 /** What a client reads: keys, or the members. News are what it takes to read keys elsewhere. */
 type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "store-news" }>;
@@ -28,6 +29,7 @@ type ReadParts = Readonly<{
   state: MemberState;
   gate: ReadGate;
   requests: Requests;
+  responses: ResponseParts;
   headers: AnswerHeaders;
   access: Access;
   spans: ReadSpans;
@@ -37,14 +39,8 @@ type ReadParts = Readonly<{
 /** Reads that may wait for the leader's answer at once; more are refused. */
 const waitingMax = 100_000;
 
-/** A transaction may read this much while there is no memory for responses. */
-const smallBytesMax = 16_384;
-
 /** How long a serializable read waits at most for a revision that is not here yet. */
 const catchUpMsMax = 1000;
-
-/** A plan that only reads never asks for a key to keep. */
-const noKeys = { get: () => undefined };
 
 /**
  * Answers reads. A serializable one is answered at once from what this member has. A linearizable
@@ -54,26 +50,18 @@ const noKeys = { get: () => undefined };
  */
 export class Reads {
   readonly #parts: ReadParts;
-  readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal" | "memoryGauge">;
+  readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
   readonly #timeouts: RefusalLog;
-  readonly #ranges: RangeJobs;
-  readonly #streams: RangeStreams;
+  readonly #chunkBytes: number;
 
-  constructor(parts: ReadParts, options: Pick<CoreOptions, "limits" | "memory">, ports: CorePorts) {
+  constructor(parts: ReadParts, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
     this.#parts = parts;
     this.#ports = ports;
     this.#timeouts = new RefusalLog(
       "timed out waiting for read index response (local node might have slow network)",
       ports,
     );
-    const { mvcc } = parts.state;
-    this.#ranges = new RangeJobs({ ...parts, mvcc }, ports, options.memory);
-    this.#streams = new RangeStreams({ ...parts, mvcc }, { chunkBytes: options.limits.requestBytesMax }, ports);
-  }
-
-  /** Bytes of range responses that are being built. */
-  get rangeBytes(): number {
-    return this.#ranges.bytes;
+    this.#chunkBytes = options.limits.requestBytesMax;
   }
 
   take(request: ReadRequest): void {
@@ -102,8 +90,7 @@ export class Reads {
       case "range-stream":
         return this.#rangeStream(request);
       case "read-txn":
-        this.#parts.stages.served(request.serial, this.#ports.clock.monotonicMs(), 0);
-        return this.#parts.spans.readTxn(request.trace, (trace) => this.#readTxn(request, trace));
+        return this.#readTxn(request);
       case "member-list":
         return this.#parts.requests.reply(request.serial, [this.#memberList()]);
       case "store-news":
@@ -145,11 +132,6 @@ export class Reads {
     this.#parts.requests.fail(read.serial, { code: "server/timed-out" });
   }
 
-  stop(): void {
-    this.#ranges.stop();
-    this.#streams.stop();
-  }
-
   #findRefusal(request: ReadRequest): Fault | undefined {
     const { access } = this.#parts;
     if (!access.isEnabled) return undefined;
@@ -163,58 +145,98 @@ export class Reads {
   }
 
   #range({ serial, query, trace }: Extract<ReadRequest, { kind: "range" }>): void {
-    const { requests, spans, stages, access } = this.#parts;
-    const { clock, observe } = this.#ports;
-    const { revision } = access;
+    const { state, requests, responses, headers, spans, stages, access } = this.#parts;
+    const { clock } = this.#ports;
     const startMs = clock.monotonicMs();
     stages.served(serial, startMs, 0);
-    const answer = spans.range(trace, {
-      reply: (parts) => {
-        // A large range takes several turns, in which the caller may have lost the right to read
-        // it.
-        if (access.isEnabled && access.revision !== revision) {
-          return requests.fail(serial, { code: "auth/old-revision" });
-        }
-        observe.ranged((clock.monotonicMs() - startMs) / 1000, true);
-        requests.reply(serial, parts);
-      },
-      refuse: (fault) => {
-        observe.ranged((clock.monotonicMs() - startMs) / 1000, false);
-        requests.fail(serial, fault);
-      },
-    });
-    this.#ranges.start(serial, query, answer);
+    const span = spans.start("core.range", trace);
+    try {
+      // Most reads are of one small key, and need no snapshot.
+      const result = query.range.kind === "key" ? state.mvcc.range(query, span?.trace) : undefined;
+      const bytes = result?.records[0]?.length ?? 0;
+      responses.memory.allocated(bytes);
+      if (result !== undefined && responses.memory.maySendWhole(bytes)) {
+        this.#ranged(span, startMs, undefined);
+        return requests.reply(serial, encodeRangeReply(headers.at(result.revision), result));
+      }
+      const snapshot = this.#openSnapshot(query);
+      const header = headers.at(snapshot.revision);
+      const { revision } = access;
+      let parent = result === undefined ? span?.trace : undefined;
+      const write = (out: ResponseWriter) => writeRange(out.raw(header), snapshot, query, parent);
+      const read = (failure: Fault | undefined): Fault | undefined => {
+        parent = undefined; // Only the first pass has a span.
+        const fault = failure ?? this.#findLateRefusal(revision);
+        this.#ranged(span, startMs, fault);
+        return fault;
+      };
+      respond(responses, { serial, body: { snapshot, write }, isApplied: false, read });
+    } catch (error) {
+      this.#fail(serial, error, (fault) => this.#ranged(span, startMs, fault));
+    }
+  }
+
+  #ranged(span: ReadSpan | undefined, startMs: number, fault: Fault | undefined): void {
+    const { clock, observe } = this.#ports;
+    span?.end(fault);
+    observe.ranged((clock.monotonicMs() - startMs) / 1000, fault === undefined);
+  }
+
+  /** A large read takes several turns, in which the caller may have lost the permission for it. */
+  #findLateRefusal(authRevision: Access["revision"]): Fault | undefined {
+    const { access } = this.#parts;
+    return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
   }
 
   #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>): void {
-    if (this.#ranges.isFull(this.#ranges.bytes))
-      return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
+    const { responses, headers } = this.#parts;
+    const { serial, query } = request;
     // The check is repeated for each chunk; only the first one has spans.
-    const untraced = { ...request, trace: undefined };
-    this.#streams.start(request.serial, request.query, () => this.#findRefusal(untraced), ifSampled(request.trace));
+    const findRefusal = () => this.#findRefusal({ ...request, trace: undefined });
+    try {
+      const snapshot = this.#openSnapshot(query);
+      const call = { serial, query, snapshot, findRefusal, chunkBytes: this.#chunkBytes };
+      new RangeStream(responses, { ...call, header: headers.now(), trace: ifSampled(request.trace) }).start();
+    } catch (error) {
+      this.#fail(serial, error);
+    }
   }
 
-  #readTxn({ serial, request }: Extract<ReadRequest, { kind: "read-txn" }>, trace: SpanContext | undefined): void {
-    const { state, requests, headers } = this.#parts;
-    try {
-      const range = (query: RangeQuery): RangeResult => {
-        const result = state.mvcc.range(query, trace);
-        this.#ports.memoryGauge?.allocated(lengthOf(result.records));
-        return result;
-      };
-      const view = { revision: state.mvcc.revision, range };
-      const plan = planTxn(TxnRequest.decode(request), view);
-      const fault = findPlanFault(state, noKeys, plan);
-      if (fault !== undefined) return requests.fail(serial, fault);
-      const isFull = this.#ranges.isFull(this.#ranges.bytes);
-      const body = readPlan(view, plan, isFull ? smallBytesMax : state.txnBytesMax);
-      if (body === undefined)
-        return requests.fail(serial, isFull ? { code: "server/too-many-requests" } : tooLargeFault(state));
-      requests.reply(serial, [headers.now(), body]);
-    } catch (error) {
-      if (error instanceof MvccError) requests.fail(serial, error.fault);
-      else this.#ports.fatal(error instanceof Error ? error : new Error(String(error)));
+  #readTxn({ serial, request: encoded, trace: caller }: Extract<ReadRequest, { kind: "read-txn" }>): void {
+    const { state, responses, headers, spans, stages, access } = this.#parts;
+    stages.served(serial, this.#ports.clock.monotonicMs(), 0);
+    const span = spans.start("core.read-txn", caller);
+    const request = TxnRequest.decode(encoded);
+    const snapshot = openTxnSnapshot(state.mvcc, request, responses.memory.forReads);
+    const header = headers.now();
+    const { revision } = access;
+    let plan: TxnPlan | undefined;
+    let trace = span?.trace;
+    function* write(out: ResponseWriter): Steps<Fault | undefined> {
+      plan ??= yield* planTxn(request, snapshot);
+      const fault = findPlanFault(state, snapshot, plan);
+      return fault ?? (yield* writeTxnResponse(out.raw(header), { plan, snapshot, counts: [], trace }));
     }
+    const read = (failure: Fault | undefined): Fault | undefined => {
+      trace = undefined;
+      const fault = failure ?? this.#findLateRefusal(revision);
+      span?.end(fault);
+      return fault;
+    };
+    respond(responses, { serial, body: { snapshot, write }, isApplied: false, read });
+  }
+
+  #openSnapshot({ revision }: RangeQuery): Snapshot {
+    const { state, responses } = this.#parts;
+    return state.mvcc.openSnapshot({ oldest: revision, memory: responses.memory.forReads });
+  }
+
+  /** The revision was compacted or lies in the future, or a snapshot has replaced the database. */
+  #fail(serial: number, error: unknown, note?: (fault: Fault) => void): void {
+    if (!(error instanceof MvccError))
+      return this.#ports.fatal(error instanceof Error ? error : new Error(String(error)));
+    note?.(error.fault);
+    this.#parts.requests.fail(serial, error.fault);
   }
 
   #memberList(): Uint8Array {

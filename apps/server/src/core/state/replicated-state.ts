@@ -1,9 +1,10 @@
 import type { AuthSpans, AuthStore, Identity } from "@quorate/auth";
 import type { ClusterId, LogIndex, MemberId, Revision, SpanContext, Term } from "@quorate/common";
 import type { LeaseSpans, Lessor } from "@quorate/lease";
-import type { Committed, Mvcc } from "@quorate/mvcc";
+import type { Committed, LargeCommit, Mvcc, ReadMemory, WriteOptions } from "@quorate/mvcc";
 import type { Fault } from "../../public-errors.js";
 import type { HeaderWriter } from "../wire/message-builder.js";
+import type { ResponseBody } from "../wire/response-writer.js";
 import type { AlarmTable } from "./alarm-table.js";
 import type { Compatibility } from "./compatibility.js";
 import type { Membership } from "./membership.js";
@@ -21,8 +22,6 @@ export type MemberState = Readonly<{
   membership: Membership;
   compatibility: Compatibility;
   headers: HeaderWriter;
-  /** Bytes of records in the response to a transaction. It never affects what is written. */
-  txnBytesMax?: number | undefined;
   /** Both are absent without tracing. */
   authSpans?: AuthSpans | undefined;
   leaseSpans?: LeaseSpans | undefined;
@@ -51,25 +50,33 @@ export type ApplyContext = Readonly<{
    * leases and of permission checks.
    */
   trace?: SpanContext | undefined;
+  /** The memory in which the response is read. */
+  memory?: ReadMemory | undefined;
+  /** Sees the changes of an entry that has too many to be in its outcome. */
+  onPart?: WriteOptions["onPart"];
   /** Only for the restore of a backup: an entry that makes several revisions stops at this one. */
   revisionMax?: number | undefined;
 }>;
 
 /**
  * What applying an entry gave: the encoded response, and what changed in the store. A refusal is
- * the same on every member. `unanswerable` says why the caller cannot be given the response, though
- * the entry was applied.
+ * the same on every member.
  */
-export type Outcome =
+export type Outcome<Reply = Uint8Array> =
   | {
       kind: "done";
-      reply: Uint8Array;
-      committed: Committed | undefined;
-      unanswerable?: Fault | undefined;
+      reply: Reply;
+      committed: Committed | LargeCommit | undefined;
       /** Of a lease that was granted. */
       ttlSeconds?: number;
     }
   | { kind: "refused"; fault: Fault };
+
+/**
+ * A response of unknown size is read afterwards, from the revision before the entry, so that neither
+ * its size nor its client has any effect on apply.
+ */
+export type KvOutcome = Outcome<Uint8Array | ResponseBody>;
 
 export const refuse = (fault: Fault): Outcome => ({ kind: "refused", fault });
 
@@ -78,10 +85,9 @@ export function headerAt(state: MemberState, revision: Revision, term: Term): Ui
   return state.headers.field(revision, term);
 }
 
-/** Fills the lease table from a database to which nothing was applied since it was opened. */
+/** Fills the lease table from the database. Which keys are attached to a lease, only the store knows. */
 export function loadLessor(lessor: Lessor, mvcc: Mvcc): void {
   lessor.restore(loadLeases(mvcc));
-  for (const { lease, key } of mvcc.attachments()) if (lessor.has(lease)) lessor.attach(lease, [key]);
 }
 
 /** A snapshot has replaced the database: everything that is kept in memory of it is read again. */

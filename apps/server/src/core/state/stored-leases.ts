@@ -1,13 +1,9 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import type { LeaseRecord } from "@quorate/lease";
+import type { Write, WriteTransaction } from "@quorate/mvcc";
 import { StoredLease } from "@quorate/proto";
 
 const bucket = "lease";
-
-/** Writes of the entry that is being applied. */
-interface LeaseWriter {
-  setBucket(bucket: string, key: string, value: Uint8Array | undefined): void;
-}
 
 /** The leases a store holds. */
 export function loadLeases(store: { bucket(name: string): ReadonlyMap<string, Uint8Array> }): readonly LeaseRecord[] {
@@ -19,20 +15,26 @@ export function loadLeases(store: { bucket(name: string): ReadonlyMap<string, Ui
   });
 }
 
-/** Writes a lease as of the entry that is being applied. */
-export function saveLease(txn: LeaseWriter, lease: LeaseRecord): void {
+/** The write that stores a lease as of the entry that is being applied. */
+export function savedLease(lease: LeaseRecord): Write & { kind: "bucket" } {
   const stored = {
     ID: lease.id,
     TTL: BigInt(lease.ttlSeconds),
     RemainingTTL: BigInt(lease.remainingTtlSeconds ?? 0),
     grantedAt: BigInt(lease.grantedAt),
   };
-  txn.setBucket(bucket, leaseKey(lease.id), StoredLease.encode(stored));
+  return { kind: "bucket", bucket, key: leaseKey(lease.id), value: StoredLease.encode(stored) };
 }
 
-/** The lease has ended by the entry that is being applied. */
-export function removeStoredLease(txn: LeaseWriter, id: LeaseId): void {
-  txn.setBucket(bucket, leaseKey(id), undefined);
+/** The write that removes a lease which has ended. */
+export function removedLease(id: LeaseId): Write {
+  return { kind: "bucket", bucket, key: leaseKey(id), value: undefined };
+}
+
+/** Stores a lease in a transaction. */
+export function saveLease(txn: Pick<WriteTransaction, "setBucket">, lease: LeaseRecord): void {
+  const { key, value } = savedLease(lease);
+  txn.setBucket(bucket, key, value);
 }
 
 /** 8 bytes big endian, two's complement, as latin1 text: etcd's key of a lease. */

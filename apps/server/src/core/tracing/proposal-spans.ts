@@ -1,6 +1,6 @@
 import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { LogIndex, MemberId } from "@quorate/common";
-import type { Committed } from "@quorate/mvcc";
+import type { Committed, LargeCommit } from "@quorate/mvcc";
 import { type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
 import { type EntryView, viewEntry } from "../wire/entry-codec.js";
 import { FollowerSpans } from "./follower-spans.js";
@@ -37,7 +37,7 @@ export interface Applying {
   /** Runs the delivery to watchers under a span of its own. */
   watch(deliver: (delivered: Delivered) => void): void;
   /** @param outcome why it was refused, or what it has changed. */
-  end(outcome: { fault: string } | { committed: Committed | undefined }): void;
+  end(outcome: { fault: string } | { committed: Committed | LargeCommit | undefined }): void;
 }
 
 /**
@@ -277,8 +277,9 @@ export class ProposalSpans {
   }
 }
 
-function describe(span: Span, { revision, changes }: Committed): void {
-  span.setAttribute("mvcc.revision", revision).setAttribute("mvcc.changes", changes.length);
+function describe(span: Span, committed: Committed | LargeCommit): void {
+  const changes = "changes" in committed ? committed.changes.length : committed.changeCount;
+  span.setAttribute("mvcc.revision", committed.revision).setAttribute("mvcc.changes", changes);
 }
 
 function endPropose(traced: Traced): void {

@@ -7,12 +7,11 @@ import { isSampled } from "./sampled.js";
 /** Reads traced at once. Further ones are not traced. */
 const tracedMax = 10_000;
 
-/** What happens to the answer of a range. */
-export type RangeAnswer = Readonly<{
-  /** The parent of the store's span, when the range is traced. */
-  trace?: SpanContext;
-  reply(parts: readonly Uint8Array[]): void;
-  refuse(fault: Fault): void;
+/** The span of a read that is being answered. */
+export type ReadSpan = Readonly<{
+  /** The parent of the store's spans. */
+  trace: SpanContext;
+  end(fault: Fault | undefined): void;
 }>;
 
 /**
@@ -63,31 +62,16 @@ export class ReadSpans {
     this.#unasked.delete(serial);
   }
 
-  /** Puts a span around a range, which may take many turns: from now until it is answered. */
-  range(caller: SpanContext | undefined, answer: RangeAnswer): RangeAnswer {
-    if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return answer;
-    const span = this.#tracer.startSpan("core.range", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
+  /** Starts the span of a range or a read-only transaction, which may take many turns. Undefined: it is not traced. */
+  start(name: "core.range" | "core.read-txn", caller: SpanContext | undefined): ReadSpan | undefined {
+    if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return undefined;
+    const span = this.#tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {
       trace: span.spanContext(),
-      reply: (parts) => {
+      end: (fault) => {
+        if (fault !== undefined) span.setAttribute("error.type", fault.code);
         span.end();
-        answer.reply(parts);
-      },
-      refuse: (fault) => {
-        span.setAttribute("error.type", fault.code).end();
-        answer.refuse(fault);
       },
     };
-  }
-
-  /** Runs a read-only transaction under a span of its own. */
-  readTxn(caller: SpanContext | undefined, read: (trace?: SpanContext) => void): void {
-    if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return read();
-    const span = this.#tracer.startSpan("core.read-txn", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
-    try {
-      read(span.spanContext());
-    } finally {
-      span.end();
-    }
   }
 }

@@ -7,31 +7,50 @@ import {
   type SpanContext,
   type Timer,
 } from "@quorate/common";
-import type { Committed, Mvcc, WatchBatch, Watcher, WatchHub, WatchSink, KeyRange } from "@quorate/mvcc";
+import type {
+  Committed,
+  LargeBatch,
+  LargeCommit,
+  Mvcc,
+  WatchBatch,
+  Watcher,
+  WatchHub,
+  WatchSink,
+  KeyRange,
+} from "@quorate/mvcc";
 import { WatchRequest, type WatchCreateRequest } from "@quorate/proto";
+import type { Fault } from "../../public-errors.js";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore, FromCore, Caller } from "../contract/core-link.js";
-import { grpcOverheadBytes, type Limits } from "../contract/core-options.js";
+import {
+  grpcOverheadBytes,
+  type Limits,
+  type MemoryGauge,
+  messageBytesMax,
+  watchStreamBytesMin,
+} from "../contract/core-options.js";
+import { HeapShare } from "../contract/heap-share.js";
+import type { Pacer } from "../respond/pacer.js";
+import type { ResponseMemory } from "../respond/response-memory.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
+import { lengthOf } from "../wire/range-reply.js";
+import { LargeDelivery } from "./large-delivery.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
-/**
- * While all streams together have more than their bound on the way, each gets only
- * `inFlightBytesMin`, and history is read in pieces of that size. Otherwise a few hundred slow
- * readers would exceed what a listener may queue, and be disconnected.
- */
-const inFlightTotalDefault = 134_217_728;
-const inFlightBytesMin = 65_536;
 /** Delay before a stream that was full is tried again, in milliseconds. */
 const retryMs = 10;
 /** Upper bound of the bytes that a message has besides its events. */
 const headBytes = 64;
+/** What a watcher takes in the heap beside its keys. */
+const watcherBytes = 1200;
+/** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
+const heldMax = 100_000;
 
 /** One watcher of a stream, as its client knows it. */
 export type Watch = {
@@ -59,6 +78,9 @@ type Stream = {
   trace: SpanContext | undefined;
   nextId: bigint;
   inFlightBytes: number;
+  /** While it is there, other responses wait in `held`. */
+  large: LargeDelivery | undefined;
+  held: (readonly Uint8Array[])[];
   /** When progress is due next, in monotonic milliseconds. */
   progressAtMs: number;
 };
@@ -75,13 +97,23 @@ export class WatchStreams {
   readonly #progressMs: number;
   /** A response of this size is split, when its client can take that. */
   readonly #fragmentBytes: number;
-  readonly #watchersMax: number;
+  readonly #heap: HeapShare;
+  readonly #memory: ResponseMemory;
+  readonly #pacer: Pacer;
   readonly #refusals: RefusalLog;
   readonly #streams = new Map<number, Stream>();
+  #watcherBytes = 0;
   #inFlightTotal = 0;
+  /**
+   * While all streams together have more than this on the way, each gets only `#inFlightBytesMin`,
+   * and history is read in pieces of that size. Otherwise a few hundred slow readers would exceed
+   * what a listener may queue, and be disconnected.
+   */
   readonly #inFlightTotalMax: number;
+  readonly #inFlightBytesMin: number;
   #delivered: Delivered | undefined;
   #catchUp: Timer | undefined;
+  #catchUpDelayMs = 0;
   #progress: Timer | undefined;
   #isStopped = false;
 
@@ -91,12 +123,17 @@ export class WatchStreams {
       state: Pick<MemberState, "mvcc" | "auth">;
       headers: AnswerHeaders;
       access: Access;
+      memory: ResponseMemory;
+      pacer: Pacer;
       emit(message: FromCore): void;
     },
-    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax"> & { watchBytes?: number | undefined },
-    ports: { clock: Clock; random: Random; logger: Logger },
+    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes">,
+    ports: { clock: Clock; random: Random; logger: Logger; memoryGauge?: MemoryGauge | undefined },
   ) {
-    this.#inFlightTotalMax = options.watchBytes ?? inFlightTotalDefault;
+    this.#memory = parts.memory;
+    this.#pacer = parts.pacer;
+    this.#inFlightTotalMax = parts.memory.bounds.watchBytes;
+    this.#inFlightBytesMin = watchStreamBytesMin(parts.memory.bounds);
     this.#hub = parts.hub;
     this.#mvcc = parts.state.mvcc;
     this.#replies = new WatchReplies(parts.headers);
@@ -104,7 +141,7 @@ export class WatchStreams {
     this.#emit = (message) => parts.emit(message);
     this.#progressMs = options.watchProgressMs;
     this.#fragmentBytes = options.requestBytesMax + grpcOverheadBytes;
-    this.#watchersMax = options.watchersMax ?? Number.POSITIVE_INFINITY;
+    this.#heap = new HeapShare({ countMax: options.watchersMax, shareBytes: options.heapShareBytes }, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
     this.#refusals = new RefusalLog("refused watchers", ports);
@@ -139,11 +176,14 @@ export class WatchStreams {
           return isFull();
         },
         deliver: (watcher, batch) => this.#deliver(watcher.handle, batch),
+        deliverLarge: (watcher, batch) => this.#deliverLarge(watcher.handle, batch),
         compacted: (watcher, revision) => this.#compacted(watcher.handle, revision),
       },
       trace: undefined,
       nextId: 0n,
       inFlightBytes: 0,
+      large: undefined,
+      held: [],
       progressAtMs: this.#nextProgress(),
     };
     this.#streams.set(id, stream);
@@ -155,7 +195,14 @@ export class WatchStreams {
     if (stream === undefined) return;
     this.#streams.delete(id);
     this.#inFlightTotal -= stream.inFlightBytes;
-    for (const watch of stream.watches.values()) if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
+    stream.large?.cancel();
+    for (const watch of stream.watches.values()) this.#remove(watch);
+  }
+
+  #remove(watch: Watch): void {
+    if (!watch.stream.watches.delete(watch.id)) return;
+    this.#watcherBytes -= heapBytesOf(watch.range);
+    if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
   }
 
   /** One message of a client. */
@@ -184,6 +231,7 @@ export class WatchStreams {
     const drained = Math.min(bytes, stream.inFlightBytes);
     stream.inFlightBytes -= drained;
     this.#inFlightTotal -= drained;
+    stream.large?.resume();
     if (wasFull && !this.#isFull(stream)) this.#moveOn(0);
   }
 
@@ -192,16 +240,22 @@ export class WatchStreams {
     return this.#inFlightTotal;
   }
 
-  #isFull({ inFlightBytes }: Stream): boolean {
-    return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? inFlightBytesMin : inFlightBytesMax);
+  #isFull({ inFlightBytes, large }: Stream): boolean {
+    if (large !== undefined) return true;
+    return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : inFlightBytesMax);
   }
 
   /** Has the hub move on watchers that are behind, or that begin in the past. */
   #moveOn(delayMs: number): void {
-    if (this.#isStopped || this.#catchUp !== undefined) return;
+    if (this.#isStopped || (this.#catchUp !== undefined && this.#catchUpDelayMs <= delayMs)) return;
+    this.#catchUp?.cancel();
+    this.#catchUpDelayMs = delayMs;
     this.#catchUp = this.#clock.after(delayMs, () => {
       this.#catchUp = undefined;
-      const left = this.#hub.advance(1, this.#inFlightTotal > this.#inFlightTotalMax ? inFlightBytesMin : undefined);
+      const left = this.#hub.advance(
+        1,
+        this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined,
+      );
       if (left === "more") this.#moveOn(0);
       else if (left === "waiting") this.#moveOn(retryMs);
     });
@@ -211,11 +265,11 @@ export class WatchStreams {
    * Tells the watchers what an entry has changed. Watchers on full streams are moved on later.
    * @param delivered is filled in, for an entry that is traced.
    */
-  publish(committed: Committed, delivered?: Delivered): void {
+  publish(committed: Committed | LargeCommit, delivered?: Delivered): void {
     this.#delivered = delivered;
     this.#hub.publish(committed);
     this.#delivered = undefined;
-    if (this.#hub.stats().slowWatchers > 0) this.#moveOn(retryMs);
+    if (this.#hub.progress !== "idle") this.#moveOn(this.#hub.progress === "more" ? 0 : retryMs);
   }
 
   /**
@@ -257,9 +311,10 @@ export class WatchStreams {
       return undefined;
     });
     if ("reason" in plan) return this.#refuse(stream, plan.reason);
-    if (this.#hub.stats().watchers >= this.#watchersMax) {
-      const origin = "as its heap allows: --memory-limit and Node's --max-old-space-size set that";
-      const reason = `too many watchers: this member takes ${this.#watchersMax} (${origin})`;
+    const { watchers } = this.#hub.stats();
+    if (!this.#heap.takes(watchers, this.#watcherBytes)) {
+      const advice = "spread watchers over more members, or raise --memory-limit";
+      const reason = `too many watchers: this member has ${watchers} and no memory for more; ${advice}`;
       this.#refusals.add(reason);
       return this.#refuse(stream, reason);
     }
@@ -270,7 +325,10 @@ export class WatchStreams {
     const asked = { id, idField, range, user, progressNotify, fragment };
     const watch: Watch = { ...asked, stream, watcher: undefined, isFresh: false };
     stream.watches.set(id, watch);
+    this.#watcherBytes += heapBytesOf(range);
+    this.#memory.allocated(heapBytesOf(range));
     this.#sendAll(stream, [this.#replies.created(id, this.#mvcc.revision)]);
+    if (!this.#streams.has(stream.id)) return; // Sending may have ended the stream.
     watch.watcher = this.#hub.add({
       handle: watch,
       range,
@@ -304,8 +362,7 @@ export class WatchStreams {
   }
 
   #end(watch: Watch, reply: Uint8Array): void {
-    watch.stream.watches.delete(watch.id);
-    if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
+    this.#remove(watch);
     this.#sendAll(watch.stream, [reply]);
   }
 
@@ -316,33 +373,76 @@ export class WatchStreams {
     watch.isFresh = true;
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
-    if (watch.fragment && batch.count > 1 && batch.byteLength + headBytes >= this.#fragmentBytes) {
-      this.#sendFragments(watch, batch);
-      return true;
-    }
-    this.#sendAll(stream, [this.#replies.header(revision), watch.idField, batch.bytes]);
+    if (this.#isFragmented(watch, batch)) this.#sendFragments(watch, revision, batch.parts, { isLast: true });
+    else this.#send(stream, [this.#replies.header(revision), watch.idField, batch.bytes]);
     return true;
   }
 
+  /** As `#deliver`. A client that has not asked for fragments gets one message, in pieces. */
+  #deliverLarge(watch: Watch, batch: LargeBatch): boolean {
+    const { stream } = watch;
+    if (this.#isFull(stream)) return false;
+    const { revision } = batch;
+    const isFragmented = this.#isFragmented(watch, batch);
+    if (!isFragmented && batch.byteLength + headBytes > messageBytesMax) {
+      batch.close();
+      const reason = `the events of revision ${batch.firstRevision} exceed the largest gRPC message; watch with fragment`;
+      this.#end(watch, this.#replies.ended(watch.id, revision, reason));
+      return true;
+    }
+    watch.isFresh = true;
+    const head = [this.#replies.header(revision), watch.idField];
+    const bytesMin = this.#inFlightBytesMin;
+    stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
+      get hasRoom() {
+        return stream.inFlightBytes < bytesMin;
+      },
+      send: (events, restBytes) => {
+        if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: restBytes === 0 });
+        else this.#send(stream, [...head.splice(0), joined(events)], restBytes);
+      },
+      ended: (fault) => this.#largeEnded(stream, fault),
+    });
+    stream.large.start();
+    return true;
+  }
+
+  #largeEnded(stream: Stream, fault: Fault | undefined): void {
+    stream.large = undefined;
+    if (fault !== undefined) {
+      this.#close(stream.id);
+      return this.#emit({ kind: "fail", serial: stream.id, fault });
+    }
+    for (const parts of stream.held.splice(0)) this.#send(stream, parts);
+    this.#moveOn(0);
+  }
+
+  #isFragmented(watch: Watch, batch: Pick<WatchBatch, "count" | "byteLength">): boolean {
+    return watch.fragment && batch.count > 1 && batch.byteLength + headBytes >= this.#fragmentBytes;
+  }
+
   /** Splits events over messages below the bound, at least one in each. */
-  #sendFragments(watch: Watch, batch: WatchBatch): void {
+  #sendFragments(
+    watch: Watch,
+    revision: Revision,
+    events: readonly Uint8Array[],
+    { isLast }: { isLast: boolean },
+  ): void {
     let parts: Uint8Array[] = [];
     let bytes = headBytes;
     const flush = (isFragment: boolean): void => {
       const { id, idField, stream } = watch;
-      const head = isFragment
-        ? [this.#replies.fragmentHead(id, batch.revision)]
-        : [this.#replies.header(batch.revision), idField];
-      this.#sendAll(stream, [...head, ...parts]);
+      const head = isFragment ? [this.#replies.fragmentHead(id, revision)] : [this.#replies.header(revision), idField];
+      this.#send(stream, [...head, ...parts]);
       parts = [];
       bytes = headBytes;
     };
-    for (const event of batch.parts) {
+    for (const event of events) {
       if (parts.length > 0 && bytes + event.length >= this.#fragmentBytes) flush(true);
       parts.push(event);
       bytes += event.length;
     }
-    flush(false);
+    flush(!isLast);
   }
 
   #compacted(watch: Watch, compacted: Revision): void {
@@ -388,13 +488,28 @@ export class WatchStreams {
     return this.#clock.monotonicMs() + this.#progressMs + spread;
   }
 
+  /** Sends a response without events, behind the large revision that the stream may be busy with. */
   #sendAll(stream: Stream, parts: readonly Uint8Array[]): void {
-    let bytes = 0;
-    for (const part of parts) bytes += part.length;
+    if (stream.large === undefined) this.#send(stream, parts);
+    else if (stream.held.push(parts) > heldMax) stream.large.abort({ code: "server/too-many-requests" });
+  }
+
+  /** @param restBytes given when `parts` are a piece of a message. */
+  #send(stream: Stream, parts: readonly Uint8Array[], restBytes?: number): void {
+    const bytes = lengthOf(parts);
     stream.inFlightBytes += bytes;
     if (this.#streams.has(stream.id)) this.#inFlightTotal += bytes;
-    this.#emit({ kind: "watch", stream: stream.id, parts });
+    this.#emit({ kind: "watch", stream: stream.id, parts, restBytes });
   }
+}
+
+/** The keys of a watcher are kept as bytes and as text. */
+function heapBytesOf(range: KeyRange): number {
+  return watcherBytes + 2 * (range.kind === "key" ? range.key.length : range.start.length + (range.end?.length ?? 0));
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
 }
 
 function noteDelivery(delivered: Delivered, stream: Stream): void {

@@ -1,6 +1,6 @@
 import type { LeaseId, Revision } from "@quorate/common";
-import { keyRangeFromWire, type RangeQuery } from "@quorate/mvcc";
-import type { RangeRequest } from "@quorate/proto";
+import { keyRangeFromWire, type RangeQuery, type Write } from "@quorate/mvcc";
+import type { PutRequest, RangeRequest } from "@quorate/proto";
 
 const orders = ["none", "ascend", "descend"] as const;
 const targets = ["key", "version", "create", "mod", "value"] as const;
@@ -31,6 +31,12 @@ export function clampedRevision(value: bigint): Revision {
 /** Reads a lease a client names; 0 means none. */
 export function requestedLease(value: bigint): LeaseId | undefined {
   return value === 0n ? undefined : (value as LeaseId);
+}
+
+/** A client's put as the store understands it. */
+export function putFromWire(request: PutRequest): Write & { kind: "put" } {
+  const lease = request.ignoreLease ? "keep" : requestedLease(request.lease);
+  return { kind: "put", key: request.key, value: request.ignoreValue ? "keep" : request.value, lease };
 }
 
 const noBytes = new Uint8Array(0);

@@ -29,19 +29,19 @@ const service = "/v3electionpb.Election/";
  */
 export function registerElection(services: GrpcServices, calls: WaitingCalls): void {
   services.unary(`${service}Campaign`, (call, message) => {
-    const request = decodeRequest(call, CampaignRequest, message.slice());
+    const request = decodeRequest(call, CampaignRequest, new Uint8Array(message));
     if (request !== undefined) calls.answer(call, (client, signal) => campaign(client, request, signal));
   });
   services.unary(`${service}Proclaim`, (call, message) => {
-    const request = decodeRequest(call, ProclaimRequest, message.slice());
+    const request = decodeRequest(call, ProclaimRequest, new Uint8Array(message));
     if (request !== undefined) calls.answer(call, (client) => proclaim(client, request));
   });
   services.unary(`${service}Resign`, (call, message) => {
-    const request = decodeRequest(call, ResignRequest, message.slice());
+    const request = decodeRequest(call, ResignRequest, new Uint8Array(message));
     if (request !== undefined) calls.answer(call, (client) => resign(client, request));
   });
   services.unary(`${service}Leader`, (call, message) => {
-    const request = decodeRequest(call, LeaderRequest, message.slice());
+    const request = decodeRequest(call, LeaderRequest, new Uint8Array(message));
     if (request === undefined) return;
     calls.answer(call, async (client) => {
       const { header, kv } = await findOwner(client, request.name);
@@ -49,7 +49,7 @@ export function registerElection(services: GrpcServices, calls: WaitingCalls): v
     });
   });
   services.serverStream(`${service}Observe`, (call, message) => {
-    const request = decodeRequest(call, LeaderRequest, message.slice());
+    const request = decodeRequest(call, LeaderRequest, new Uint8Array(message));
     if (request !== undefined) calls.stream(call, (client, signal) => observe(client, { call, ...request }, signal));
   });
 }

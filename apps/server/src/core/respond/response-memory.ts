@@ -1,0 +1,95 @@
+import type { ReadMemory } from "@quorate/mvcc";
+import { type MemoryGauge, type ResponseBounds, responseBoundsOf } from "../contract/core-options.js";
+
+/** While memory is tight, this much is read at a time, and a response of this size still leaves whole. */
+const smallBytesMax = 16_384;
+/** A response of up to this many pieces leaves whole while memory is plentiful. */
+const wholePieces = 4;
+/** A read is refused when its sorted result is this many times the memory for sorts: each pass scans the range again. */
+const sortPassesMax = 16;
+
+/**
+ * The memory of responses that are being read or wait for their clients. It decides only how a
+ * response is produced: in one pass or two, in large pieces or small ones, now or a little later.
+ */
+export class ResponseMemory {
+  /** Bytes that responses hold in the core. */
+  heldBytes = 0;
+  /** For reads, which may be refused. */
+  readonly forReads: ReadMemory;
+  /** For the responses of writes that have been applied, which may not. */
+  readonly forWrites: ReadMemory;
+  readonly bounds: ResponseBounds;
+  readonly #gauge: MemoryGauge | undefined;
+  #sortBytes = 0;
+
+  constructor(options: { memory?: ResponseBounds | undefined }, ports: { memoryGauge?: MemoryGauge | undefined }) {
+    this.bounds = responseBoundsOf(options);
+    this.#gauge = ports.memoryGauge;
+    this.forWrites = {
+      stepBytes: () => this.pieceBytes,
+      reserveSort: () => this.#reserveSort(),
+      releaseSort: (bytes) => {
+        this.#sortBytes -= bytes;
+        this.heldBytes -= bytes;
+      },
+      sortedBytesMax: Number.POSITIVE_INFINITY,
+      allocated: (bytes) => this.allocated(bytes),
+    };
+    this.forReads = { ...this.forWrites, sortedBytesMax: sortPassesMax * this.bounds.sortBytes };
+  }
+
+  /** Bytes that are read or sent at a time. */
+  get pieceBytes(): number {
+    return this.isTight ? this.#smallBytes : this.bounds.pieceBytes;
+  }
+
+  /** True when responses should hold no more than what they are sending. */
+  get isTight(): boolean {
+    return this.#isTightWith(0);
+  }
+
+  get isCritical(): boolean {
+    return this.#gauge?.pressure() === "critical";
+  }
+
+  /** True when further pieces should wait until clients have read. */
+  get isFull(): boolean {
+    return this.#unsentBytes > this.bounds.responseBytes / (this.isCritical ? 8 : 1);
+  }
+
+  /** True when a response that is in memory may go to its connection at once, whether its client reads or not. */
+  maySendWhole(bytes: number): boolean {
+    return bytes <= this.#smallBytes || (bytes <= wholePieces * this.bounds.pieceBytes && !this.isTight);
+  }
+
+  /** True when a response of `bytes` so far, of which `heldBytes` are counted, may stay in memory. */
+  mayKeep(bytes: number, heldBytes: number): boolean {
+    return bytes <= this.#smallBytes || (bytes <= this.bounds.rangeBytes && !this.#isTightWith(bytes - heldBytes));
+  }
+
+  allocated(bytes: number): void {
+    this.#gauge?.allocated(bytes);
+  }
+
+  get #smallBytes(): number {
+    return Math.min(smallBytesMax, this.bounds.pieceBytes);
+  }
+
+  get #unsentBytes(): number {
+    return this.#gauge?.unsentBytes() ?? 0;
+  }
+
+  #isTightWith(moreBytes: number): boolean {
+    if (this.heldBytes + this.#unsentBytes + moreBytes > this.bounds.responseBytes / 2) return true;
+    return this.#gauge !== undefined && this.#gauge.pressure() !== "none";
+  }
+
+  /** Each sort gets half of what the others have left. */
+  #reserveSort(): number {
+    const bytes = Math.max(Math.floor((this.bounds.sortBytes - this.#sortBytes) / 2), this.pieceBytes);
+    this.#sortBytes += bytes;
+    this.heldBytes += bytes;
+    return bytes;
+  }
+}

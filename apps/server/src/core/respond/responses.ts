@@ -1,0 +1,183 @@
+import { assert, type Revision, type Steps } from "@quorate/common";
+import type { Snapshot } from "@quorate/mvcc";
+import { type Fault, publicError } from "../../public-errors.js";
+import type { RequestOwner, Requests } from "../contract/requests.js";
+import { messageBytesMax } from "../contract/core-options.js";
+import { lengthOf } from "../wire/range-reply.js";
+import { type ResponseBody, ResponseWriter } from "../wire/response-writer.js";
+import type { PacedJob, Pacer } from "./pacer.js";
+import type { ResponseMemory } from "./response-memory.js";
+
+/** A response to a unary call, and what its request needs to know of it. */
+export type Response = Readonly<{
+  serial: number;
+  body: ResponseBody;
+  /** The request has changed the store, so no error may suggest that it was refused. */
+  isApplied: boolean;
+  /**
+   * Called once, when the response has been read to its end for the first time, or has failed before.
+   * @returns why it must not be sent after all.
+   */
+  read?(fault: Fault | undefined): Fault | undefined;
+}>;
+
+export type ResponseParts = Readonly<{ requests: Requests; memory: ResponseMemory; pacer: Pacer }>;
+
+/**
+ * Sends a response of any size. It is read in steps, and kept while there is memory for it. One that
+ * could not be kept has been measured, and is read again from its snapshot as its client takes it.
+ */
+export function respond(parts: ResponseParts, response: Response): void {
+  parts.pacer.run(new ResponseJob(parts, response));
+}
+
+class ResponseJob implements PacedJob, RequestOwner {
+  readonly #parts: ResponseParts;
+  readonly #response: Response;
+  /** Undefined once nothing more has to be read. */
+  #snapshot: Snapshot | undefined;
+  #writer = new ResponseWriter();
+  #steps: Steps<Fault | undefined> | undefined;
+  /** Undefined until the response has been measured. */
+  #restBytes: number | undefined;
+  /** What is left of a response that was kept, last part first. */
+  #kept: Uint8Array[] = [];
+  #heldBytes = 0;
+  #isRead = false;
+  #hasSent = false;
+
+  constructor(parts: ResponseParts, response: Response) {
+    this.#parts = parts;
+    this.#response = response;
+    this.#snapshot = response.body.snapshot;
+  }
+
+  get oldestRevision(): Revision | undefined {
+    return this.#snapshot?.oldestRevision;
+  }
+
+  get isRefusable(): boolean {
+    return !this.#response.isApplied && !this.#hasSent;
+  }
+
+  step(): void {
+    if (this.#restBytes === undefined) this.#measure();
+    else if (this.#snapshot === undefined) this.#sendKept();
+    else this.#sendNext();
+  }
+
+  pull(): void {
+    this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  /** It gets on with every step, and only its caller knows how long it is worth waiting for. */
+  giveUp(): void {}
+
+  cancel(): void {
+    this.#release();
+    this.#noteRead({ code: "server/deadline" });
+  }
+
+  abort(fault: Fault): void {
+    const { serial, isApplied } = this.#response;
+    this.#release();
+    this.#noteRead(fault);
+    const told: Fault = isApplied ? { code: "server/response-lost", reason: publicError(fault).message } : fault;
+    this.#parts.requests.fail(serial, told);
+  }
+
+  #measure(): void {
+    const { requests, memory, pacer } = this.#parts;
+    const { serial } = this.#response;
+    const writer = this.#writer;
+    const step = this.#next();
+    if (writer.length > messageBytesMax) return this.abort({ code: "server/answer-too-large" });
+    if (step.done === true) {
+      const fault = step.value ?? this.#noteRead(undefined);
+      if (fault !== undefined) return this.abort(fault);
+      this.#hold(0);
+      if (writer.isKeeping && memory.maySendWhole(writer.length)) {
+        this.#release();
+        return requests.reply(serial, writer.take());
+      }
+    }
+    if (writer.isKeeping && !memory.mayKeep(writer.length, this.#heldBytes)) writer.stopKeeping();
+    this.#hold(writer.isKeeping ? writer.length : 0);
+    requests.enter(serial, this);
+    if (step.done !== true) return pacer.schedule(this, { sends: false });
+    this.#restBytes = writer.length;
+    if (writer.isKeeping) {
+      this.#kept = writer.take().reverse();
+      this.#endReading();
+    } else {
+      this.#writer = new ResponseWriter(writer);
+      this.#steps = undefined;
+    }
+    this.#send([]); // The front asks for the first piece when the connection can take it.
+  }
+
+  #sendKept(): void {
+    const { pieceBytes } = this.#parts.memory.bounds;
+    const piece: Uint8Array[] = [];
+    let bytes = 0;
+    while (this.#kept.length > 0 && bytes < pieceBytes) {
+      const part = this.#kept.pop() as Uint8Array;
+      piece.push(part);
+      bytes += part.length;
+    }
+    this.#hold(this.#heldBytes - bytes);
+    this.#send(piece);
+  }
+
+  #sendNext(): void {
+    const step = this.#next();
+    const piece = this.#writer.take();
+    assert(step.done !== true || lengthOf(piece) === this.#restBytes, "a snapshot gives the same response twice");
+    if (piece.length > 0) this.#send(piece);
+    else this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  #send(piece: readonly Uint8Array[]): void {
+    const { requests, pacer } = this.#parts;
+    const restBytes = (this.#restBytes as number) - lengthOf(piece);
+    assert(restBytes >= 0, "a snapshot gives the same response twice");
+    this.#restBytes = restBytes;
+    this.#hasSent ||= piece.length > 0;
+    if (restBytes === 0) this.#release();
+    else pacer.awaitClient(this);
+    requests.replyInPieces(this.#response.serial, piece, restBytes); // last: the front may ask for more before this returns
+  }
+
+  #next(): IteratorResult<undefined, Fault | undefined> {
+    try {
+      this.#steps ??= this.#response.body.write(this.#writer);
+      return this.#steps.next();
+    } finally {
+      this.#writer.endStep();
+    }
+  }
+
+  #noteRead(fault: Fault | undefined): Fault | undefined {
+    if (this.#isRead) return undefined;
+    this.#isRead = true;
+    return this.#response.read?.(fault);
+  }
+
+  #hold(bytes: number): void {
+    this.#parts.memory.heldBytes += bytes - this.#heldBytes;
+    this.#heldBytes = bytes;
+  }
+
+  #endReading(): void {
+    this.#steps?.return(undefined);
+    this.#steps = undefined;
+    this.#snapshot?.close();
+    this.#snapshot = undefined;
+  }
+
+  #release(): void {
+    this.#parts.pacer.forget(this);
+    this.#endReading();
+    this.#hold(0);
+  }
+}

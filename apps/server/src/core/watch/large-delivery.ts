@@ -1,0 +1,83 @@
+import type { Revision } from "@quorate/common";
+import type { LargeBatch } from "@quorate/mvcc";
+import type { Fault } from "../../public-errors.js";
+import type { PacedJob, Pacer } from "../respond/pacer.js";
+import type { ResponseMemory } from "../respond/response-memory.js";
+import { lengthOf } from "../wire/range-reply.js";
+
+/** The watch stream that a large revision has to itself until all its events are sent. */
+export interface LargeOutlet {
+  /** False while the client has not taken enough of what was sent. `LargeDelivery.resume` follows. */
+  readonly hasRoom: boolean;
+  /** Sends the next events; those of `restBytes` more follow. */
+  send(events: readonly Uint8Array[], restBytes: number): void;
+  /** @param fault why the stream has to end: what has been sent cannot be completed. */
+  ended(fault: Fault | undefined): void;
+}
+
+/** Sends a watcher the events of one revision that does not fit into memory, at its client's pace. */
+export class LargeDelivery implements PacedJob {
+  readonly isRefusable = false;
+  readonly oldestRevision: Revision;
+  readonly #pacer: Pacer;
+  readonly #memory: ResponseMemory;
+  readonly #batch: LargeBatch;
+  readonly #outlet: LargeOutlet;
+  #restBytes: number;
+  #isWaiting = false;
+  #isOver = false;
+
+  constructor(parts: { pacer: Pacer; memory: ResponseMemory }, batch: LargeBatch, outlet: LargeOutlet) {
+    this.#pacer = parts.pacer;
+    this.#memory = parts.memory;
+    this.#batch = batch;
+    this.#outlet = outlet;
+    this.#restBytes = batch.byteLength;
+    this.oldestRevision = (batch.firstRevision - 1) as Revision;
+  }
+
+  start(): void {
+    if (this.#memory.maySendWhole(this.#restBytes)) this.#pacer.run(this);
+    else this.#pacer.schedule(this, { sends: true });
+  }
+
+  step(): void {
+    const { parts, isLast } = this.#batch.next(this.#memory.pieceBytes);
+    const bytes = lengthOf(parts);
+    this.#memory.allocated(bytes);
+    this.#restBytes -= bytes;
+    // A compaction that was under way may have removed a change that the same revision superseded.
+    if (isLast ? this.#restBytes !== 0 : this.#restBytes <= 0) return this.abort({ code: "server/watch-interrupted" });
+    if (parts.length > 0) this.#outlet.send(parts, this.#restBytes);
+    if (this.#isOver) return;
+    if (isLast) return this.#end(undefined);
+    this.#isWaiting = true;
+    this.#pacer.awaitClient(this);
+    this.resume();
+  }
+
+  /** The client may have taken some of what was sent. */
+  resume(): void {
+    if (!this.#isWaiting || !this.#outlet.hasRoom) return;
+    this.#isWaiting = false;
+    this.#pacer.schedule(this, { sends: true });
+  }
+
+  /** The client opens a new stream, and learns there whether its revision has been compacted. */
+  abort(fault: Fault): void {
+    this.#end(fault.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : fault);
+  }
+
+  /** The stream has been closed. */
+  cancel(): void {
+    this.#isOver = true;
+    this.#isWaiting = false;
+    this.#pacer.forget(this);
+    this.#batch.close();
+  }
+
+  #end(fault: Fault | undefined): void {
+    this.cancel();
+    this.#outlet.ended(fault);
+  }
+}

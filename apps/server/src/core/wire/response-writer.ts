@@ -1,0 +1,122 @@
+import { assert, free, type Steps, varintLength } from "@quorate/common";
+import type { Snapshot } from "@quorate/mvcc";
+import type { Fault } from "../../public-errors.js";
+import { MessageBuilder } from "./message-builder.js";
+
+/** A response that is read from a snapshot of the store. Whoever sends it closes the snapshot. */
+export type ResponseBody = Readonly<{
+  snapshot: Snapshot;
+  /** Writes all of it, the same each time. @returns why there is none, before it has written anything. */
+  write(out: ResponseWriter): Steps<Fault | undefined>;
+}>;
+
+/** A larger record is a part of the response by itself: joining it with others would copy it twice. */
+const joinedRecordBytesMax = 16_384;
+
+/** Empty between two steps of a response, so one is enough for all. */
+const builder = new MessageBuilder();
+const placeholder = new Uint8Array(0);
+
+/** A nested message that has begun: its place among all of them and among the parts, and the bytes before it. */
+type Opened = Readonly<{ field: number; number: number; part: number; start: number }>;
+
+/**
+ * Writes a response whose size is not known in advance. A nested message begins with its length, so a
+ * response that cannot stay in memory is written twice: first to be measured, then to be sent.
+ * Field numbers are below 16.
+ */
+export class ResponseWriter {
+  /** Bytes that have been written since the last `take`. */
+  length = 0;
+  /** Undefined while it only measures. */
+  #parts: Uint8Array[] | undefined = [];
+  /** Of the nested messages, in the order in which they begin. */
+  readonly #lengths: number[];
+  readonly #isMeasured: boolean;
+  readonly #opened: Opened[] = [];
+  #openedCount = 0;
+
+  /** @param measured has written the same response before. */
+  constructor(measured?: ResponseWriter) {
+    this.#isMeasured = measured !== undefined;
+    this.#lengths = measured === undefined ? [] : measured.#lengths;
+  }
+
+  /** True while nothing that was written has been dropped. */
+  get isKeeping(): boolean {
+    return this.#parts !== undefined;
+  }
+
+  /** Fields that are encoded already. */
+  raw(bytes: Uint8Array): this {
+    this.length += bytes.length;
+    if (this.#parts !== undefined) builder.raw(bytes);
+    return this;
+  }
+
+  /** A field of a whole number; zero is left out. */
+  number(field: number, value: number): this {
+    if (value !== 0) this.length += 1 + varintLength(value);
+    if (this.#parts !== undefined) builder.number(field, value);
+    return this;
+  }
+
+  /** A field for each record. Nobody writes to a record again, so a response may wait for its client with it. */
+  records(field: number, records: readonly Uint8Array[]): void {
+    for (const record of records) {
+      this.length += 1 + varintLength(record.length) + record.length;
+      if (this.#parts === undefined) free(record);
+      else if (record.length <= joinedRecordBytesMax) builder.bytes(field, record);
+      else this.#parts.push(builder.prefix(field, record.length).take(), record);
+    }
+  }
+
+  /** The tag and the length of a nested message whose length the caller knows. */
+  prefix(field: number, length: number): this {
+    this.length += 1 + varintLength(length);
+    if (this.#parts !== undefined) builder.prefix(field, length);
+    return this;
+  }
+
+  /** Begins a nested message, which lasts until `close`. */
+  open(field: number): this {
+    const number = this.#openedCount++;
+    if (this.#isMeasured) return this.prefix(field, this.#lengths[number] as number);
+    this.endStep();
+    this.#lengths.push(0);
+    const part = (this.#parts?.push(placeholder) ?? 0) - 1;
+    this.#opened.push({ field, number, part, start: this.length });
+    return this;
+  }
+
+  close(): this {
+    if (this.#isMeasured) return this;
+    const { field, number, part, start } = this.#opened.pop() as Opened;
+    const length = this.length - start;
+    this.#lengths[number] = length;
+    this.length += 1 + varintLength(length);
+    this.endStep();
+    if (this.#parts !== undefined) this.#parts[part] = builder.prefix(field, length).take();
+    return this;
+  }
+
+  /** To be called before any other response is written to. */
+  endStep(): void {
+    if (builder.length > 0) this.#parts?.push(builder.take());
+  }
+
+  /** What has been written since the last call. */
+  take(): Uint8Array[] {
+    const parts = this.#parts;
+    assert(parts !== undefined && this.#opened.length === 0, "only bytes that are final are sent");
+    this.length = 0;
+    this.#parts = [];
+    return parts;
+  }
+
+  /** Drops what has been written, and only measures from here on. */
+  stopKeeping(): void {
+    for (const part of this.#parts ?? []) free(part);
+    this.#parts = undefined;
+  }
+}

@@ -1,0 +1,112 @@
+import { codecOf, jsonCodecOf, messages } from "@quorate/proto";
+
+/** Messages inside a response that can be larger than a piece. Any other field is converted whole. */
+const containers: ReadonlySet<string> = new Set(
+  ["ResponseOp", "TxnResponse", "RangeResponse", "DeleteRangeResponse"].map((name) => `etcdserverpb.${name}`),
+);
+
+/** A message that has begun. `last` is the number of its last field so far, 0 before the first. */
+type Frame = { readonly type: string; restBytes: number; last: number; isInList: boolean };
+
+/** A field as it is encoded. Its content lies from `start` to `end`, which may be beyond what has come. */
+type Field = Readonly<{ number: number; start: number; end: number }>;
+
+const nothing = new Uint8Array(0);
+
+/**
+ * Converts an encoded message to JSON while its pieces come, wherever they are cut. Fields have to
+ * come in the order of their numbers. Our own messages are never malformed.
+ */
+export class JsonStream {
+  readonly #frames: Frame[];
+  readonly #sliceBytes: number;
+  /** The beginning of a field whose end has not come. */
+  #unread: Uint8Array = nothing;
+  #hasBegun = false;
+
+  /** @param sliceBytes about this much of the message becomes one text. */
+  constructor(type: string, messageBytes: number, sliceBytes: number) {
+    this.#frames = [{ type, restBytes: messageBytes, last: 0, isInList: false }];
+    this.#sliceBytes = sliceBytes;
+  }
+
+  /** The JSON of the next piece, as far as it can be told. */
+  *push(piece: Uint8Array): Generator<string> {
+    if (!this.#hasBegun) yield "{";
+    this.#hasBegun = true;
+    let bytes = this.#unread.length === 0 ? piece : Buffer.concat([this.#unread, piece]);
+    for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
+      if (frame.restBytes === 0) {
+        this.#frames.pop();
+        yield frame.isInList ? "]}" : "}";
+        continue;
+      }
+      const field = fieldAt(bytes, 0);
+      if (field === undefined) break;
+      const type = field.end > Math.min(bytes.length, this.#sliceBytes) ? containerOf(frame, field) : undefined;
+      if (type !== undefined) {
+        // The same field without content gives its name, and says whether it is a list.
+        const text = joined(frame, field.number, Uint8Array.of(field.number * 8 + 2, 0));
+        frame.restBytes -= field.end;
+        this.#frames.push({ type, restBytes: field.end - field.start, last: 0, isInList: false });
+        bytes = bytes.subarray(field.start);
+        yield text.slice(0, -1);
+      } else if (field.end <= bytes.length) {
+        const end = this.#endOfRun(bytes.subarray(0, frame.restBytes), field);
+        const text = joined(frame, field.number, bytes.subarray(0, end));
+        frame.restBytes -= end;
+        bytes = bytes.subarray(end);
+        yield text;
+      } else break;
+    }
+    this.#unread = bytes.length === 0 ? nothing : bytes;
+  }
+
+  /** Where the whole fields end that have the number of the first one and fit into a slice. */
+  #endOfRun(bytes: Uint8Array, first: Field): number {
+    let { end } = first;
+    for (;;) {
+      const next = fieldAt(bytes, end);
+      if (next?.number !== first.number || next.end > Math.min(bytes.length, this.#sliceBytes)) return end;
+      end = next.end;
+    }
+  }
+}
+
+/** The JSON of fields with one number, as it continues that of their message. A list stays open. */
+function joined(frame: Frame, number: number, fields: Uint8Array): string {
+  const member = jsonCodecOf(frame.type)
+    .format(codecOf(frame.type).decode(fields) as object)
+    .slice(1, -1);
+  if (member === "") return "";
+  const { last, isInList } = frame;
+  frame.last = number;
+  frame.isInList = member.endsWith("]");
+  const open = frame.isInList ? member.slice(0, -1) : member;
+  if (last === number) return `,${open.slice(open.indexOf("[") + 1)}`;
+  return `${isInList ? "]" : ""}${last === 0 ? "" : ","}${open}`;
+}
+
+function containerOf(frame: Frame, { number }: Field): string | undefined {
+  const type = messages.get(frame.type)?.fields.find((field) => field.number === number)?.type;
+  return type !== undefined && containers.has(type) ? type : undefined;
+}
+
+/** Undefined when its tag or its length has not come yet. */
+function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
+  const tag = varintAt(bytes, at);
+  const value = tag && varintAt(bytes, tag.end);
+  if (tag === undefined || value === undefined) return undefined;
+  const isDelimited = tag.value % 8 === 2;
+  return { number: Math.floor(tag.value / 8), start: value.end, end: value.end + (isDelimited ? value.value : 0) };
+}
+
+function varintAt(bytes: Uint8Array, from: number): { value: number; end: number } | undefined {
+  let value = 0;
+  for (let at = from, scale = 1; at < bytes.length; scale *= 128) {
+    const byte = bytes[at++] as number;
+    value += (byte & 127) * scale;
+    if (byte < 128) return { value, end: at };
+  }
+  return undefined;
+}

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -7,6 +7,7 @@ import { MemberProcess } from "../../src/index.js";
 
 const releases = fileURLToPath(new URL("../../testdata/stored/", import.meta.url));
 const command = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
+const offlineCommand = fileURLToPath(new URL("../../../../bin/quorateutl", import.meta.url));
 
 /** Runs a command line against the member. @returns what it prints, without the term, which every start raises. */
 function run(member: MemberProcess, ...words: string[]): string {
@@ -54,13 +55,16 @@ const commits = readdirSync(releases, { withFileTypes: true }).flatMap((entry) =
   entry.isDirectory() ? [entry.name] : [],
 );
 
+/** The recorded answers of a release, by file name. */
+function recordedAnswers(commit: string): Record<string, string> {
+  const read = (name: string): string => readFileSync(join(releases, commit, name), "utf8");
+  const names = ["all.json", "at-70.json", "expected.txt"];
+  return Object.fromEntries(names.map((name) => [name, read(name).replace(/"raft_term":\d+/, '"raft_term":0')]));
+}
+
 describe("a data directory that a released version has written", () => {
   it.each(commits)("of %s opens whole, and again after a stop", async (commit) => {
-    const read = (name: string): string => readFileSync(join(releases, commit, name), "utf8");
-    const names = ["all.json", "at-70.json", "expected.txt"];
-    const recorded = Object.fromEntries(
-      names.map((name) => [name, read(name).replace(/"raft_term":\d+/, '"raft_term":0')]),
-    );
+    const recorded = recordedAnswers(commit);
     await using member = await MemberProcess.prepare();
     const data = join(member.directory, "data");
     mkdirSync(data);
@@ -69,8 +73,34 @@ describe("a data directory that a released version has written", () => {
       member.start();
       await member.waitForPort(member.clientPort);
       expect(answersOf(member, recorded["expected.txt"] as string)).toEqual(recorded);
-      if (/^login /m.test(read("expected.txt"))) expectPermissions(member);
+      if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
       await member.stop();
     }
+  });
+});
+
+describe("a continuous backup that a released version has written", () => {
+  const archiveOf = (commit: string): string => join(releases, commit, "archive.tar.gz");
+  /** A restored cluster has new IDs. */
+  const withoutIds = (answers: Record<string, string>): string[] =>
+    Object.values(answers).map((text) => text.replace(/"cluster_id":\d+,"member_id":\d+,/, ""));
+
+  it.each(commits.filter((commit) => existsSync(archiveOf(commit))))("of %s restores whole", async (commit) => {
+    const recorded = recordedAnswers(commit);
+    await using member = await MemberProcess.prepare();
+    const { directory, peerUrl } = member;
+    execFileSync("tar", ["xzf", archiveOf(commit), "-C", directory]);
+    writeFileSync(join(directory, "key"), "ab".repeat(32));
+    const source = [`file://${directory}/archive`, `--key-file=${directory}/key`];
+    const target = [
+      `--data-dir=${directory}/data`,
+      `--initial-cluster=default=${peerUrl}`,
+      `--initial-advertise-peer-urls=${peerUrl}`,
+    ];
+    execFileSync(offlineCommand, ["backup", "restore", ...source, ...target], { stdio: "pipe" });
+    member.start();
+    await member.waitForPort(member.clientPort);
+    expect(withoutIds(answersOf(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));
+    if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
   });
 });

@@ -15,6 +15,9 @@ export async function withFileFailures<T>(work: () => Promise<T> | T): Promise<T
 /** What an error of the packages for files means. */
 export function failureText(error: unknown): string {
   if (error instanceof DatadirError) return faultText(error.fault);
+  if (error instanceof Error && "syscall" in error && error.syscall === "uv_cwd") {
+    return "the working directory has been deleted: change to another one, or give absolute paths";
+  }
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { leaveDeletedDirectory } from "../ports/working-directory.js";
 import { MemberError } from "./member-error.js";
 import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
 import { clearTimeout, setTimeout } from "./real-timers.js";
@@ -25,6 +26,7 @@ export class MemberRun {
     // The application's preloaded modules and its coverage collection stay out of the thread.
     const { NODE_OPTIONS: _options, NODE_V8_COVERAGE: _coverage, ...env } = process.env;
     const execArgv = ["--disable-warning=ExperimentalWarning"];
+    leaveDeletedDirectory();
     this.#worker = new Worker(threadFile, { workerData: data, name: `quorate ${name}`, env, execArgv });
     const serving = Promise.withResolvers<bigint>();
     const ended = Promise.withResolvers<MemberError | undefined>();

@@ -5,6 +5,7 @@ import { compileFunction } from "node:vm";
 import type * as WorkerThreads from "node:worker_threads";
 import { assert } from "@quorate/common";
 import type { InstalledFiles } from "../ports/installation.js";
+import { leaveDeletedDirectory } from "../ports/working-directory.js";
 import { nameSources, readPlaces } from "./bundle-places.js";
 import { KeptCode } from "./kept-code.js";
 import { withSharedAddons } from "./native-addons.js";
@@ -54,6 +55,7 @@ function threadsFromMemory(directory: string, read: (file: string) => string): t
   const threads = process.getBuiltinModule("node:worker_threads");
   class Worker extends threads.Worker {
     constructor(url: string | URL, options: WorkerThreads.WorkerOptions = {}) {
+      leaveDeletedDirectory();
       const place = JSON.stringify({ directory, file: fileURLToPath(url).slice(directory.length + 1) });
       const loader = `(function (exports, __dirname) {${read(loaderFile)}\nreturn exports;\n})`;
       super(`${loader}({}, ${JSON.stringify(directory)}).runThread(${place});`, { ...options, eval: true });

@@ -99,6 +99,40 @@ describe("the times of revisions", () => {
     expect(all.silentMembers).not.toContain(learner);
   });
 
+  it("give the empty store for a time before the first change", async () => {
+    const harness = await mustStart();
+    const [leader, follower] = await leaderAndFollower(harness);
+    const revisionAt = async (atUs: bigint) => (await changes(harness, follower, { atUs })).revisionAt;
+    const startedUs = nowUs(harness);
+    expect([await revisionAt(1000n), await revisionAt(startedUs)]).toEqual([1n, 1n]);
+    await harness.cluster.advance(2_000);
+    await write(harness, leader);
+    expect([await revisionAt(1000n), await revisionAt(startedUs)]).toEqual([1n, 1n]);
+  });
+
+  it("do not give the empty store to a member that missed the first change", async () => {
+    const harness = await mustStart();
+    const [leader, away] = await leaderAndFollower(harness);
+    const comeBack = await partition(harness, away);
+    await harness.cluster.advance(3_000);
+    const { afterUs } = await write(harness, leader);
+    const revisionAt = async () => (await changes(harness, away, { atUs: afterUs, local: true })).revisionAt;
+    expect(await revisionAt()).toBe(0n);
+    await comeBack();
+    await harness.level();
+    await harness.cluster.advance(3_000);
+    await write(harness, await harness.led());
+    expect(await revisionAt()).toBe(0n);
+  });
+
+  it("do not give the empty store after the clock was set back", async () => {
+    const harness = await mustStart({ members: 1 });
+    const at = await harness.led();
+    await write(harness, at);
+    harness.cluster.clock.jumpWall(-hourMs);
+    expect((await changes(harness, at, { atUs: nowUs(harness) })).revisionAt).toBe(0n);
+  });
+
   it("are known for each of the leases that end together", async () => {
     const harness = await mustStart({ members: 1 });
     const at = await harness.led();

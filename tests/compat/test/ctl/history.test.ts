@@ -41,9 +41,12 @@ describe("the history of keys", () => {
     ];
     expect(log("--prefix", "jobs/")).toEqual(changes);
     expect(run("log", "--prefix", "jobs/").replaceAll(/ +/g, " ").match(author)).toHaveLength(4);
-    expect(log("--prefix", "jobs/", "--rev=1d ago..")).toEqual([
-      "Error: no member remembers which revision was the newest at 1d ago: give a revision",
-    ]);
+    expect(log("--prefix", "jobs/", "--rev=1d ago..")).toEqual(changes);
+    expect(run("log", "--prefix", "jobs/", "--rev=2d ago..1d ago")).toBe("");
+    expect(run("log", "--prefix", "jobs/", "--rev=..1d ago")).toBe("");
+    expect(run("diff", "--prefix", "jobs/", "--from=1d ago")).toContain("--- (no key)  revision 1\n+++ jobs/1");
+    const restoreTo = (moment: string) => run("restore", "--prefix", "jobs/", "--dry-run", `--rev=${moment}`);
+    expect(restoreTo("1d ago")).toBe(restoreTo("1"));
     expect(run("diff", "--prefix", "jobs/", "--from=0s ago")).toBe("");
     expect(log("--prefix", "jobs/", "--limit=2")).toEqual(changes.slice(0, 2));
     expect(log("--prefix", "jobs/", "--rev=3..5")).toEqual(changes.slice(1, 3));

@@ -4,7 +4,7 @@ import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { agreedNotes } from "./change-agreement.js";
-import type { ChangeNotes } from "./change-notes.js";
+import { type ChangeNotes, emptyRevision } from "./change-notes.js";
 import type { ChangeWitness } from "./change-witness.js";
 import type { KeepNotes } from "./keep-notes.js";
 import type { Told } from "./trace-answers.js";
@@ -63,8 +63,9 @@ export class ChangeAnswers {
     const revisions = candidates.flatMap((revision) => [revision, revision + 1n]);
     const notes = agreedNotes((await this.#gather(ChangesRequest.create({ revisions }), heard)).answers);
     const wasNewest = (revision: bigint): boolean => {
-      const made = notes.get(revision);
-      if (made === undefined || made.timeUs > atUs) return false;
+      // The empty store has no note: it precedes every time.
+      const madeUs = revision === BigInt(emptyRevision) ? 0n : notes.get(revision)?.timeUs;
+      if (madeUs === undefined || madeUs > atUs) return false;
       if (newest !== undefined && revision >= newest) return true;
       return (notes.get(revision + 1n)?.timeUs ?? 0n) > atUs;
     };
@@ -81,7 +82,7 @@ export class ChangeAnswers {
   }
 
   #own({ revisions, atUs }: ChangesRequest): ChangesResponse {
-    const { notes, keepNotes } = this.#parts;
+    const { state, notes, keepNotes } = this.#parts;
     const known = revisions
       .slice(0, revisionsMax)
       .map(Number)
@@ -93,7 +94,8 @@ export class ChangeAnswers {
       );
     if (atUs <= 0n) return ChangesResponse.create({ changes });
     notes.clockRead(this.#clock.monotonicMs(), this.#clock.wallMs());
-    const revisionAt = notes.revisionAt(Number(atUs / 1000n), keepNotes.read());
+    const isEmpty = state.mvcc.revision === emptyRevision;
+    const revisionAt = isEmpty ? emptyRevision : notes.revisionAt(Number(atUs / 1000n), keepNotes.read());
     return ChangesResponse.create({ changes, revisionAt: BigInt(revisionAt ?? 0) });
   }
 }

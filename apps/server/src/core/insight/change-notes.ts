@@ -30,6 +30,8 @@ const runMs = 1_000;
 /** The wall clock has jumped when it gains or loses this much against the monotonic one. */
 const jumpMinMs = 2_000;
 const nobody = 0;
+/** The revision of a store that has never been changed. */
+export const emptyRevision = 1;
 
 /**
  * Remembers when revisions were made, and by whom. It stands beside the state that all members share: what a member has not
@@ -118,13 +120,15 @@ export class ChangeNotes {
    * The last revision that is known to have been made by a moment, to the second. Later ones that
    * this member has missed may have been made by then, too.
    * @param older the notes from before these.
-   * @returns undefined when the moment is older than what is known, or when a jump of the clock has
-   *   skipped or repeated it.
+   * @returns `emptyRevision` for a moment before the store's first change. Undefined when the moment
+   *   is otherwise older than what is known, or when a jump of the clock has skipped or repeated it.
    */
   revisionAt(timeMs: number, older?: ChangeNotes): number | undefined {
     const runs = [...(older === undefined ? [] : older.#runsBefore(this.first)), ...this.#runsBefore(Infinity)];
     const found: number[] = [];
-    let reached: number | undefined;
+    // After a jump of the clock, the time of the first change no longer shows what came before it.
+    const isFromStart = runs[0]?.first === emptyRevision + 1 && runs.every(({ first, end }) => first !== end);
+    let reached = isFromStart ? emptyRevision : undefined;
     for (const { first, end, startMs } of runs) {
       if (first === end) reached = undefined;
       else if (startMs === 0) continue;

@@ -32,7 +32,7 @@ describe("ChangeNotes", () => {
     notes.changed(2, 1_000, ann);
     notes.changed(3, 5_000, ann);
     notes.changed(4, 5_100, ann);
-    expect([999, 1_000, 4_999, 6_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([undefined, 2, 2, 4]);
+    expect([999, 1_000, 4_999, 6_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([1, 2, 2, 4]);
   });
 
   it("does not count a change to the second before it", () => {

@@ -41,6 +41,7 @@ import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
 import { AutoCompaction } from "./maintain/auto-compaction.js";
 import { CorruptionCheck } from "./maintain/corruption-check.js";
 import { OriginCheck, type OriginRecord } from "./maintain/origin-check.js";
+import { OrphanedAlarms } from "./maintain/orphaned-alarms.js";
 import { ChangeMembers } from "./members/change-members.js";
 import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
@@ -255,6 +256,7 @@ export class MemberCore implements CoreLink {
       options,
       ports,
     );
+    const orphanedAlarms = new OrphanedAlarms({ state, leadership, proposals, origin: given.origin.found }, ports);
     const autoCompaction = new AutoCompaction({ state, leadership, proposals }, options, ports);
     const corruptionCheck = new CorruptionCheck({ state, leadership, proposals, questions, others }, options, ports);
 
@@ -327,6 +329,7 @@ export class MemberCore implements CoreLink {
         proposals,
         forwarded,
         spaceAlarm,
+        orphanedAlarms,
         leaseExpiry,
         publishMember,
         clusterVersion,

@@ -12,6 +12,7 @@ import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { StalledLeader } from "./lead/stalled-leader.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
+import type { OrphanedAlarms } from "./maintain/orphaned-alarms.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
@@ -36,6 +37,7 @@ type MilestoneParts = Readonly<{
   proposals: Proposals;
   forwarded: ForwardedProposals;
   spaceAlarm: SpaceAlarm;
+  orphanedAlarms: OrphanedAlarms;
   leaseExpiry: LeaseExpiry;
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
@@ -68,6 +70,7 @@ export class Milestones {
     if (stall.isProlonged) gate.stalled();
     stalledLeader.ticked();
     leaderLease.ticked();
+    if (this.#isUpToDate()) this.#parts.orphanedAlarms.check();
   }
 
   /** The leader, or the role of this member, has changed. */
@@ -121,12 +124,18 @@ export class Milestones {
    * member tell the others of itself.
    */
   #lookWhetherUpToDate(): void {
-    const { raft, progress, leadership, leaseExpiry, clusterVersion, publishMember } = this.#parts;
-    if (leadership.leader === undefined || progress.applied.term !== raft.term) return;
+    const { leadership, leaseExpiry, clusterVersion, orphanedAlarms, publishMember } = this.#parts;
+    if (!this.#isUpToDate()) return;
     if (leadership.isLeader && !leaseExpiry.isLeading) {
       clusterVersion.look();
       leaseExpiry.lead(this.#leaseExtensionMs);
     }
+    orphanedAlarms.check(); // first, so that they are disarmed before clients are served
     publishMember.joined();
+  }
+
+  #isUpToDate(): boolean {
+    const { raft, progress, leadership } = this.#parts;
+    return leadership.leader !== undefined && progress.applied.term === raft.term;
   }
 }

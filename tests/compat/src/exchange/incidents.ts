@@ -113,7 +113,7 @@ export function incidents({ etcd, etcdctl, quorateutl }: Programs): Record<strin
       // From here on the database does not say that it has the entries: the first start judges them.
       await refuse();
       await must(ctl(member, "lease", "grant", "900"));
-      const alarm = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm: "NOSPACE" });
+      const alarm = JSON.stringify({ action: "ACTIVATE", memberID: String(BigInt(`0x${learner}`)), alarm: "NOSPACE" });
       assert.ok((await fetch(`${member.clientUrl}/v3/maintenance/alarm`, { method: "POST", body: alarm })).ok);
       await must(ctl(member, "auth", "enable"));
       const questions = [
@@ -129,6 +129,18 @@ export function incidents({ etcd, etcdctl, quorateutl }: Programs): Record<strin
       await serving(member);
       assert.deepEqual(await answers(), wanted);
       await mustFail(ctl(member, "get", "colour"), /user name is empty/);
+    },
+
+    "import: an alarm of a member that the cluster does not have": async () => {
+      await using member = await MemberProcess.prepare({ binary: etcd });
+      await serving(member);
+      const alarm = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm: "NOSPACE" });
+      assert.ok((await fetch(`${member.clientUrl}/v3/maintenance/alarm`, { method: "POST", body: alarm })).ok);
+      await member.stop("SIGKILL");
+      await takeOver(member);
+      await serving(member);
+      await must(ctl(member, "put", "colour", "red"));
+      assert.equal(await must(ctl(member, "alarm", "list")), "");
     },
 
     "import: a running etcd, a log directory of its own, v2 keys in a snapshot": async () => {

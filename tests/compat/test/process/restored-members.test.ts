@@ -15,6 +15,11 @@ const colourAt = async (member: MemberProcess): Promise<string> =>
   (await ctl(member, "get", "colour", "--print-value-only")).trim();
 const until = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
+async function raiseAlarm(member: MemberProcess, memberID: string, alarm: string): Promise<void> {
+  const body = JSON.stringify({ action: "ACTIVATE", memberID, alarm });
+  expect((await fetch(`${member.clientUrl}/v3/maintenance/alarm`, { method: "POST", body })).status).toBe(200);
+}
+
 const snapshots = mkdtempSync(`${tmpdir()}/quorate-snapshots-`);
 afterAll(() => rmSync(snapshots, { recursive: true }));
 beforeAll(async () => {
@@ -23,6 +28,9 @@ beforeAll(async () => {
     await ctl(member, "put", "colour", colour);
     await ctl(member, "snapshot", "save", `${snapshots}/${colour}`);
   }
+  const [, id = ""] = /"member_id":(\d+)/.exec(await ctl(member, "get", "colour", "-w", "json")) ?? [];
+  for (const alarm of ["NOSPACE", "CORRUPT"]) await raiseAlarm(member, id, alarm);
+  await ctl(member, "snapshot", "save", `${snapshots}/alarmed`);
 }, 120_000);
 
 type Three = readonly [MemberProcess, MemberProcess, MemberProcess];
@@ -55,6 +63,16 @@ async function expectRefusal(member: MemberProcess, cause: RegExp): Promise<void
 }
 
 describe("members after a restore", { timeout: 180_000 }, () => {
+  it("disarm the alarms of the former cluster's members, and no later ones", async () => {
+    await using built = await buildCluster("alarmed", "alarmed", "alarmed");
+    const [first] = built.members;
+    for (const member of built.members) member.start();
+    await until(async () => expect(await ctl(first, "alarm", "list")).toBe(""));
+    for (const member of built.members) await ctl(member, "put", "colour", "green");
+    await raiseAlarm(first, "1", "NOSPACE");
+    expect(await ctl(first, "alarm", "list")).toMatch(/^memberID:1 +alarm:NOSPACE\n$/);
+  });
+
   it("keep out one from another snapshot, and take it once it is restored from theirs", async () => {
     await using built = await buildCluster("red", "blue", "blue");
     const [odd, second, third] = built.members;

@@ -208,7 +208,7 @@ export class OriginCheck implements OriginJudge {
     const { state, proposals } = this.#parts;
     const raised = state.alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
     for (const memberID of this.#unalarmed) {
-      if (raised.includes(memberID) || this.#selfChecking.has(memberID)) {
+      if (raised.includes(memberID) || this.#selfChecking.has(memberID) || state.membership.isRemoved(memberID)) {
         this.#unalarmed.delete(memberID);
         continue;
       }

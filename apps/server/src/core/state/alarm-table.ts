@@ -50,6 +50,10 @@ export class AlarmTable {
     return [...this.#seen].map(([key, member]) => ({ member, isActive: this.#active.has(key) }));
   }
 
+  get isEmpty(): boolean {
+    return this.#active.size === 0;
+  }
+
   isActive(alarm: number): boolean {
     for (const member of this.#active.values()) if (member.alarm === alarm) return true;
     return false;

@@ -83,6 +83,11 @@ export class Compatibility {
     return !this.isMigrating;
   }
 
+  /** Older etcd releases apply writes again as soon as one of two alarms is cleared. */
+  get mayDisarmAlarms(): boolean {
+    return !this.isMigrating;
+  }
+
   /** How a member publishes its name and URLs. No form suits all versions, so it may have to wait. */
   get attributesForm(): "v2" | "v3" | undefined {
     if (!this.isMigrating) return "v3";

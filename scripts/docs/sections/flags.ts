@@ -91,8 +91,14 @@ function outcomeOf(former: FormerSetting): string {
       return "Acts as `--log-level=debug`.";
     case "obsolete":
       return `Ignored: ${plain(former.reason)}.`;
-    case "unsupported":
-      return `Refused unless ${code(String(former.setting.default)) || "empty"}: ${plain(former.reason)}. ${plain(former.advice)}.`;
+    case "unsupported": {
+      const cases = [
+        ...(former.refusal.asFlag ? ["as a flag"] : []),
+        ...(former.refusal.asOnlyBootstrap ? ["for a member that has neither data nor another bootstrap setting"] : []),
+      ];
+      const unless = code(String(former.setting.default)) || "empty";
+      return `Ignored: ${plain(former.reason)}. Unless ${unless}, it is refused ${cases.join(", and ")}. ${plain(former.advice)}.`;
+    }
   }
 }
 

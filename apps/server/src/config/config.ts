@@ -98,6 +98,8 @@ export type Config = Readonly<{
     isNewCluster: boolean;
     advertisedPeerUrls: readonly MemberUrl[];
     forcesNewCluster: boolean;
+    /** Why a member without data cannot start with these settings. */
+    refusal?: string | undefined;
   }> &
     ReconfigOptions;
   advertisedClientUrls: readonly string[];

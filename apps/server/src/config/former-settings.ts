@@ -11,7 +11,15 @@ export type FormerSetting =
   /** No value has an effect. */
   | Readonly<{ kind: "obsolete"; setting: Setting<unknown>; reason: string }>
   /** Every value but the default asks for a feature that is missing. */
-  | Readonly<{ kind: "unsupported"; setting: Setting<unknown>; reason: string; advice: string }>;
+  | Readonly<{ kind: "unsupported"; setting: Setting<unknown>; reason: string; advice: string; refusal: Refusal }>;
+
+/** When a setting that asks for a missing feature stops a start. Otherwise it is a warning. */
+export type Refusal = Readonly<{
+  /** On the command line, where etcd 3.7 refuses it too. */
+  asFlag: boolean;
+  /** For a member without data and without another way to find its cluster, which would bootstrap one of its own. */
+  asOnlyBootstrap: boolean;
+}>;
 
 const renamed = (to: SettingName): FormerSetting => ({ kind: "renamed", to });
 const gate = (to: FeatureGate): FormerSetting => ({ kind: "gate", to });
@@ -20,8 +28,8 @@ function obsolete<Value>(setting: Setting<Value>, reason: string): FormerSetting
   return { kind: "obsolete", setting, reason };
 }
 
-function unsupported<Value>(setting: Setting<Value>, reason: string, advice: string): FormerSetting {
-  return { kind: "unsupported", setting, reason, advice };
+function unsupported<Value>(setting: Setting<Value>, reason: string, advice: string, refusal: Refusal): FormerSetting {
+  return { kind: "unsupported", setting, reason, advice, refusal };
 }
 
 const noV2Api = "the v2 API was removed in etcd 3.6";
@@ -81,14 +89,16 @@ export const formerSettings = {
   discovery: unsupported(
     text("", ""),
     noV2Discovery,
-    "A member that has data does not need the setting. Bootstrap a new cluster with --initial-cluster, --discovery-srv or --discovery-endpoints",
+    "Bootstrap a new cluster with --initial-cluster, --discovery-srv or --discovery-endpoints",
+    { asFlag: false, asOnlyBootstrap: true },
   ),
-  "enable-v2": unsupported(flag(false, ""), noV2Api, useV3Api),
-  "experimental-enable-v2v3": unsupported(text("", ""), noV2Api, useV3Api),
+  "enable-v2": unsupported(flag(false, ""), noV2Api, useV3Api, { asFlag: true, asOnlyBootstrap: false }),
+  "experimental-enable-v2v3": unsupported(text("", ""), noV2Api, useV3Api, { asFlag: true, asOnlyBootstrap: false }),
   proxy: unsupported(
     choice("off", ["off", "on", "readonly"], ""),
     noV2Proxy,
     'Run "etcd gateway start" or "etcd grpc-proxy start" instead',
+    { asFlag: true, asOnlyBootstrap: true },
   ),
 } as const satisfies Record<string, FormerSetting>;
 

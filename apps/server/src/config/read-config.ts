@@ -142,9 +142,10 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   lines.push(...others.map((other): LogLine => wrongToo(other)));
   if (error === undefined && parsedLog.kind === "log") {
     const completed = complete(settings, input.defaultHost);
+    const config = buildConfig(completed.settings, log, input.memoryBytes);
     return {
       kind: "run",
-      config: buildConfig(completed.settings, log, input.memoryBytes),
+      config: { ...config, bootstrap: { ...config.bootstrap, refusal: former.bootstrapErrors[0] } },
       lines: [...lines, ...completed.lines],
     };
   }

@@ -19,11 +19,20 @@ import { withoutEffectLine } from "./without-effect.js";
 export type Source = "flag" | "variable" | "file";
 
 /** Current settings only, a warning for each former one, and the reasons for which a start is refused. */
-export type Translated = { given: Map<SettingName, unknown>; lines: LogLine[]; errors: string[] };
+export type Translated = {
+  given: Map<SettingName, unknown>;
+  lines: LogLine[];
+  errors: string[];
+  /** Reasons that count only for a member without data. */
+  bootstrapErrors: string[];
+};
+
+/** The settings that tell a new member its cluster. */
+const bootstrapSettings: readonly SettingName[] = ["initial-cluster", "discovery-srv", "discovery-endpoints"];
 
 /** Turns the names and values of etcd 3.4 to 3.6 into those of 3.7. */
 export function translateFormer(given: Given, sourceOf: (name: AcceptedName) => Source): Translated {
-  const result: Translated = { given: new Map(), lines: [], errors: [] };
+  const result: Translated = { given: new Map(), lines: [], errors: [], bootstrapErrors: [] };
   for (const [name, value] of given) if (!isFormerName(name)) result.given.set(name, value);
   for (const [name, value] of given) if (isFormerName(name)) translate(result, { name, value }, sourceOf);
   if (result.given.get("logger") === "capnslog") {
@@ -37,7 +46,7 @@ export function translateFormer(given: Given, sourceOf: (name: AcceptedName) => 
 }
 
 function translate(
-  { given, lines, errors }: Translated,
+  { given, lines, errors, bootstrapErrors }: Translated,
   { name, value }: Readonly<{ name: FormerName; value: unknown }>,
   sourceOf: (name: AcceptedName) => Source,
 ): void {
@@ -47,13 +56,15 @@ function translate(
   const warnOfRename = (successor: string): void => {
     lines.push({ level: "warn", message: "setting was renamed", fields: { flag, "new-name": successor } });
   };
-  const refuseConflict = (other: string): void => {
-    errors.push(`${flag} and ${other} are the same setting and have different values; remove ${flag}`);
+  // etcd 3.7 refuses former flags, but ignores former variables and keys.
+  const reportConflict = (other: string): void => {
+    if (source !== "flag") lines.push(withoutEffectLine(flag, `${other} is the same setting and takes precedence`));
+    else errors.push(`${flag} and ${other} are the same setting and have different values; remove ${flag}`);
   };
   switch (former.kind) {
     case "renamed":
       if (given.has(former.to) && !isDeepStrictEqual(given.get(former.to), value)) {
-        return refuseConflict(spelled(former.to, sourceOf(former.to)));
+        return reportConflict(spelled(former.to, sourceOf(former.to)));
       }
       given.set(former.to, value);
       return warnOfRename(spelled(former.to, source));
@@ -61,7 +72,7 @@ function translate(
       const gates = new Map(given.get("feature-gates") as GateSettings | undefined);
       const other = gates.get(former.to);
       if (other !== undefined && other !== value) {
-        return refuseConflict(spelled("feature-gates", sourceOf("feature-gates"), `${former.to}=${other}`));
+        return reportConflict(spelled("feature-gates", sourceOf("feature-gates"), `${former.to}=${other}`));
       }
       given.set("feature-gates", gates.set(former.to, value === true));
       return warnOfRename(spelled("feature-gates", source, `${former.to}=${value}`));
@@ -72,11 +83,15 @@ function translate(
       return warnOfRename(spelled("log-level", source, value === true ? "debug" : undefined));
     case "obsolete":
       return void lines.push(withoutEffectLine(flag, former.reason));
-    case "unsupported":
-      if (value === former.setting.default) return void lines.push(withoutEffectLine(flag, former.reason));
-      return void errors.push(
-        `${spelled(name, source, String(value))} is not supported: ${former.reason}. ${former.advice}`,
-      );
+    case "unsupported": {
+      if (value !== former.setting.default) {
+        const error = `${spelled(name, source, String(value))} is not supported: ${former.reason}. ${former.advice}`;
+        if (former.refusal.asFlag && source === "flag") return void errors.push(error);
+        const hasBootstrap = bootstrapSettings.some((other) => String(given.get(other) ?? "") !== "");
+        if (former.refusal.asOnlyBootstrap && !hasBootstrap) bootstrapErrors.push(error);
+      }
+      return void lines.push(withoutEffectLine(flag, former.reason));
+    }
     default:
       return assertNever(former, "kind of former setting");
   }

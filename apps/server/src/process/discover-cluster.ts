@@ -40,7 +40,8 @@ export async function discoverCluster(
   { isInitialised }: { isInitialised: boolean },
   ports: DiscoverPorts,
 ): Promise<Discovery> {
-  const { registry, srv } = config.bootstrap;
+  const { registry, srv, refusal } = config.bootstrap;
+  if (!isInitialised && refusal !== undefined) return { founding: discoveryFailed(refusal) };
   if (registry !== undefined && isInitialised) {
     const message = "discovery token is ignored since cluster already initialized; valid logs are found";
     ports.logger.warn(message, { "wal-dir": directoriesOf(config.dataDir, config.walDir).log });

@@ -80,16 +80,27 @@ describe("settings of etcd 3.4 to 3.6", () => {
     ]);
   });
 
-  it("accepts the old and the new name together only with one value", () => {
+  it("accepts the old and the new flag together only with one value", () => {
     const argv = ["--max-learners=2", "--feature-gates=InitialCorruptCheck=true,CompactHashCheck=false"];
     const same = [...argv, "--experimental-max-learners=2", "--experimental-initial-corrupt-check"];
     expect(configOf({ argv: same })).toEqual(configOf({ argv }));
-    expect(errorOf({ argv, environment: { ETCD_EXPERIMENTAL_MAX_LEARNERS: "3" } })).toBe(
-      "ETCD_EXPERIMENTAL_MAX_LEARNERS and --max-learners are the same setting and have different values; remove ETCD_EXPERIMENTAL_MAX_LEARNERS",
+    expect(errorOf({ argv: [...argv, "--experimental-max-learners=3"] })).toBe(
+      "--experimental-max-learners and --max-learners are the same setting and have different values; remove --experimental-max-learners",
     );
     expect(errorOf({ argv: [...argv, "--experimental-compact-hash-check-enabled"] })).toContain(
       "--experimental-compact-hash-check-enabled and --feature-gates=CompactHashCheck=false are the same setting",
     );
+  });
+
+  it("lets the new name override a leftover variable or key", () => {
+    const argv = ["--max-learners=2"];
+    for (const input of [
+      { argv, environment: { ETCD_EXPERIMENTAL_MAX_LEARNERS: "3" } },
+      { file: "max-learners: 2\nexperimental-max-learners: 3" },
+    ]) {
+      expect(configOf(input)).toEqual(configOf({ argv }));
+      expect(warnings(input, "setting has no effect here")).toHaveLength(1);
+    }
   });
 
   it("lets --debug raise the log level, and never lower it", () => {
@@ -119,13 +130,34 @@ describe("settings of etcd 3.4 to 3.6", () => {
     ["experimental-enable-v2v3", "/v2", "the v2 API was removed"],
     ["proxy", "on", "the v2 proxy was removed"],
     ["proxy", "readonly", "the v2 proxy was removed"],
-    ["discovery", "http://127.0.0.1:1/token", "v2 discovery was removed"],
   ] as const) {
-    it(`refuses ${name}=${value} with the reason`, () => {
-      for (const input of everyWay(name, value))
-        expect(errorOf(input)).toContain(`${value} is not supported: ${reason}`);
+    it(`refuses ${name}=${value} as a flag, and warns of it as a variable or key`, () => {
+      const [flag = {}, ...others] = everyWay(name, value);
+      expect(errorOf(flag)).toContain(`${value} is not supported: ${reason}`);
+      for (const input of others) {
+        expect(warnings(input, "setting has no effect here")).toMatchObject([
+          { reason: expect.stringContaining(reason) },
+        ]);
+        expect(configOf(input).bootstrap.refusal !== undefined).toBe(name === "proxy");
+      }
     });
   }
+
+  it("only warns of v2 discovery beside another bootstrap setting", () => {
+    const url = "http://127.0.0.1:1/token";
+    for (const file of [
+      "initial-cluster: default=http://localhost:2380",
+      "discovery-srv: example.test",
+      "discovery-config: { token: t, client: { endpoints: ['http://127.0.0.1:1'] } }",
+    ]) {
+      const input = { file: `${file}\ndiscovery: ${url}` };
+      expect(configOf(input)).toEqual(configOf({ file }));
+      expect(warnings(input, "setting has no effect here")).toMatchObject([{ flag: "discovery" }]);
+    }
+    for (const input of everyWay("discovery", url)) {
+      expect(configOf(input).bootstrap.refusal).toContain(`${url} is not supported: v2 discovery was removed`);
+    }
+  });
 
   it("accepts former defaults that are written out", () => {
     const argv = ["--auto-compaction-mode=", "--log-format=", "--v2-deprecation=not-yet", "--discovery="];

@@ -75,6 +75,8 @@ function missingLog({ log, data, database, config }: Place): Sentences {
 
 const importEtcd = (data: string): string =>
   `If ${data} is the data directory of an etcd, start with its --wal-dir and --migrate-from-etcd, or convert it with "quorateutl import ${data} --data-dir NEW" and start with --data-dir NEW.`;
+/** etcd's text for the same state, which runbooks and log searches look for. */
+const etcdMissingSnapshot = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
 const sameBackup = "Check that --data-dir and --wal-dir belong to the same member and were copied at the same moment.";
 
 /** A fault that is added to one of the unions does not compile until it has an entry here. */
@@ -92,7 +94,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
     };
   },
   "recover/database-behind-log": ({ applied }, { log, database, data, config }) => ({
-    cause: `the database ${database} is ${applied === 0 ? "missing or empty" : "an older copy"}, and the log in ${log} no longer has the entries to rebuild it`,
+    cause: `the database ${database} is ${applied === 0 ? "missing or empty" : "an older copy"}, and the log in ${log} no longer has the entries to rebuild it: ${etcdMissingSnapshot}`,
     advice: `Check that the volume of ${data} is mounted. ${sameBackup} ${replaceOrRestore(config)}`,
   }),
   "recover/log-of-other-database": (_, { log, database, config }) => ({

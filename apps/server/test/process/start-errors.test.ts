@@ -35,6 +35,13 @@ describe("explainFailure", () => {
     expect(advice).toMatch(/^[A-Z].*\.$/);
   });
 
+  it("has etcd's text for a database that is older than the log's snapshot", () => {
+    const fault = { code: "recover/database-behind-log", applied: 3, firstKept: 9, snapshot: "", reason } as const;
+    const { error } = explainFailure(new CodedError(fault), member);
+    expect(error).toContain("is an older copy");
+    expect(error).toContain("failed to find database snapshot file (snap: snapshot file doesn't exist)");
+  });
+
   it("names the path of a failed system call", () => {
     const thrown = Object.assign(new Error("EMFILE"), { code: "EMFILE", syscall: "open", path });
     expect(explainFailure(thrown, member).advice).toContain("LimitNOFILE");
@@ -96,6 +103,16 @@ describe("a start from leftover state", () => {
     expect(await failureOf("--force-new-cluster")).toMatchObject(fatal("the log is an older copy", database));
     replaceLog(join(other, "data/member/wal"));
     expect(await failureOf()).toMatchObject(fatal("have different histories", "belong to the same member"));
+  });
+
+  it("refuses v2 discovery only for a member that has no other way to find its cluster", async () => {
+    const flags = ["--discovery=http://127.0.0.1:1/token"];
+    const directory = scratchDirectory();
+    const refused = await serve([...flags, "--initial-cluster="], { directory });
+    expect(refused.running).toBeUndefined();
+    expect(refused.log().at(-1)?.error).toContain("v2 discovery was removed");
+    expect(await write(directory, ["a"], flags)).toBe(1);
+    expect(await write(directory, ["b"], [...flags, "--initial-cluster="])).toBe(2);
   });
 
   it("says what stands in the place of the database", async () => {

@@ -11,6 +11,7 @@ import { findBetterLeader, slowSyncUs } from "./better-leader.js";
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent, isAway } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
+import { findCpuShortage, isRoundTripCpuBound, isSyncCpuBound } from "./find-cpu-shortage.js";
 import { finding } from "./finding.js";
 
 /** What a diagnosis is made from. */
@@ -41,6 +42,7 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, members)),
     ...findSilent(members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
+    ...findCpuShortage(members, evidence.heartbeatMs),
     ...findLinks(evidence),
     ...findBackupTroubles(members),
     ...findSlowLeader(members),
@@ -66,7 +68,7 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   const advice =
     memberID === 0n
       ? "Stop writing, take a snapshot of each member, and compare them before one is restored."
-      : `Remove member ${name}, delete its data, and add it again: it receives a consistent copy. Then run: alarm disarm.`;
+      : `Remove member ${name}, delete its data, and add it again: it receives a consistent copy. If the alarm remains, run: alarm disarm.`;
   const sentence = `${who}: the CORRUPT alarm blocks all writes.`;
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }
@@ -84,7 +86,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   };
   const { syncMedianUs, syncMaxUs, databaseBytes, quotaBytes } = member;
   const syncs = { syncMedianUs, syncMaxUs };
-  if (syncMedianUs >= slowSyncUs) {
+  if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member)) {
     const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
     const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
     tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
@@ -167,13 +169,14 @@ function judgeLink(
     return [make("cut-link", sentence, "Check the network and the firewalls between their peer URLs.")];
   }
   const found: Finding[] = [];
-  if (Number(roundTripUs) >= heartbeatMs * 1000) {
+  if (Number(roundTripUs) >= heartbeatMs * 1000 && !isRoundTripCpuBound(roundTripUs, member, at)) {
     const sentence = `The link between members ${one} and ${other} is slow: the round-trip time is ${shown(roundTripUs)}.`;
     const advice = "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout.";
     found.push(make("slow-link", sentence, advice));
   }
   const apart = clockDifferenceUs < 0n ? -clockDifferenceUs : clockDifferenceUs;
-  if (apart >= clockDifferenceUsMax) {
+  // The estimate is off by up to half of the round trip that measured it.
+  if (apart - roundTripUs / 2n >= clockDifferenceUsMax) {
     const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
     found.push(make("clocks-apart", sentence, "Synchronize both clocks with NTP."));
   }
@@ -182,7 +185,7 @@ function judgeLink(
 
 function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   const better = findBetterLeader(members);
-  if (better === undefined) return [];
+  if (better === undefined || isSyncCpuBound(better[0])) return [];
   const [leader, best] = better;
   const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
   const advice = `Transfer leadership to member ${best.memberName}: move-leader ${best.memberId.toString(16)}`;

@@ -11,10 +11,13 @@ import { databaseBytesOf } from "../state/quota.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { Stages } from "../tracing/stages.js";
 import { microseconds } from "./entry-part.js";
+import { TickDelays } from "./tick-delays.js";
 
 /** The longest delay is kept for each of these pieces of the last minute. */
 const pieceMs = 10_000;
 const pieces = 6;
+/** The probe that measured the reported round-trip time began at most this long ago. */
+const probeAgeMaxMs = 10_000;
 
 type ConditionParts = Readonly<{
   state: MemberState;
@@ -40,6 +43,7 @@ export class MemberConditions {
   readonly #intervalMs: number;
   readonly #quotaBytes: number;
   readonly #busy = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0 }));
+  readonly #delays = new TickDelays();
   #tickedMs: number | undefined;
 
   constructor(
@@ -59,6 +63,7 @@ export class MemberConditions {
     const nowMs = this.#ports.clock.monotonicMs();
     const lateMs = nowMs - (this.#tickedMs ?? nowMs) - this.#intervalMs;
     this.#tickedMs = nowMs;
+    this.#delays.add(nowMs, lateMs);
     const { stages, leadership } = this.#parts;
     stages.interruptions.ticked(nowMs, { lateMs, hasLeader: leadership.leader !== undefined });
     const piece = Math.floor(nowMs / pieceMs);
@@ -72,7 +77,8 @@ export class MemberConditions {
     const { state, progress, leadership, stall, stages, hub, others } = this.#parts;
     const syncs = stages.syncs();
     const watches = hub.stats();
-    const oldest = Math.floor(this.#ports.clock.monotonicMs() / pieceMs) - pieces;
+    const nowMs = this.#ports.clock.monotonicMs();
+    const oldest = Math.floor(nowMs / pieceMs) - pieces;
     const busy = this.#busy.filter(({ piece }) => piece > oldest).map(({ ms }) => ms);
     return MemberCondition.create({
       memberId: state.member,
@@ -93,6 +99,8 @@ export class MemberConditions {
       diskWaitUs: microseconds(stall.waitMs),
       diskWaitMaxUs: microseconds(stall.longestWaitMs),
       busyMaxUs: microseconds(Math.max(0, ...busy)),
+      delayMedianUs: microseconds(this.#delays.since(nowMs - pieces * pieceMs).medianMs),
+      delayMaxUs: microseconds(this.#delays.since(nowMs - probeAgeMaxMs).maxMs),
       backup: this.#parts.backup?.condition(),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);

@@ -129,6 +129,23 @@ describe("a diagnosis", () => {
     ]);
   });
 
+  it("blames the CPU for a round trip that a late main thread accounts for", () => {
+    const peers = link(1n, { roundTripUs: 2_400_000n, clockDifferenceUs: 1_100_000n });
+    const evidence = buildEvidence({ one: { delayMaxUs: 900_000n }, two: { peers, delayMaxUs: 2_000n } });
+    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+  });
+
+  it("blames the network for a round trip far above the delays of the main threads", () => {
+    const peers = link(1n, { roundTripUs: 250_000n });
+    const evidence = buildEvidence({ one: { delayMaxUs: 20_000n }, two: { peers, delayMaxUs: 20_000n } });
+    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["slow-link"]);
+  });
+
+  it("blames the CPU for syncs that a late main thread accounts for", () => {
+    const evidence = buildEvidence({ one: { syncMedianUs: 80_000n, delayMedianUs: 60_000n } });
+    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+  });
+
   it("does not blame the disk for a sync during which the process was stalled", () => {
     const evidence = buildEvidence({ two: { syncMaxUs: 3_000_000n, busyMaxUs: 2_900_000n } });
     expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);

@@ -1,0 +1,24 @@
+/** Enough for a minute at a heartbeat interval of 30 ms. */
+const keptMax = 2048;
+
+/**
+ * How late the recent ticks were. A message or a completed sync waits as long for the main thread
+ * as a tick does, so this much of a measured latency is due to the CPU.
+ */
+export class TickDelays {
+  readonly #atMs = new Float64Array(keptMax).fill(Number.NEGATIVE_INFINITY);
+  readonly #lateMs = new Float64Array(keptMax);
+  #next = 0;
+
+  add(nowMs: number, lateMs: number): void {
+    this.#atMs[this.#next] = nowMs;
+    this.#lateMs[this.#next] = Math.max(0, lateMs);
+    this.#next = (this.#next + 1) % keptMax;
+  }
+
+  /** Of the ticks since a moment; both are 0 without any. */
+  since(startMs: number): Readonly<{ medianMs: number; maxMs: number }> {
+    const sorted = this.#lateMs.filter((_, at) => (this.#atMs[at] as number) >= startMs).sort();
+    return { medianMs: sorted[sorted.length >> 1] ?? 0, maxMs: sorted.at(-1) ?? 0 };
+  }
+}

@@ -1,5 +1,6 @@
 import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
+import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
 import { type Fault, publicErrors } from "../../../apps/server/dist/public-errors.js";
 import { defaultLimits } from "../../../packages/transport/dist/index.js";
 import { code, table } from "../markdown.ts";
@@ -35,14 +36,19 @@ export function limitsTable(repository: Repository): string {
       ],
       ["Learners (`--max-learners`)", count(settings["max-learners"].default), error("server/too-many-learners")],
       [
-        "Size of a range response (less under a small `--memory-limit`)",
-        bytes(server("core/read/range-jobs", "answerBytesMax")),
-        "ResourceExhausted; paginate or use RangeStream",
+        "Size of a response, as in etcd",
+        bytes(messageBytesMax + 1),
+        `${error("server/answer-too-large")} for a read; ${error("server/response-lost")} for a write`,
       ],
       [
-        "Size of all range results of a transaction (less under a small `--memory-limit`)",
-        bytes(server("core/apply/txn-execute", "answerBytesMax")),
-        "ResourceExhausted; **the transaction's writes are applied**",
+        "Sorted result of a read, in memory (less under a small `--memory-limit`)",
+        bytes(server("core/respond/response-memory", "sortPassesMax") * responseBoundsMax.sortBytes),
+        "ResourceExhausted; set a limit, or request keys only or key order",
+      ],
+      [
+        "Keys in a `LeaseTimeToLive` response (less under a small `--memory-limit`)",
+        bytes(responseBoundsMax.leaseKeysBytes),
+        "ResourceExhausted; ask without keys",
       ],
       [
         "Lease TTL in seconds",

@@ -158,6 +158,7 @@ describe("a member that was away too long", () => {
     await putMany(harness, leader, 90);
     harness.cluster.network.heal();
     await harness.cluster.until(() => harness.member(lagging).state.mvcc.revision > 1500 + 80);
+    read.room = Number.POSITIVE_INFINITY;
     read.drain();
     await harness.cluster.until(() => read.isOver);
     expect(read.status).toMatchObject({

@@ -15,6 +15,14 @@ import { signerOf, viewEntry } from "../../src/core/wire/entry-codec.js";
 import { encodeV2Attributes } from "../../src/core/wire/etcd-entries.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 
+/** These entries are small, so none takes more than one step. */
+function applyAtOnce(...given: Parameters<typeof applyRequest>) {
+  const outcome = applyRequest(...given);
+  if ("kind" in outcome) return outcome;
+  const step = outcome.next();
+  return step.done === true ? step.value : expect.fail("a small entry takes several steps");
+}
+
 type Recording = Readonly<{
   ids: Record<"leader" | "follower" | "recorder", string>;
   entries: readonly {
@@ -62,7 +70,7 @@ async function joiner(release: string) {
       return applyConfChange(state, raft, readConfChange(decodeConfChange(kind, data)).change, context).kind;
     const view = viewEntry(data);
     const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
-    const outcome = data.length === 0 ? undefined : applyRequest(state, data, view, { ...context, identity });
+    const outcome = data.length === 0 ? undefined : applyAtOnce(state, data, view, { ...context, identity });
     if (outcome?.kind !== "done") state.mvcc.markApplied({ index, term });
     return outcome?.kind ?? "done";
   };
@@ -160,7 +168,7 @@ describe("corrupted recorded entries", () => {
       else if (Data.length > 0 && viewEntry(Data).field < 1100) {
         const place = { index: (state.mvcc.applied.index + 1) as Entry["index"], term: 1 as Entry["term"] };
         const context = { ...place, nowMs: 0, isAwaited: false, isReplay: false, identity: undefined };
-        if (applyRequest(state, Data, viewEntry(Data), context).kind === "refused") state.mvcc.markApplied(place);
+        if (applyAtOnce(state, Data, viewEntry(Data), context).kind === "refused") state.mvcc.markApplied(place);
       }
     }
     expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(500);

@@ -85,24 +85,21 @@ describe("Range over many keys", () => {
     expect(slow.status).toEqual({ code: 0, message: "" });
   });
 
-  it("is read one after the other where answers are large, and none waits for one that is cancelled", async () => {
+  it("is read in turn with others, and none waits for one that is cancelled", async () => {
     let turnMs = 0;
     const harness = await mustStart({ turnMs: () => turnMs });
     for (let i = 0; i < 40; i++) await harness.must("KV/Put", { key: keyOf(i), value: "x".repeat(500_000) });
     turnMs = 10;
     const begin = () => harness.begin("KV/Range", { ...everything, serializable: true });
     const calls = Array.from({ length: 5 }, begin);
-    const endsMs = new Map<number, number>();
-    for (let ms = 0; endsMs.size < 3; ms += 10) {
-      if (ms > 10_000) throw new Error("somebody waits in vain");
-      await harness.advance(10);
-      for (const [i, call] of calls.entries()) if (call.status?.code === 0 && !endsMs.has(i)) endsMs.set(i, ms);
-      if (ms === 50) calls[1]?.cancel();
-      if (endsMs.has(0)) calls[2]?.cancel(); // its turn has come
-    }
-    expect([...endsMs.keys()]).toEqual([0, 3, 4]);
-    const [first, second, third] = [...endsMs.values()] as [number, number, number];
-    expect(Math.min(second - first, third - second)).toBeGreaterThan(50);
+    await harness.advance(50);
+    calls[1]?.cancel();
+    await harness.advance(400);
+    calls[2]?.cancel();
+    expect(calls.map(({ status }) => status?.code)).toEqual([undefined, 1, 1, undefined, undefined]);
+    await harness.advance(10_000);
+    expect(calls.map(({ status }) => status?.code)).toEqual([0, 1, 1, 0, 0]);
+    expect([harness.member.front.pending, harness.member.core.memoryUse().rangeBytes]).toEqual([0, 0]);
   });
 
   it("is given up with the member", async () => {
@@ -159,16 +156,18 @@ describe("RangeStream over many keys", () => {
     await harness.must("KV/Compact", { revision: 41n, physical: true });
   });
 
-  it("has a compaction wait for it as long as it takes, when its caller wants the space", async () => {
+  it("has a compaction wait for it while its client reads, and ends when that has stopped", async () => {
     const harness = await mustStart();
     const reader = await stalledStream(harness);
     await harness.must("KV/Put", { key: "z" });
     const compaction = harness.begin("KV/Compact", { revision: 42n, physical: true });
-    await harness.advance(60_000);
-    expect(harness.member.front.pending).toBe(2);
-    expect(compaction.isOver).toBe(false);
-    reader.cancel();
-    await harness.advance(1000);
+    for (let i = 0; i < 3; i++) {
+      await harness.advance(20_000);
+      reader.drain();
+    }
+    expect([reader.isOver, compaction.isOver]).toEqual([false, false]);
+    await harness.advance(40_000);
+    expect(reader.status).toEqual({ code: 11, message: "etcdserver: mvcc: required revision has been compacted" });
     expect(compaction.status).toEqual({ code: 0, message: "" });
   });
 });

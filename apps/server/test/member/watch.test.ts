@@ -226,7 +226,7 @@ describe("more watchers than a member has memory for", () => {
     const [taken, refused] = messagesOf(other);
     expect(taken).toMatchObject({ created: true, canceled: false });
     expect(refused).toMatchObject({ created: true, canceled: true, watchId: -1n });
-    expect(refused?.cancelReason).toMatch(/^too many watchers: this member takes 3 /);
+    expect(refused?.cancelReason).toMatch(/^too many watchers: this member has 3 .*raise --memory-limit$/);
     send(watch, { kind: "cancelRequest", value: { watchId: 0n } });
     send(other, { kind: "createRequest", value: { key: "d" } });
     await harness.must("KV/Put", { key: "d", value: "1" });

@@ -33,7 +33,7 @@ abstract class FakeEnd {
   #pieces: Uint8Array[] = [];
   #restBytes = 0;
 
-  constructor(path: string, kind: CallKind, options: CallOptions) {
+  constructor(path: string, kind: CallKind, options: CallOptions = {}) {
     this.path = path;
     this.kind = kind;
     this.metadata = options.metadata ?? emptyMetadata;

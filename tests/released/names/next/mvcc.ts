@@ -8,15 +8,15 @@ export {
   readKey,
   readRange,
 } from "@quorate/mvcc";
-export {
-  type KeyPut,
-  type LargeCommit,
-  type RangeTotals,
-  type ReadMemory,
-  type RevisionReader,
-  type Snapshot,
-  type Write,
-  type WriteOptions,
-  type Written,
-  type LargeBatch,
+export type {
+  KeyPut,
+  LargeBatch,
+  LargeCommit,
+  RangeTotals,
+  ReadMemory,
+  RevisionReader,
+  Snapshot,
+  Write,
+  WriteOptions,
+  Written,
 } from "@quorate/mvcc";

@@ -1,7 +1,6 @@
-import type { Revision } from "@quorate/common";
 import { KeyValue, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { encodeRangeEnd, encodeRangeReply, encodeRecords } from "../../../src/core/wire/range-reply.js";
+import { encodeRangeReply } from "../../../src/core/wire/range-reply.js";
 
 const header = Buffer.concat([
   Buffer.from([10, 2]),
@@ -27,7 +26,7 @@ describe("a range's answer", () => {
   ];
 
   it("is one message of all records in order, whatever their size", () => {
-    const parts = encodeRangeReply(header, { revision: 7 as Revision, records, count: 9, more: true });
+    const parts = encodeRangeReply(header, { records, count: 9, more: true });
     const answer = RangeResponse.decode(Buffer.concat(parts));
     expect(answer.kvs.map((kv) => [Buffer.from(kv.key).toString(), kv.value.length])).toEqual([
       ["a", 10],
@@ -40,10 +39,9 @@ describe("a range's answer", () => {
   });
 
   it("has large records in it where they lie, and joins small ones", () => {
-    const parts: Uint8Array[] = [];
-    encodeRecords(parts, records);
+    const parts = encodeRangeReply(header, { records, count: 5, more: false });
     expect(parts.map((part) => records.indexOf(part))).toEqual([-1, 1, -1, 2, -1]);
-    const answer = RangeResponse.decode(Buffer.concat([header, ...parts, encodeRangeEnd(false, 5)]));
+    const answer = RangeResponse.decode(Buffer.concat(parts));
     expect(answer.kvs.length).toBe(5);
   });
 });

@@ -6,13 +6,27 @@ import { jointVote } from "./quorum.js";
 import { isPromotable, leaderOf, type RaftState } from "./raft-state.js";
 import { broadcastAppend } from "./replicate.js";
 
+/**
+ * The election timeout has passed. A member that cannot apply lets the first timeout go by, so that
+ * a healthy member wins if one can. Then it campaigns, because it may have the only log that can win.
+ */
+export function electionTimedOut(raft: RaftState): void {
+  const hadLeader = leaderOf(raft) !== undefined;
+  startElection(raft, false, { isLastResort: !hadLeader });
+  // A follower that still knew its leader would ignore candidates for another election timeout.
+  if (hadLeader && raft.stall !== undefined && raft.role.kind === "follower") {
+    becomeFollower(raft, raft.term, undefined);
+  }
+}
+
 /** Starts an election if this member may. A transfer never asks first: its leader wants to go. */
-export function startElection(raft: RaftState, isTransfer: boolean): void {
+export function startElection(raft: RaftState, isTransfer: boolean, { isLastResort = false } = {}): void {
   if (raft.role.kind === "leader") return;
   const { term, outbox } = raft;
+  const isUnfit = raft.stall === "persist" || (raft.stall === "apply" && !isLastResort);
   if (!isPromotable(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "not-promotable" });
-  } else if (raft.isStalled && votersOf(raft.confState).length > 1) {
+  } else if (isUnfit && votersOf(raft.confState).length > 1) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "stalled" });
   } else if (hasUnappliedConfChange(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "unapplied-conf-change" });

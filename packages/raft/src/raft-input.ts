@@ -22,8 +22,11 @@ export type RaftInput =
   | { kind: "applied"; index: LogIndex }
   /** A committed conf change is being applied. Not called for one that the host decides to ignore. Comes before "applied". */
   | { kind: "conf-change-applied"; change: ConfChange }
-  /** The host cannot persist or apply, or can again. A stalled member does not campaign, unless it is the only voter. */
-  | { kind: "stalled"; isStalled: boolean }
+  /**
+   * The host cannot persist or apply, or can again. A stalled member does not campaign, unless it is
+   * the only voter. With `canPersist` it does once no other member has won an election in time.
+   */
+  | { kind: "stalled"; isStalled: boolean; canPersist?: boolean | undefined }
   /** Campaign now, whatever the timeout. */
   | { kind: "campaign" }
   /** Hand leadership over to `to`. */

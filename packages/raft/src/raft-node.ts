@@ -143,7 +143,8 @@ export class RaftNode {
         applyConfChange(raft, input.change);
         return undefined;
       case "stalled":
-        raft.isStalled = input.isStalled;
+        if (!input.isStalled) raft.stall = undefined;
+        else raft.stall = input.canPersist === true ? "apply" : "persist";
         return undefined;
       case "campaign":
         startElection(raft, false);

@@ -27,8 +27,8 @@ export type RaftState = {
   foretold: LogIndex;
   /** The randomised timeout. */
   electionTimeoutTicks: number;
-  /** The host has reported that it cannot persist or apply. */
-  isStalled: boolean;
+  /** What the host has reported that it cannot do. One that cannot persist cannot apply either. */
+  stall: "persist" | "apply" | undefined;
 };
 
 /** A follower of nobody in term 0 with an empty vote. */
@@ -49,7 +49,7 @@ export function createState(settings: RaftSettings, ports: RaftPorts, confState:
     electionElapsedTicks: 0,
     foretold: 0 as LogIndex,
     electionTimeoutTicks: settings.electionTicks,
-    isStalled: false,
+    stall: undefined,
   };
 }
 

@@ -1,4 +1,4 @@
-import { startElection } from "./elect.js";
+import { electionTimedOut } from "./elect.js";
 import { checkQuorum } from "./lead.js";
 import { isPromotable, type RaftState } from "./raft-state.js";
 import { broadcastHeartbeat } from "./replicate.js";
@@ -14,7 +14,7 @@ export function tick(raft: RaftState): void {
   }
   if (raft.electionElapsedTicks < raft.electionTimeoutTicks || !isPromotable(raft)) return;
   raft.electionElapsedTicks = 0;
-  startElection(raft, false);
+  electionTimedOut(raft);
 }
 
 function tickLeader(raft: RaftState, leader: Leader): void {

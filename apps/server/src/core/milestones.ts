@@ -64,7 +64,7 @@ export class Milestones {
   ticked(): void {
     const { inbox, stall, stalledLeader, leaderLease, leaseExpiry, gate } = this.#parts;
     if (stall.ticked()) {
-      inbox.push({ kind: "stalled", isStalled: stall.isStalled });
+      inbox.push({ kind: "stalled", isStalled: stall.isStalled, canPersist: stall.cause === "database" });
       leaseExpiry.stallChanged(stall);
     }
     if (stall.isProlonged) gate.stalled();

@@ -57,6 +57,31 @@ const hasLock = async (harness: ClusterHarness, at: MemberId): Promise<boolean> 
   (await harness.must(at, "KV/Range", { key: "lock" })).count === 1n;
 const termOf = (harness: ClusterHarness, member: MemberId): number => harness.member(member).core.facts().term;
 
+describe.each(["stalled database", "full database"] as const)("an election beside a follower with a %s", (fault) => {
+  it.each([1, 2, 3, 4])("succeeds when that follower has the longest log: seed %i", async (seed) => {
+    const { harness, leader, follower, third } = await withLease(200n, { seed });
+    harness.cluster.network.partition([[third]]);
+    await breakDisk(harness, follower, fault, leader);
+    await harness.must(leader, "KV/Put", { key: "last" });
+    await harness.cluster.advance(1500);
+    harness.cluster.network.partition([[leader]]);
+    await harness.cluster.advance(8000);
+    expect(harness.leader).toBe(third);
+    expect(await harness.must(third, "KV/Range", { key: "last" })).toMatchObject({ count: 1n });
+    expect(await renew(harness, third)).toBe(200n);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])("gets its vote for an equally long log: seed %i", async (seed) => {
+    const { harness, leader, follower, third } = await withLease(200n, { seed });
+    await breakDisk(harness, follower, fault, leader);
+    await harness.cluster.advance(1500);
+    const term = termOf(harness, leader);
+    harness.cluster.network.partition([[leader]]);
+    await harness.cluster.advance(2200);
+    expect([harness.leader, termOf(harness, third)]).toEqual([third, term + 1]);
+  });
+});
+
 describe.each(faults)("a leader with a %s", (fault) => {
   it("does not renew or report a lease whose revocation another member has acknowledged", async () => {
     const { harness, leader, follower } = await withLease(200n);

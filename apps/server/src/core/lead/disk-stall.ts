@@ -86,7 +86,7 @@ export class DiskStall {
     this.#isInstalling = isInstalling;
   }
 
-  /** @returns true when a stall has begun or ended. */
+  /** @returns true when a stall has begun or ended, or its cause has changed. */
   ticked(): boolean {
     const { electionTicks } = this.#options;
     const { applied, backlog, steps } = this.#progress;
@@ -94,12 +94,12 @@ export class DiskStall {
     this.#log.ticked(this.#writesDone, { isWaiting: this.#writesBegun > this.#writesDone });
     this.#database.ticked(applied.index + steps, { isWaiting: backlog > 0 || this.#isInstalling });
     this.#rememberLongest();
-    const wasStalled = this.isStalled;
+    const before = this.#cause;
     if (this.#log.ticks >= electionTicks) this.#cause = "log";
     else this.#cause = this.#database.ticks >= electionTicks ? "database" : undefined;
-    if (this.isStalled === wasStalled) return false;
-    if (wasStalled) this.#logger.info("disk stall ended", { took: formatGoDuration(waitedMs) });
-    else {
+    if (this.#cause === before) return false;
+    if (!this.isStalled) this.#logger.info("disk stall ended", { took: formatGoDuration(waitedMs) });
+    else if (before === undefined) {
       const fields = { "waiting-for": this.#cause as StallCause, waited: formatGoDuration(this.waitMs) };
       this.#logger.warn("disk is stalled or full; this member cannot persist or apply", fields);
     }

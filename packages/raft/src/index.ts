@@ -34,7 +34,7 @@ export {
   stepOfConfChange,
 } from "./change-configuration.js";
 export { type Entry, type EntryId, type EntryKind, entryBytes, type HardState, type ProposedEntry } from "./entry.js";
-export type { RaftLogSource } from "./log-source.js";
+export type { CompactedEntries, RaftLogSource } from "./log-source.js";
 export { MemoryLog, type MemoryLogOptions } from "./memory-log.js";
 export type { AppendRejection, Envelope, RaftMessage } from "./message.js";
 export type { ProgressState } from "./progress.js";

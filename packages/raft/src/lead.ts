@@ -38,7 +38,8 @@ function retreat(
 ): void {
   const { member, progress, rejected, hintTerm } = answer;
   const before = progress.state;
-  const hint = hintTerm === undefined ? answer.hint : raft.log.findConflict(answer.hint, hintTerm).index;
+  const hint =
+    hintTerm === undefined ? answer.hint : raft.log.findConflict(answer.hint, hintTerm, raft.compacted).index;
   if (!progress.retreat(rejected, hint)) return;
   raft.outbox.events.push({ kind: "append-rejected", term: raft.term, peer: member, rejected, hint });
   if (progress.state === "replicate") progress.becomeProbe();
@@ -106,11 +107,22 @@ export function noteUnreachable(raft: RaftState, peer: MemberId): void {
   reportChange(raft, peer, progress, "replicate");
 }
 
+/** Compacted entries that `peer` waits for can be sent now. */
+export function noteEntriesLoaded(raft: RaftState, peer: MemberId): void {
+  const { role } = raft;
+  if (role.kind !== "leader" || !role.progress.has(peer)) return;
+  while (sendEntries(raft, role, peer)) {}
+}
+
 /** What became of a snapshot. Nothing is sent before the next sign of life, which tells whether it has been applied. */
-export function noteSnapshotStatus(raft: RaftState, peer: MemberId, isDelivered: boolean): void {
+export function noteSnapshotStatus(
+  raft: RaftState,
+  { peer, isDelivered, index }: Readonly<{ peer: MemberId; isDelivered: boolean; index?: LogIndex | undefined }>,
+): void {
   const progress = raft.role.kind === "leader" ? raft.role.progress.get(peer) : undefined;
   if (progress?.state !== "snapshot") return;
   if (!isDelivered) progress.forgetSnapshot();
+  else if (index !== undefined) progress.becomeSnapshot(index);
   progress.becomeProbe();
   progress.pause();
   reportChange(raft, peer, progress, "snapshot");

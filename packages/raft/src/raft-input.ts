@@ -35,8 +35,10 @@ export type RaftInput =
   | { kind: "forget-leader" }
   /** The last message to `peer` may be lost. */
   | { kind: "unreachable"; peer: MemberId }
-  /** What became of a snapshot message that was handed out for `peer`. */
-  | { kind: "snapshot-status"; peer: MemberId; isDelivered: boolean };
+  /** What `CompactedEntries` was loading for `peer` is there, or is known to be gone. */
+  | { kind: "entries-loaded"; peer: MemberId }
+  /** What became of a snapshot message that was handed out for `peer`. `index`: of the snapshot, if the host has sent another one. */
+  | { kind: "snapshot-status"; peer: MemberId; isDelivered: boolean; index?: LogIndex | undefined };
 
 /**
  * The write of a `PersistRequest`, and of all before it, is durable. The driver steps the request's own `done`.

@@ -1,7 +1,7 @@
 import { assert, type LogIndex, type Term } from "@quorate/common";
 import type { Snapshot } from "./conf-change.js";
 import { type Entry, type EntryId, entriesBytes, entryBytes, payloadBytes } from "./entry.js";
-import type { RaftLogSource } from "./log-source.js";
+import type { CompactedEntries, RaftLogSource } from "./log-source.js";
 import { UnstableLog } from "./unstable-log.js";
 
 /** Limits and habits of a `RaftLog`. */
@@ -129,9 +129,13 @@ export class RaftLog {
    * The largest index at or below `index` whose term is not above `term`. The first unknown term ends the search with that index
    * and no term.
    */
-  findConflict(index: LogIndex, term: Term): Readonly<{ index: LogIndex; term: Term | undefined }> {
+  findConflict(
+    index: LogIndex,
+    term: Term,
+    compacted?: CompactedEntries,
+  ): Readonly<{ index: LogIndex; term: Term | undefined }> {
     for (let at: number = index; at > 0; at--) {
-      const own = this.term(at as LogIndex);
+      const own = this.term(at as LogIndex) ?? compacted?.term(at as LogIndex);
       if (own === undefined) return { index: at as LogIndex, term: undefined };
       if (own <= term) return { index: at as LogIndex, term: own };
     }

@@ -6,7 +6,8 @@ import { type ConfState, emptyConfState, isMember } from "./conf-change.js";
 import { startElection } from "./elect.js";
 import type { HardState } from "./entry.js";
 import { readIndexOf } from "./foretell.js";
-import { noteSnapshotStatus, noteUnreachable } from "./lead.js";
+import { noteEntriesLoaded, noteSnapshotStatus, noteUnreachable } from "./lead.js";
+import type { CompactedEntries } from "./log-source.js";
 import type { OutboxContents } from "./outbox.js";
 import { noteApplied, receivePersisted } from "./persisted.js";
 import { proposeBatch, proposeConfChange, proposeData } from "./propose.js";
@@ -99,6 +100,11 @@ export class RaftNode {
     this.#raft.settings = { ...settings, isCommitForetold };
   }
 
+  /** As leader, this member asks there for compacted entries before it sends a snapshot. */
+  useCompactedEntries(compacted: CompactedEntries): void {
+    this.#raft.compacted = compacted;
+  }
+
   /** True when a leader of this member's configuration would serve `member`. */
   hasMember(member: MemberId): boolean {
     return isMember(this.#raft.confState, member);
@@ -157,8 +163,11 @@ export class RaftNode {
       case "unreachable":
         noteUnreachable(raft, input.peer);
         return undefined;
+      case "entries-loaded":
+        noteEntriesLoaded(raft, input.peer);
+        return undefined;
       case "snapshot-status":
-        noteSnapshotStatus(raft, input.peer, input.isDelivered);
+        noteSnapshotStatus(raft, input);
         return undefined;
       default:
         return assertNever(input, "input");

@@ -1,6 +1,7 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { type ConfState, isVoter, membersOf } from "./conf-change.js";
 import type { InflightLimits } from "./inflights.js";
+import type { CompactedEntries } from "./log-source.js";
 import { Outbox } from "./outbox.js";
 import { Progress } from "./progress.js";
 import { RaftLog } from "./raft-log.js";
@@ -14,6 +15,7 @@ export type RaftState = {
   settings: RaftSettings;
   readonly random: RaftPorts["random"];
   readonly log: RaftLog;
+  compacted: CompactedEntries | undefined;
   readonly outbox: Outbox;
   readonly inflightLimits: InflightLimits;
   term: Term;
@@ -39,6 +41,7 @@ export function createState(settings: RaftSettings, ports: RaftPorts, confState:
     settings,
     random: ports.random,
     log,
+    compacted: undefined,
     outbox: new Outbox(),
     inflightLimits: { messagesMax: settings.inflightMessagesMax, bytesMax: settings.inflightBytesMax },
     term: 0 as Term,

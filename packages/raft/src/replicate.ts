@@ -49,21 +49,26 @@ function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpt
   const progress = leader.progress.get(to);
   assert(progress !== undefined, "appends go to members");
   if (progress.isPaused) return false;
-  const { log } = raft;
   const index = (progress.next - 1) as LogIndex;
-  const term = log.term(index);
+  const term = raft.log.term(index) ?? raft.compacted?.term(index);
   if (term === undefined) return sendSnapshot(raft, to, progress);
-  let entries = noEntries;
-  if (progress.state !== "replicate" || !progress.inflights.isFull) {
-    // What follows a known entry can be read: the log is compacted from the front only.
-    entries = log.entriesToSend(progress.next, raft.settings.messageBytesMax);
-  }
+  const entries = nextEntries(raft, to, progress);
+  if (entries === undefined) return sendSnapshot(raft, to, progress);
+  if (entries === "loading") return false;
   if (entries.length === 0 && !mayBeEmpty) return false;
   const commit = commitFor(raft, leader, to);
   raft.outbox.send(raft.id, to, { kind: "append", term: raft.term, previous: { index, term }, entries, commit });
   progress.noteSent({ entries: entries.length, bytes: payloadBytes(entries), commit });
   if (commit > raft.foretold) raft.foretold = commit;
   return true;
+}
+
+/** What the member's window has room for. Undefined when that is not available as entries. */
+function nextEntries(raft: RaftState, to: MemberId, progress: Progress): readonly Entry[] | "loading" | undefined {
+  const { log, compacted, settings } = raft;
+  if (progress.state === "replicate" && progress.inflights.isFull) return noEntries;
+  if (progress.next < log.firstIndex) return compacted?.entries(to, progress.next, settings.messageBytesMax);
+  return log.entriesToSend(progress.next, settings.messageBytesMax);
 }
 
 /** Only to a member that is known to be there: a snapshot is too much for somebody who may not listen. */

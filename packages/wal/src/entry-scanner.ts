@@ -20,20 +20,21 @@ export type ScannedBatch = Readonly<{
  * Reads the batches of a log that may be in use, in bounded memory. It begins in the segment that
  * holds entry `from`, at `place` if that is in this segment, and ends before the first batch that is
  * incomplete. It yields nothing if that segment has been deleted.
+ * Entries are views into pieces of `pieceBytes`, 4 MiB by default.
  * @throws WalError, and the disk's errors.
  */
 export function* scanEntries(
-  options: Readonly<{ directory: string; from: number; place?: ScanPlace | undefined }>,
+  options: Readonly<{ directory: string; from: number; place?: ScanPlace | undefined; pieceBytes?: number }>,
   ports: { disk: Disk },
 ): Generator<ScannedBatch> {
-  const { directory, from, place } = options;
+  const { directory, from, place, pieceBytes } = options;
   const segments = ports.disk.list(directory).flatMap((name) => {
     const parsed = parseSegmentName(name);
     return parsed === undefined ? [] : [{ ...parsed, name }];
   });
   const first = segments.findLastIndex(({ firstIndex }) => firstIndex <= from);
   for (const { name, sequence } of first === -1 ? [] : segments.slice(first)) {
-    const reader = new SegmentReader(ports.disk, `${directory}/${name}`);
+    const reader = new SegmentReader(ports.disk, `${directory}/${name}`, pieceBytes);
     try {
       let at =
         place?.sequence === sequence ? place : { sequence, offset: segmentHeaderBytes, chain: reader.firstChain };

@@ -17,7 +17,7 @@ import {
 import { WalError } from "./wal-error.js";
 
 /** Bytes read from a file at once. Entries are views into such a piece. */
-const pieceBytes = 4 << 20;
+const pieceBytesDefault = 4 << 20;
 /** A tear leaves whole sectors, or the end of one, as they were: zero. */
 const sectorBytes = 512;
 
@@ -42,12 +42,14 @@ export class SegmentReader {
   readonly firstChain: number;
   readonly size: number;
   readonly #file: DiskFile;
+  readonly #pieceBytes: number;
   #piece: Uint8Array = new Uint8Array(0);
   #pieceStart = 0;
 
   /** @throws WalError "wal/foreign", "wal/newer-version", "wal/corrupt". */
-  constructor(disk: Disk, path: string) {
+  constructor(disk: Disk, path: string, pieceBytes: number = pieceBytesDefault) {
     this.path = path;
+    this.#pieceBytes = pieceBytes;
     this.#file = disk.open(path, "read");
     try {
       this.size = this.#file.size();
@@ -201,7 +203,7 @@ export class SegmentReader {
   #hold(at: number, length: number): number {
     const from = at - this.#pieceStart;
     if (from >= 0 && from + length <= this.#piece.length) return from;
-    const wanted = Math.min(Math.max(length, pieceBytes), Math.max(this.size - at, 0));
+    const wanted = Math.min(Math.max(length, this.#pieceBytes), Math.max(this.size - at, 0));
     this.#piece = this.#file.read(at, wanted);
     this.#pieceStart = at;
     return 0;

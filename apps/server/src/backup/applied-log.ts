@@ -1,6 +1,7 @@
 import type { Clock, Disk } from "@quorate/common";
-import { decodeEntry, type Entry } from "@quorate/raft";
-import { type ScanPlace, scanEntries } from "@quorate/wal";
+import type { Entry } from "@quorate/raft";
+import type { ScanPlace } from "@quorate/wal";
+import { readWal } from "../core/snapshot/read-wal.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
 
 export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[] }>;
@@ -11,8 +12,6 @@ const batchBytes = 4_194_304;
  * longer backlog becomes a gap.
  */
 const readBytesMax = 33_554_432;
-/** The event loop gets a turn after this much of the WAL. */
-const sliceBytes = 2_097_152;
 /** How far a new log looks back for an entry with data. */
 const lookBackEntries = 256;
 
@@ -68,11 +67,6 @@ export class AppliedLog {
     return { entries: found, marks: [last] };
   }
 
-  /**
-   * The WAL also holds entries that were replaced later. Once it reaches `end`, which is applied,
-   * the entries before it are the committed ones, by Raft's log matching property. That does not
-   * hold across a snapshot from the leader.
-   */
   async #readWal(
     from: number,
     to: number,
@@ -80,30 +74,9 @@ export class AppliedLog {
     signal: AbortSignal,
   ): Promise<Entry[] | undefined> {
     const place = this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.place : undefined;
-    const entries: Entry[] = [];
-    let [bytes, sliced, reached] = [0, 0, Number.POSITIVE_INFINITY];
-    for (const batch of scanEntries({ directory: this.#directory, from, place }, this.#ports)) {
-      if (batch.isReset) entries.length = 0;
-      for (const { index, data } of batch.entries) {
-        reached = index;
-        entries.length = Math.min(entries.length, Math.max(0, index - from));
-        if (index <= to && index === from + entries.length) {
-          entries.push(decodeEntry(data));
-          bytes += data.length + entryOverheadBytes;
-        }
-        if (index !== end.index || decodeEntry(data).term !== end.term) continue;
-        this.#cursor = { index, place: batch.place };
-        return entries.length === to - from + 1 ? entries : undefined;
-      }
-      if (bytes > readBytesMax) return undefined;
-      sliced += batch.bytes;
-      if (sliced < sliceBytes) continue;
-      sliced = 0;
-      await new Promise<void>((resolve) => this.#ports.clock.after(0, resolve));
-      signal.throwIfAborted();
-    }
-    // A quorum of other members can commit an entry before this member has written it.
-    if (reached < end.index) throw new Error("the WAL of this member lags behind the applied entries");
-    return undefined;
+    const limit = { bytesMax: readBytesMax, overheadBytes: entryOverheadBytes };
+    const found = await readWal({ directory: this.#directory, from, to, end, place, limit, signal }, this.#ports);
+    if (found !== undefined) this.#cursor = { index: end.index, place: found.place };
+    return found?.entries;
   }
 }

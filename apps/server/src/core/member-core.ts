@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Term } from "@quorate/common";
+import type { Disk, LogIndex, MemberId, Term } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
@@ -61,6 +61,8 @@ import { MaintenanceJobs } from "./read/maintenance-jobs.js";
 import { Reads } from "./read/reads.js";
 import { Pacer } from "./respond/pacer.js";
 import { ResponseMemory } from "./respond/response-memory.js";
+import { CatchUp } from "./snapshot/catch-up.js";
+import { CompactedLog } from "./snapshot/compacted-log.js";
 import { InstallSnapshot } from "./snapshot/install-snapshot.js";
 import { LogCompaction } from "./snapshot/log-compaction.js";
 import { SnapshotReceiver } from "./snapshot/snapshot-receiver.js";
@@ -82,6 +84,9 @@ export type CoreParts = Readonly<{
   raft: RaftNode;
   log: MemoryLog;
   wal: Wal;
+  /** Where the files of `wal` are read. */
+  walDirectory: string;
+  disk: Disk;
   hub: WatchHub<Watch>;
   ids: RequestIds;
   /** The last snapshot that the log has a record of; 0 when there is none. */
@@ -203,13 +208,16 @@ export class MemberCore implements CoreLink {
     const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core: this }, options, ports);
     const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
 
+    const compacted = new CompactedLog(given, { runBytes: options.memory?.logTailBytes }, ports);
     const snapshotSender = new SnapshotSender(
-      { state, log, raft, inbox, delivered: (to) => migration.snapshotDelivered(to) },
+      { state, log: compacted, raft, inbox, delivered: (to) => migration.snapshotDelivered(to) },
       ports,
     );
     const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
+    const catchUp = new CatchUp({ state, raft, log, inbox, compacted, snapshotSender }, options.raft, ports);
+    raft.useCompactedEntries(catchUp);
     const logCompaction = new LogCompaction(
-      { state, wal, log, raft, markedIndex, snapshotSender },
+      { state, wal, log, raft, markedIndex, compacted, catchUp },
       options.raft,
       ports,
       options.memory,
@@ -334,6 +342,7 @@ export class MemberCore implements CoreLink {
         publishMember,
         clusterVersion,
         logCompaction,
+        catchUp,
         backup,
       },
       options.raft,
@@ -469,6 +478,7 @@ export class MemberCore implements CoreLink {
       requestTraces,
       leaveSlowDisk,
       logCompaction,
+      catchUp,
       applier,
       keepNotes,
       driver,

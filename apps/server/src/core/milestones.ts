@@ -18,6 +18,7 @@ import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { SpaceAlarm } from "./propose/space-alarm.js";
+import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
 
@@ -42,6 +43,7 @@ type MilestoneParts = Readonly<{
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
   logCompaction: LogCompaction;
+  catchUp: CatchUp;
   backup: MemberBackup | undefined;
 }>;
 
@@ -71,6 +73,7 @@ export class Milestones {
     stalledLeader.ticked();
     leaderLease.ticked();
     if (this.#isUpToDate()) this.#parts.orphanedAlarms.check();
+    this.#parts.catchUp.ticked();
   }
 
   /** The leader, or the role of this member, has changed. */

@@ -3,6 +3,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import type { GrpcServices } from "@quorate/transport";
+import { RealDisk } from "@quorate/wal";
 import type { BackupSource } from "../core/contract/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
 import { responseBoundsOf } from "../core/contract/core-options.js";
@@ -97,8 +98,10 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     startsTimeline: settings.bootstrap.forcesNewCluster === true,
   };
   const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
+  // A WAL with a thread of its own writes to the real disk, whatever the port is.
+  const disk = (settings.hasLogThread ? undefined : ports.disk) ?? new RealDisk();
   const core = new MemberCore(
-    { ...recovered, state, hub, ids, openMigration },
+    { ...recovered, state, hub, ids, openMigration, walDirectory: settings.walDirectory, disk },
     settings,
     { ...ports, network, hasRoom, backup, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),

@@ -43,7 +43,7 @@ export type RaftOptions = Readonly<{
   catchUpEntries: number;
   /**
    * Bytes of entries kept in memory for members that lag, whatever their number; 256 MiB when
-   * absent.
+   * absent. When it is set, a member that returns from further behind gets a snapshot.
    */
   catchUpBytes?: number | undefined;
   /** Segments of the log that are kept although they are not needed any more. */

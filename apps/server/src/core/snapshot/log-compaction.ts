@@ -4,7 +4,8 @@ import { type Mvcc, isPassing } from "@quorate/mvcc";
 import { type MemoryLog, type RaftNode, entryBytes } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
 import type { MemoryOptions } from "../contract/core-options.js";
-import type { SnapshotSender } from "./snapshot-sender.js";
+import type { CatchUp } from "./catch-up.js";
+import type { CompactedLog } from "./compacted-log.js";
 
 /**
  * The log in memory is trimmed after this many entries at the latest. A member without peers keeps
@@ -12,17 +13,14 @@ import type { SnapshotSender } from "./snapshot-sender.js";
  */
 const trimEveryMax = 256;
 /**
- * Bytes of entries kept for members that lag, by default. A member that lags further gets a
- * snapshot.
+ * Bytes of entries kept in memory for members that lag, by default. A member that lags further is
+ * served from the WAL or gets a snapshot.
  */
 const catchUpBytesDefault = 268_435_456;
 /** A member without others keeps no more than this: who joins it later gets a snapshot. */
 const aloneBytesMax = 4_194_304;
-/**
- * While a snapshot is being sent, the log may grow to this multiple of `catchUpBytes`: its receiver
- * needs the entries that follow. One that is slower than that needs another snapshot.
- */
-const pinnedFactor = 4;
+/** Entries that wait for apply may exceed `catchUpBytes` by this multiple of it. */
+const backlogFactor = 4;
 /**
  * Between two checkpoints that are made for the log's sake. Each makes all writes wait for the disk for some ten
  * milliseconds, and a busy member has applied enough entries for the next one a moment later.
@@ -33,12 +31,13 @@ const diskFullCheckMs = 100;
 
 type LogParts = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied" | "durable" | "checkpoint"> };
-  wal: Pick<Wal, "saveSnapshot" | "release" | "stats">;
+  wal: Pick<Wal, "saveSnapshot" | "stats">;
   log: MemoryLog;
   /** The last snapshot that the log has a record of; 0 when there is none. */
   markedIndex: LogIndex;
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
-  snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
+  compacted: Pick<CompactedLog, "compact">;
+  catchUp: Pick<CatchUp, "release">;
 }>;
 
 /**
@@ -51,7 +50,7 @@ export class LogCompaction {
   readonly #catchUpEntries: number;
   readonly #catchUpBytes: number;
   readonly #tailBytes: number;
-  readonly #pinnedBytes: number;
+  readonly #backlogBytes: number;
   readonly #trimEvery: number;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -76,7 +75,7 @@ export class LogCompaction {
     this.#catchUpEntries = options.catchUpEntries;
     this.#catchUpBytes = options.catchUpBytes ?? memory?.logBytes ?? catchUpBytesDefault;
     this.#tailBytes = memory?.logTailBytes ?? this.#catchUpBytes;
-    this.#pinnedBytes = memory?.pinnedLogBytes ?? this.#catchUpBytes * pinnedFactor;
+    this.#backlogBytes = memory?.pinnedLogBytes ?? this.#catchUpBytes * backlogFactor;
     this.#trimEvery = Math.min(trimEveryMax, Math.ceil(options.catchUpEntries / 4));
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -92,7 +91,7 @@ export class LogCompaction {
 
   /** True when the log is larger than trimming ever leaves it, so apply is far behind. */
   get isFull(): boolean {
-    return this.#parts.log.bytes > this.#pinnedBytes + this.#catchUpBytes;
+    return this.#parts.log.bytes > this.#backlogBytes + this.#catchUpBytes;
   }
 
   /** Entries up to here are applied. */
@@ -113,7 +112,7 @@ export class LogCompaction {
 
   /** The snapshot is installed: the log on disk before it may be deleted. */
   restored(index: LogIndex): void {
-    if (!this.#isStopped) this.#parts.wal.release(index);
+    if (!this.#isStopped) this.#parts.catchUp.release(index);
   }
 
   /**
@@ -161,22 +160,20 @@ export class LogCompaction {
 
   #trim(index: LogIndex): void {
     this.#trimmedAt = index;
-    const { log, state } = this.#parts;
+    const { log, state, compacted } = this.#parts;
     const applied = Math.min(index, state.mvcc.applied.index);
     const keep = this.#isAlone() ? trimEveryMax : this.#catchUpEntries;
-    const unpinned = Math.min(this.#parts.snapshotSender.pinnedIndex ?? applied, applied);
     const upTo = Math.max(
-      Math.min(applied - keep, unpinned),
-      log.bytes > this.#keptBytesMax() ? this.#overflow(this.#keptBytesMax(), this.#replicated(unpinned)) : 0,
-      this.#overflow(this.#catchUpBytes, unpinned),
-      this.#overflow(this.#pinnedBytes, applied),
+      applied - keep,
+      log.bytes > this.#keptBytesMax() ? this.#overflow(this.#keptBytesMax(), this.#replicated(applied)) : 0,
+      this.#overflow(this.#catchUpBytes, applied),
     );
     const { bytes } = log;
-    if (upTo >= log.firstIndex) log.compact(upTo as LogIndex);
+    if (upTo >= log.firstIndex) compacted.compact(upTo as LogIndex);
     this.#replayBytes += bytes - log.bytes;
   }
 
-  /** The last entry, at most `limit`, that no follower is known to need. One that needs a snapshot anyway is left out. */
+  /** The last entry, at most `limit`, that no follower is known to need. One that is behind the log in memory is left out. */
   #replicated(limit: number): number {
     const { raft, log } = this.#parts;
     if (!raft.isLeader) return limit;
@@ -225,7 +222,7 @@ export class LogCompaction {
   }
 
   #record(done: () => void = () => {}): void {
-    const { wal, state } = this.#parts;
+    const { wal, state, catchUp } = this.#parts;
     const { index, term } = state.mvcc.durable;
     if (this.#isStopped || index <= this.#snapshotIndex) {
       this.#isSaving = false;
@@ -237,7 +234,7 @@ export class LogCompaction {
       if (this.#isStopped || index <= this.#snapshotIndex) return;
       this.#snapshotIndex = index;
       this.#logger.info("saved snapshot to disk", { "snapshot-index": index });
-      wal.release(index);
+      catchUp.release(index);
     });
   }
 }

@@ -12,7 +12,7 @@ import {
   formatGoDuration,
 } from "@quorate/common";
 import type { Backup, Mvcc } from "@quorate/mvcc";
-import { type ConfState, type Envelope, isMember, type MemoryLog } from "@quorate/raft";
+import { type ConfState, type Envelope, isMember } from "@quorate/raft";
 import type { Inbox } from "../contract/inbox.js";
 import { loadConfState } from "../state/conf-state-json.js";
 import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js";
@@ -43,7 +43,8 @@ const failedDelayMs = 5000;
 
 type SenderParts = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied" | "backup"> };
-  log: MemoryLog;
+  /** The first entry that can still be sent, from memory or from the WAL. */
+  log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
   inbox: Pick<Inbox, "push">;
   delivered?(to: MemberId): void;
@@ -66,7 +67,7 @@ type Copy = {
 /**
  * Sends snapshots to members that need entries which this one does not have any more. As in etcd
  * the copy is made when it is sent, so that it is as new as possible; members that need one at
- * about the same time share it. While a copy is being sent, and a little longer, the log keeps the
+ * about the same time share it. While a copy is being sent, and a little longer, the WAL keeps the
  * entries that follow it.
  */
 export class SnapshotSender {
@@ -107,7 +108,7 @@ export class SnapshotSender {
   /** The consensus core wants a member to have a snapshot. */
   send({ to, message }: Envelope): void {
     if (this.#stopping.signal.aborted || message.kind !== "snapshot") return;
-    if (this.#inFlight >= inFlightMax) return this.#report(to, false);
+    if (this.#inFlight >= inFlightMax) return this.#report(to, undefined);
     this.#inFlight += 1;
     const copy = this.#share(to);
     copy.users += 1;
@@ -210,7 +211,7 @@ export class SnapshotSender {
     if (copy.users === 0) {
       copy.release ??= this.#clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
     }
-    this.#report(to, isDelivered);
+    this.#report(to, isDelivered ? copy.index : undefined);
   }
 
   #drop(copy: Copy): void {
@@ -223,8 +224,10 @@ export class SnapshotSender {
     );
   }
 
-  #report(peer: MemberId, isDelivered: boolean): void {
-    if (!this.#stopping.signal.aborted) this.#parts.inbox.push({ kind: "snapshot-status", peer, isDelivered });
+  /** @param index of the copy that was delivered. It differs from the one that Raft has asked for. */
+  #report(peer: MemberId, index: LogIndex | undefined): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#parts.inbox.push({ kind: "snapshot-status", peer, isDelivered: index !== undefined, index });
   }
 }
 

@@ -22,7 +22,6 @@ function buildKeeper(
   const asked: string[] = [];
   const checkpoints: { resolve(): void; reject(error: Error): void }[] = [];
   const fatal: Error[] = [];
-  let pinnedIndex: LogIndex | undefined;
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs, after: () => ({ cancel: () => {} }) };
   const keeper = new LogCompaction(
@@ -44,14 +43,10 @@ function buildKeeper(
           asked.push(`mark ${index}`);
           done();
         },
-        release: (index) => asked.push(`release ${index}`),
         stats: () => ({ segments: 1, segmentBytes: 0, pendingAppends: 0, batches: 0, syncs: 0, entries: 0, bytes: 0 }),
       },
-      snapshotSender: {
-        get pinnedIndex() {
-          return pinnedIndex;
-        },
-      },
+      compacted: log,
+      catchUp: { release: (index) => asked.push(`release ${index}`) },
     },
     { snapshotCount: 1000, catchUpEntries: 1_000_000, ...options },
     { clock, logger: silentLogger, fatal: (error) => fatal.push(error) },
@@ -70,13 +65,10 @@ function buildKeeper(
     store.applied = at(index);
     keeper.applied(index as LogIndex);
   };
-  const pin = (index: number | undefined): void => {
-    pinnedIndex = index as LogIndex | undefined;
-  };
   const wait = (ms: number): void => {
     nowMs += ms;
   };
-  return { keeper, log, store, asked, checkpoints, fatal, append, apply, pin, wait };
+  return { keeper, log, store, asked, checkpoints, fatal, append, apply, wait };
 }
 
 describe("the log in memory", () => {
@@ -110,27 +102,6 @@ describe("the log in memory", () => {
     append(40, 10_000);
     apply(51);
     expect([log.firstIndex, log.lastIndex]).toEqual([52, 90]);
-  });
-
-  it("keeps what follows a snapshot that travels, up to four times that", () => {
-    const { log, append, apply, pin } = buildKeeper({ catchUpBytes: 100_000 });
-    append(10, 10_000);
-    pin(5);
-    apply(10);
-    for (let i = 11; i <= 30; i++) {
-      append(1, 10_000);
-      apply(i);
-    }
-    expect(log.firstIndex).toBe(6);
-    for (let i = 31; i <= 100; i++) {
-      append(1, 10_000);
-      apply(i);
-      expect(log.bytes).toBeLessThanOrEqual(400_000);
-    }
-    pin(undefined);
-    append(1, 10_000);
-    apply(101);
-    expect(log.bytes).toBeLessThanOrEqual(100_000);
   });
 });
 

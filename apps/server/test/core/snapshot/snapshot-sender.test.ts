@@ -74,7 +74,7 @@ describe("sending a snapshot", () => {
     const header = decodeSnapshotHeader(sent[0]?.source.header as Uint8Array);
     expect(header?.message).toMatchObject({ term: 7, snapshot: { index: 10, term: 3, confState } });
     sent[0]?.done(true);
-    expect(pushed).toEqual([{ kind: "snapshot-status", peer: two, isDelivered: true }]);
+    expect(pushed).toEqual([{ kind: "snapshot-status", peer: two, isDelivered: true, index: 10 }]);
     expect(made).toEqual([{ index: 10, isClosed: false }]);
     await clock.advance(31_000);
     expect(made[0]?.isClosed).toBe(true);

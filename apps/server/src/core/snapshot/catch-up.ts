@@ -1,0 +1,154 @@
+import type { Clock, Logger, LogIndex, MemberId, Term } from "@quorate/common";
+import type { Mvcc } from "@quorate/mvcc";
+import { type CompactedEntries, type Entry, entryBytes, type MemoryLog, type RaftNode } from "@quorate/raft";
+import type { RaftOptions } from "../contract/core-options.js";
+import type { Inbox } from "../contract/inbox.js";
+import type { Compatibility } from "../state/compatibility.js";
+import type { CompactedLog } from "./compacted-log.js";
+import type { SnapshotSender } from "./snapshot-sender.js";
+
+/** A member that returns gets entries up to this size, or the database's. Beyond it a snapshot is cheaper. */
+const returningBytesMin = 67_108_864;
+/** A member that is catching up may fall behind by this much, or by twice the database's size. */
+const catchingUpBytesMin = 1_073_741_824;
+/** etcd's default. A lower setting asks for snapshots, so it also limits what a returning member gets from the WAL. */
+const catchUpEntriesDefault = 5000;
+
+type Parts = Readonly<{
+  state: { readonly mvcc: Pick<Mvcc, "size">; readonly compatibility: Pick<Compatibility, "unreplayableIndex"> };
+  raft: Pick<RaftNode, "status" | "isLeader">;
+  log: Pick<MemoryLog, "firstIndex" | "lastIndex">;
+  inbox: Pick<Inbox, "push">;
+  compacted: CompactedLog;
+  snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
+}>;
+type Options = Pick<RaftOptions, "catchUpEntries" | "catchUpBytes">;
+type Ports = Readonly<{ clock: Clock; logger: Logger; hasRoom?: (() => boolean) | undefined }>;
+
+/** A member that is served from the WAL, and the one run that is in memory for it. */
+type Reader = { entries: readonly Entry[]; isLoading: boolean };
+
+/**
+ * Serves members that need entries which have left the leader's memory. It reads them from the WAL,
+ * and keeps the WAL from deleting them while that is cheaper than a snapshot or follows one.
+ */
+export class CatchUp implements CompactedEntries {
+  readonly #parts: Parts;
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #readers = new Map<MemberId, Reader>();
+  readonly #stopping = new AbortController();
+  /** This member itself does not need the WAL up to here. */
+  #coveredIndex = 0;
+
+  constructor(parts: Parts, options: Options, ports: Ports) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  term(index: LogIndex): Term | undefined {
+    return this.#parts.compacted.term(index);
+  }
+
+  entries(member: MemberId, from: LogIndex, maxBytes: number): readonly Entry[] | "loading" | undefined {
+    if (!this.#isServed(member, from - 1)) {
+      this.#readers.delete(member);
+      return undefined;
+    }
+    const reader = this.#readers.get(member) ?? this.#begin(member, from);
+    const entries = sliceOf(reader.entries, from, maxBytes);
+    if (entries.length > 0) return entries;
+    if (!reader.isLoading) {
+      reader.entries = [];
+      reader.isLoading = true;
+      this.#ports.clock.after(0, () => void this.#load(member, reader, from));
+    }
+    return "loading";
+  }
+
+  /** The database holds the entries up to `index` durably. The WAL may delete those that no other member needs. */
+  release(index: LogIndex): void {
+    this.#coveredIndex = index;
+    this.ticked();
+  }
+
+  /** Lets go of what the members no longer need. */
+  ticked(): void {
+    const { raft, log, compacted, snapshotSender } = this.#parts;
+    if (this.#stopping.signal.aborted) return;
+    const progress = raft.isLeader ? raft.status().progress : [];
+    for (const [id, reader] of this.#readers) {
+      const follower = progress.find(({ member }) => member === id);
+      if (follower === undefined || follower.match + 1 >= log.firstIndex) this.#readers.delete(id);
+      else if (!follower.isActive && follower.state === "probe") reader.entries = [];
+    }
+    const needed = [this.#coveredIndex];
+    if (raft.isLeader && this.#ports.hasRoom?.() !== false) {
+      for (const { member, state, match, next } of progress) {
+        const index = state === "replicate" ? match : next - 1;
+        if (index < this.#coveredIndex && this.#isServed(member, index)) needed.push(index);
+      }
+      const { pinnedIndex } = snapshotSender;
+      if (pinnedIndex !== undefined && this.#isServed(undefined, pinnedIndex)) needed.push(pinnedIndex);
+    }
+    compacted.release(Math.min(...needed) as LogIndex);
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+    this.#readers.clear();
+  }
+
+  /** Whether a member that has the log up to `index` gets the rest as entries, and not as a snapshot. */
+  #isServed(member: MemberId | undefined, index: number): boolean {
+    const { state, log, compacted, snapshotSender } = this.#parts;
+    const { catchUpEntries, catchUpBytes } = this.#options;
+    if (index + 1 >= log.firstIndex) return true;
+    if (index === 0 || index < state.compatibility.unreplayableIndex) return false;
+    const bytes = compacted.bytesAfter(index);
+    const databaseBytes = state.mvcc.size().inUseBytes;
+    // The snapshot that is at hand would bring nothing to a member that is as far as it is.
+    const isAfterSnapshot = index >= (snapshotSender.pinnedIndex ?? Number.POSITIVE_INFINITY);
+    if (isAfterSnapshot || (member !== undefined && this.#readers.has(member))) {
+      return bytes <= Math.max(catchingUpBytesMin, 2 * databaseBytes);
+    }
+    if (catchUpEntries < catchUpEntriesDefault && log.lastIndex - index > catchUpEntries) return false;
+    return catchUpBytes === undefined && bytes <= Math.max(returningBytesMin, databaseBytes);
+  }
+
+  #begin(member: MemberId, from: LogIndex): Reader {
+    const reader = { entries: [], isLoading: false };
+    this.#readers.set(member, reader);
+    this.#ports.logger.debug("sending entries from the WAL", { "remote-peer-id": member.toString(16), index: from });
+    return reader;
+  }
+
+  /** After a failure the entries count as gone, so Raft's next attempt sends a snapshot. */
+  async #load(member: MemberId, reader: Reader, from: LogIndex): Promise<void> {
+    const { signal } = this.#stopping;
+    if (signal.aborted) return;
+    try {
+      reader.entries = (await this.#parts.compacted.read(from, signal)) ?? [];
+    } catch (error) {
+      if (signal.aborted) return;
+      const fields = { "remote-peer-id": member.toString(16), index: from, error: String(error) };
+      this.#ports.logger.warn("failed to read entries from the WAL; the member gets a snapshot", fields);
+    }
+    reader.isLoading = false;
+    this.#parts.inbox.push({ kind: "entries-loaded", peer: member });
+  }
+}
+
+/** The entries from `from` on within `maxBytes`, but at least one. None when `from` is not among them. */
+function sliceOf(entries: readonly Entry[], from: LogIndex, maxBytes: number): readonly Entry[] {
+  const start = from - (entries[0]?.index ?? 0);
+  const first = entries[start];
+  if (first === undefined) return [];
+  let end = start + 1;
+  for (let bytes = entryBytes(first); end < entries.length; end++) {
+    bytes += entryBytes(entries[end] as Entry);
+    if (bytes > maxBytes) break;
+  }
+  return entries.slice(start, end);
+}

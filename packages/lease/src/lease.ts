@@ -18,6 +18,8 @@ export class Lease {
   isRevokeProposed = false;
   /** Checkpoints handed out and not applied yet. One that got lost keeps this too high until `settleCheckpoints`. */
   checkpointsInFlight = 0;
+  /** The most that the lease had aged when it was renewed here. */
+  longestSilenceMs = 0;
   readonly expiry: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
   readonly checkpoint: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
 

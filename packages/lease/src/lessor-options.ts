@@ -6,6 +6,11 @@ export type LessorOptions = Readonly<{
   maxTtlSeconds: number;
   /** A checkpoint is proposed when a restart would give a lease back this much time. Default 300. */
   checkpointIntervalSeconds: number;
+  /**
+   * Lowers that interval to a twentieth of the TTL, but not below this. It is raised again where many
+   * leases would cause too many checkpoints. Default: the interval is fixed.
+   */
+  checkpointIntervalMinSeconds?: number | undefined;
   /** Checkpoints in one entry, and in one look. The others wait for the next look. Default 1000. */
   checkpointsPerLookMax: number;
   /** Time between two looks. Default 500. */

@@ -1,5 +1,6 @@
 import { assert, type LeaseId, type LogIndex } from "@quorate/common";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
+import { checkpointIntervalMs } from "./checkpoint-interval.js";
 import { byId, deadlineOf, Lease, recordOf, secondsLeft } from "./lease.js";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
@@ -143,6 +144,7 @@ export class Lessor {
     if (lease === undefined) return { kind: "not-found" };
     const atMs = this.#time.at(nowMs);
     if (lease.deadlineMs <= atMs) return { kind: "pending" };
+    lease.longestSilenceMs = Math.max(lease.longestSilenceMs, atMs + lease.ttlSeconds * 1000 - lease.deadlineMs);
     // Never a step back: a deadline set by `promote` also covers what the leader before us may have promised.
     this.#setDeadline(lease, Math.max(lease.deadlineMs, atMs + lease.ttlSeconds * 1000));
     this.#observe?.({ kind: "renewed", id, ttlSeconds: lease.ttlSeconds });
@@ -257,10 +259,16 @@ export class Lessor {
   /**
    * For a leader that stops or hands over: checkpoints of all leases that have lost a second or more since the last one, whatever
    * their TTL, in batches of at most `checkpointsPerLookMax`, one entry each. A restart then renews nothing.
+   * @param leasesMax with more leases, those are chosen that would get the most time back.
    */
-  checkpointAll(nowMs: number): (readonly LeaseCheckpoint[])[] {
+  checkpointAll(nowMs: number, leasesMax: number = Number.POSITIVE_INFINITY): (readonly LeaseCheckpoint[])[] {
     if (!this.#isPrimary) return [];
-    const due = [...this.#leases.values()].sort(byId);
+    const due = [...this.#leases.values()];
+    if (due.length > leasesMax) {
+      due.sort((a, b) => a.deadlineMs - secondsLeft(a) * 1000 - (b.deadlineMs - secondsLeft(b) * 1000));
+      due.length = leasesMax;
+    }
+    due.sort(byId);
     const atMs = this.#time.at(nowMs);
     const checkpoints = due.flatMap((lease) => this.#checkpointOf(lease, atMs) ?? []);
     const batches: LeaseCheckpoint[][] = [];
@@ -338,9 +346,9 @@ export class Lessor {
     this.#planCheckpoint(lease);
   }
 
-  /** A checkpoint is due when a restart would give back `checkpointIntervalSeconds` that have passed, so never while it is renewed. */
+  /** A checkpoint is due when a restart would give back a whole interval that has passed, so never while it is renewed. */
   #planCheckpoint(lease: Lease): void {
-    const intervalMs = this.#options.checkpointIntervalSeconds * 1000;
+    const intervalMs = checkpointIntervalMs(lease, this.#leases.size, this.#options);
     const restartMs = secondsLeft(lease) * 1000;
     if (restartMs <= intervalMs || lease.isRevokeProposed) this.#checkpoints.remove(lease.checkpoint);
     else this.#checkpoints.set(lease.checkpoint, lease.deadlineMs - restartMs + intervalMs);

@@ -267,6 +267,7 @@ export class Driver {
       if (timing !== undefined) stages.written(timing);
       this.#written(write);
     });
+    if (this.#raft.isLeader) this.#parts.milestones.appendedAsLeader(entries);
   }
 
   /**

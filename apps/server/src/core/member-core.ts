@@ -181,7 +181,8 @@ export class MemberCore implements CoreLink {
     const admission = new Admission({ access, progress, requests, core: this }, options);
 
     const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
-    const leadership = new Leadership({ member, raft, inbox }, options, ports);
+    const transferring = (): void => this.#leaseExpiry.transferring();
+    const leadership = new Leadership({ member, raft, inbox, transferring }, options, ports);
     const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
     const questions = new PeerQuestions();
     const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);

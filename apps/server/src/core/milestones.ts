@@ -1,4 +1,4 @@
-import type { Entry, RaftNode, SoftState } from "@quorate/raft";
+import { decodeConfChange, type Entry, type RaftNode, type SoftState } from "@quorate/raft";
 import type { MemberBackup } from "./contract/backup-port.js";
 import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
@@ -90,6 +90,17 @@ export class Milestones {
     }
     this.#lookWhetherUpToDate();
     report.tell();
+  }
+
+  /** Entries were added to the log. A leader can propose nothing once its own removal is applied. */
+  appendedAsLeader(entries: readonly Entry[]): void {
+    const { raft, leaseExpiry } = this.#parts;
+    for (const entry of entries) {
+      if (entry.kind === "normal") continue;
+      const decoded = decodeConfChange(entry.kind, entry.data);
+      const changes = decoded.version === 1 ? [decoded.change] : decoded.changes;
+      if (changes.some(({ kind, member }) => kind === "remove" && member === raft.id)) leaseExpiry.transferring();
+    }
   }
 
   /** A run of entries is applied. @param entry the last of them. */

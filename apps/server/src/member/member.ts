@@ -7,7 +7,7 @@ import { RealDisk } from "@quorate/wal";
 import type { BackupSource } from "../core/contract/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
 import { responseBoundsOf } from "../core/contract/core-options.js";
-import { pauseMs } from "../core/lease/lease-expiry.js";
+import { checkpointIntervalMinSeconds, pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
 import { AlarmTable } from "../core/state/alarm-table.js";
 import { Compatibility } from "../core/state/compatibility.js";
@@ -165,7 +165,10 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
   const gapMaxMs = pauseMs(heartbeatMs * electionTicks);
   const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
   const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);
-  const lessor = new Lessor({ minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs }, leaseSpans);
+  const lessor = new Lessor(
+    { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs, checkpointIntervalMinSeconds },
+    leaseSpans,
+  );
   loadLessor(lessor, mvcc);
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
   auth.restore(loadAuth(mvcc));

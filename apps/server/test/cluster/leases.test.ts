@@ -151,3 +151,97 @@ describe("leases when the leader changes", () => {
     });
   }
 });
+
+describe("the remaining time of a lease", () => {
+  /** Lease 7 has 41.5 of its 60 seconds left. Its last periodic checkpoint is some seconds old. */
+  async function aged() {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
+    await harness.must(leader, "KV/Put", { key: "lock", lease: 7n });
+    await harness.cluster.advance(18_500);
+    const [follower] = others(harness, leader) as [MemberId];
+    return { harness, leader, follower };
+  }
+  type Aged = Awaited<ReturnType<typeof aged>>;
+
+  const orderly: Record<string, (given: Aged) => Promise<unknown>> = {
+    stops: ({ harness, leader }) => harness.cluster.finished(harness.cluster.stop(leader)),
+    "is moved": ({ harness, leader, follower }) =>
+      harness.must(leader, "Maintenance/MoveLeader", { targetID: follower }),
+    "is removed": ({ harness, leader, follower }) => harness.must(follower, "Cluster/MemberRemove", { ID: leader }),
+  };
+  const crash = async ({ harness, leader }: Aged) => harness.cluster.network.partition([[leader]]);
+
+  async function replaced({ harness, leader }: Aged): Promise<void> {
+    await harness.cluster.until(() => harness.leader !== undefined && harness.leader !== leader);
+  }
+
+  it.each(Object.keys(orderly))("grows by an election timeout and a second at most when the leader %s", async (how) => {
+    const given = await aged();
+    const { harness, follower } = given;
+    expect((await timeToLive(harness, follower, 7n)).TTL).toBe(41n);
+    await orderly[how]?.(given);
+    await replaced(given);
+    expect((await timeToLive(harness, follower, 7n)).TTL).toBe(42n);
+  });
+
+  it("grows by a checkpoint interval more at most when the leader is lost", async () => {
+    const given = await aged();
+    await crash(given);
+    await replaced(given);
+    const { TTL } = await timeToLive(given.harness, given.follower, 7n);
+    expect(TTL).toBeGreaterThanOrEqual(41n);
+    expect(TTL).toBeLessThanOrEqual(48n);
+  });
+
+  it("is whole again after a renewal that the lost leader has just answered", async () => {
+    const given = await aged();
+    expect(await renewed(given.harness, given.follower, 7n)).toMatchObject({ TTL: 60n });
+    await crash(given);
+    await replaced(given);
+    expect((await timeToLive(given.harness, given.follower, 7n)).TTL).toBe(60n);
+  });
+
+  it("is whole again after a renewal that races a transfer", async () => {
+    const { harness, leader, follower } = await aged();
+    harness.begin(leader, "Maintenance/MoveLeader", { targetID: follower });
+    expect(await renewed(harness, leader, 7n)).toMatchObject({ TTL: 60n });
+    await harness.cluster.advance(59_900);
+    expect(await exists(harness, "lock")).toBe(true);
+  });
+
+  it("runs out although the leader changes every five seconds", async () => {
+    const { harness } = await aged();
+    for (let i = 0; i < 14; i++) {
+      const leader = await harness.led();
+      await harness.must(leader, "Maintenance/MoveLeader", { targetID: others(harness, leader)[0] });
+      await harness.cluster.advance(5000);
+    }
+    expect(await exists(harness, "lock")).toBe(false);
+  });
+
+  it("costs no log entries while renewals come regularly", async () => {
+    const { harness, leader, follower } = await aged();
+    await renewed(harness, follower, 7n);
+    const { commit } = harness.member(leader).core.facts();
+    for (const gapMs of [20_000, 21_000, 19_000, 23_000]) {
+      await harness.cluster.advance(gapMs);
+      expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
+    }
+    expect(harness.member(leader).core.facts().commit).toBe(commit);
+  });
+
+  it("costs one entry for renewals that come together after a transfer", async () => {
+    const { harness, leader, follower } = await aged();
+    const ids = [8n, 9n, 10n];
+    for (const ID of ids) await harness.must(leader, "Lease/LeaseGrant", { ID, TTL: 60n });
+    await harness.cluster.advance(2000);
+    await harness.must(leader, "Maintenance/MoveLeader", { targetID: follower });
+    await harness.cluster.advance(200);
+    const { commit } = harness.member(follower).core.facts();
+    const calls = ids.map((ID) => keepAlive(harness, follower, ID));
+    await harness.cluster.until(() => calls.every((call) => call.sentMessages > 0));
+    expect(harness.member(follower).core.facts().commit).toBe(commit + 1);
+  });
+});

@@ -317,7 +317,7 @@ describe("renewals", () => {
     const dropped = keepAlive(harness, leader);
     await harness.cluster.advance(100);
     for (const member of [follower, third]) repair(harness, member);
-    expect(await outcome(harness, dropped)).toBe("etcdserver: request timed out");
+    expect(await outcome(harness, dropped)).toBe(1000n);
     expect(await renew(harness, leader)).toBe(1000n);
   });
 });

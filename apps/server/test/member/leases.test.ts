@@ -127,10 +127,10 @@ describe("the time a lease has left", () => {
     expect([await timeToLive(harness, 1n), await timeToLive(harness, 2n)]).toEqual([41, 3541]);
   });
 
-  it.each(["process", "power"] as const)("survives an end by %s but for five minutes", async (end) => {
+  it.each(["process", "power"] as const)("survives an end by %s but for a checkpoint interval", async (end) => {
     const harness = await mustStart();
     await harness.must("Lease/LeaseGrant", { ID: 1n, TTL: 3600n });
-    await harness.must("Lease/LeaseGrant", { ID: 2n, TTL: 200n }); // too short to be written down
+    await harness.must("Lease/LeaseGrant", { ID: 2n, TTL: 200n });
     await harness.advance(100_000);
     expect(ttlsOf(await renewed(harness, 2n))).toEqual([200n]);
     await harness.advance(150_000);
@@ -143,8 +143,8 @@ describe("the time a lease has left", () => {
     const left = 3600 - 850;
     const restored = await timeToLive(harness, 1n);
     expect(restored).toBeGreaterThanOrEqual(left);
-    expect(restored).toBeLessThanOrEqual(left + 301);
-    expect([await timeToLive(harness, 2n), await timeToLive(harness, 3n)]).toEqual([-1, 201]);
+    expect(restored).toBeLessThanOrEqual(left + 181);
+    expect([await timeToLive(harness, 2n), await timeToLive(harness, 3n)]).toEqual([-1, 101]);
   });
 
   it("is whole again after a renewal that was answered, also when the member dies at once", async () => {

@@ -12,7 +12,13 @@ import type { Fault } from "../../public-errors.js";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 
-type LeadershipParts = Readonly<{ member: MemberId; raft: RaftNode; inbox: Inbox }>;
+type LeadershipParts = Readonly<{
+  member: MemberId;
+  raft: RaftNode;
+  inbox: Inbox;
+  /** A transfer is about to begin. What is proposed now reaches the successor before it is elected. */
+  transferring(): void;
+}>;
 type LeadershipPorts = Readonly<{
   clock: Clock;
   logger: Logger;
@@ -104,6 +110,7 @@ export class Leadership {
       tell({ code: "server/timed-out-transfer" });
     });
     this.#moves.push({ to, startMs: this.#clock.monotonicMs(), timer, tell });
+    this.#parts.transferring();
     this.#parts.inbox.push({ kind: "transfer", to });
   }
 

@@ -2,6 +2,7 @@ import type { Clock, LeaseId, Logger, Span, Timer } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseWork } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
+import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
@@ -19,11 +20,16 @@ export function pauseMs(electionMs: number): number {
   return lookMs + electionMs;
 }
 
-/** A proposal is in the log or lost this long after its request timeout. */
-const proposalGraceMs = 2000;
+/** The shortest time that a lease ages between checkpoints. A crash of the leader gives it back. */
+export const checkpointIntervalMinSeconds = 5;
+
+/** A transfer must not wait for more checkpoints than this, nor the next leader for their apply. */
+const transferCheckpointsMax = 50_000;
+/** Checkpoints that one entry removes. */
+const clearedPerEntryMax = 1000;
 
 /** Renewals of one lease that wait for an entry, and since when. */
-type Waiting = { sinceMs: number; readonly answers: ((ttlSeconds: number | undefined) => void)[] };
+type Waiting = { readonly sinceMs: number; readonly answers: ((ttlSeconds: number | undefined) => void)[] };
 
 /**
  * Looks after the leases while this member leads: ends those that are overdue, and writes down how
@@ -36,11 +42,12 @@ export class LeaseExpiry {
   readonly #progress: Progress;
   readonly #proposals: Proposals;
   readonly #leaderLease: LeaderLease;
-  readonly #proposalLifeMs: number;
+  readonly #timeoutMs: number;
   readonly #spans: ProposalSpans;
   readonly #observe: Pick<CoreObserver, "leasesExpired">;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #turn: Turn;
   #timer: Timer | undefined;
   #isLeading = false;
   /**
@@ -48,6 +55,10 @@ export class LeaseExpiry {
    * the removal of their checkpoint.
    */
   readonly #waiting = new Map<LeaseId, Waiting>();
+  /** Leases renewed in this turn whose checkpoints are to be removed. They share an entry. */
+  #toClear: LeaseId[] = [];
+  /** Waiting leases whose earlier proposals are all applied or lost once the present end of the log is applied. */
+  #settling: Set<LeaseId> | undefined;
 
   constructor(
     parts: {
@@ -59,7 +70,7 @@ export class LeaseExpiry {
       leaderLease: LeaderLease;
     },
     options: { requestTimeoutMs: number },
-    ports: { clock: Clock; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> },
+    ports: { clock: Clock; turn: Turn; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> },
   ) {
     this.#state = parts.state;
     this.#raft = parts.raft;
@@ -67,10 +78,11 @@ export class LeaseExpiry {
     this.#proposals = parts.proposals;
     this.#spans = parts.spans;
     this.#leaderLease = parts.leaderLease;
-    this.#proposalLifeMs = options.requestTimeoutMs + proposalGraceMs;
+    this.#timeoutMs = options.requestTimeoutMs;
     this.#observe = ports.observe;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
+    this.#turn = ports.turn;
   }
 
   get isLeading(): boolean {
@@ -112,6 +124,8 @@ export class LeaseExpiry {
 
   stop(): void {
     this.#isLeading = false;
+    this.#toClear = [];
+    this.#settling = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
@@ -120,10 +134,18 @@ export class LeaseExpiry {
    * Puts the remaining time of every lease into the log, before this member stops: a restart then
    * gives no lease its whole time again.
    */
-  checkpointAll(): void {
+  checkpointAll(leasesMax?: number): void {
     if (!this.#isLeading || !this.#state.compatibility.mayBatchLeaseWork) return;
-    for (const checkpoints of this.#state.lessor.checkpointAll(this.#clock.monotonicMs()))
+    for (const checkpoints of this.#state.lessor.checkpointAll(this.#clock.monotonicMs(), leasesMax))
       this.#propose([], checkpoints);
+  }
+
+  /**
+   * Puts the remaining times into the log ahead of a leadership transfer. The successor is elected
+   * only when it has the whole log, so nothing has to wait for them.
+   */
+  transferring(): void {
+    this.checkpointAll(transferCheckpointsMax);
   }
 
   /** Entries have been applied, which may have ended leases or removed checkpoints. */
@@ -171,7 +193,7 @@ export class LeaseExpiry {
     this.#waiting.set(id, { sinceMs: this.#clock.monotonicMs(), answers: [answer] });
     // A new leader would count from the checkpoint, so the renewal is only safe once the checkpoint
     // is removed.
-    if (renewed.kind === "renewed") this.#propose([], [{ id, remainingTtlSeconds: 0 }]);
+    if (renewed.kind === "renewed") this.#clearCheckpoint(id);
   }
 
   /**
@@ -190,6 +212,7 @@ export class LeaseExpiry {
   }
 
   #look(): void {
+    this.#timer = this.#clock.after(lookMs, () => this.#look());
     this.#recoverLostProposals();
     // A leader that cannot confirm its leadership refuses renewals, so it must not end leases either.
     if (this.#state.lessor.hasWork(this.#clock.monotonicMs())) {
@@ -197,7 +220,6 @@ export class LeaseExpiry {
         if (isConfirmed && this.#isLeading) this.#proposeDue();
       });
     }
-    this.#timer = this.#clock.after(lookMs, () => this.#look());
   }
 
   /**
@@ -205,17 +227,37 @@ export class LeaseExpiry {
    * wait for it would wait until the next election.
    */
   #recoverLostProposals(): void {
+    if (this.#waiting.size === 0 || this.#settling !== undefined) return;
+    this.#proposals.flush();
+    if (!this.#isLeading || this.#proposals.isHolding) return;
     const { lessor } = this.#state;
     const nowMs = this.#clock.monotonicMs();
-    for (const [id, waiting] of this.#waiting) {
-      if (nowMs - waiting.sinceMs < this.#proposalLifeMs || lessor.isOverdue(id, nowMs)) continue;
-      waiting.sinceMs = nowMs;
-      this.#progress.whenApplied(this.#raft.status().lastIndex, this.#proposalLifeMs, (isApplied) => {
-        if (!isApplied || this.#waiting.get(id) !== waiting) return;
-        lessor.settleCheckpoints(id);
-        this.#propose([], [{ id, remainingTtlSeconds: 0 }]);
-      });
+    const settling = new Set<LeaseId>();
+    for (const [id, { sinceMs }] of this.#waiting) {
+      if (nowMs - sinceMs >= lookMs && !lessor.isOverdue(id, nowMs)) settling.add(id);
     }
+    if (settling.size === 0) return;
+    this.#settling = settling;
+    this.#progress.whenApplied(this.#raft.status().lastIndex, this.#timeoutMs, (isApplied) => {
+      if (this.#settling !== settling) return;
+      this.#settling = undefined;
+      for (const id of isApplied ? settling : []) {
+        if (!this.#waiting.has(id)) continue;
+        lessor.settleCheckpoints(id);
+        this.#clearCheckpoint(id);
+      }
+    });
+  }
+
+  #clearCheckpoint(id: LeaseId): void {
+    const count = this.#toClear.push(id);
+    if (count === 1) this.#turn(() => this.#proposeClearing());
+    else if (count === clearedPerEntryMax) this.#proposeClearing();
+  }
+
+  #proposeClearing(): void {
+    const cleared = this.#toClear.splice(0).map((id) => ({ id, remainingTtlSeconds: 0 }));
+    if (cleared.length > 0) this.#propose([], cleared);
   }
 
   #proposeDue(): void {
@@ -232,6 +274,7 @@ export class LeaseExpiry {
 
   #propose(expired: readonly LeaseId[], checkpoints: readonly LeaseCheckpoint[], span?: Span): void {
     if (!this.#state.compatibility.mayBatchLeaseWork) return this.#proposeSingly(expired, checkpoints);
+    for (const { id } of checkpoints) this.#settling?.delete(id);
     const work = {
       expired: [...expired],
       checkpoints: checkpoints.map(({ id, remainingTtlSeconds }) => ({

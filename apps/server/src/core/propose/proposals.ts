@@ -65,6 +65,11 @@ export class Proposals {
     this.#writers.propose(serial, entry);
   }
 
+  /** True while proposals wait for a leader, or for the end of a transfer. */
+  get isHolding(): boolean {
+    return this.#held.size > 0;
+  }
+
   /** Has everything stepped now that was proposed so far. */
   flush(): void {
     this.#writers.flush();

@@ -9,6 +9,7 @@ export type MessageUrgency = "ordered" | "urgent";
 
 /**
  * Messages between members. May drop, delay, repeat and reorder them, and may deliver what was sent long ago; never throws and never waits.
+ * Messages, questions and snapshots pass in both directions as long as one of two members can connect to the other.
  * Bytes that are handed over are not changed afterwards by either side.
  */
 export interface PeerNetwork {
@@ -49,6 +50,8 @@ export interface PeerNetwork {
 export type PeerStatus = Readonly<{
   isConnected: boolean;
   activeSinceMs: number | undefined;
+  /** Since when the peer's own connection to this member carries messages, questions and snapshots to it. They need no link then. */
+  inboundSinceMs?: number | undefined;
   roundTripMs: number | undefined;
   /** Its wall clock minus ours, half a round trip taken into account. */
   clockDifferenceMs: number | undefined;

@@ -51,6 +51,7 @@ export class SimulatedNetwork {
   readonly #ends = new Map<MemberId, End>();
   readonly #groups = new Map<MemberId, number>();
   readonly #cut = new Set<string>();
+  readonly #closedPorts = new Set<MemberId>();
   #faults: NetworkFaults;
   #sent = 0;
   #delivered = 0;
@@ -115,6 +116,16 @@ export class SimulatedNetwork {
     this.#reportRefusals(from, to, () => this.isCut(to, from));
   }
 
+  /**
+   * Like a firewall in front of a member's peer port, until `heal`: the others lose their connections
+   * to it and get no new ones. Its own connections still carry everything, in both directions.
+   */
+  closePort(member: MemberId): void {
+    if (this.#closedPorts.has(member)) return;
+    this.#closedPorts.add(member);
+    this.#reportLosses((from, to) => to === member || (from === member && this.#closedPorts.has(to)));
+  }
+
   setFaults(faults: NetworkFaults): void {
     this.#faults = faults;
   }
@@ -139,11 +150,13 @@ export class SimulatedNetwork {
   heal(): void {
     this.#groups.clear();
     this.#cut.clear();
+    this.#closedPorts.clear();
   }
 
   /** True when nothing gets from one to the other. */
   isCut(from: MemberId, to: MemberId): boolean {
-    return this.#isApart(from, to) || this.#cut.has(`${from}>${to}`);
+    const isUnconnected = this.#closedPorts.has(from) && this.#closedPorts.has(to);
+    return isUnconnected || this.#isApart(from, to) || this.#cut.has(`${from}>${to}`);
   }
 
   #send(end: End, to: MemberId, parts: readonly Uint8Array[]): boolean {
@@ -241,7 +254,8 @@ export class SimulatedNetwork {
     end: End,
     { to, question, timeoutMs }: { to: MemberId; question: Uint8Array; timeoutMs: number },
   ): Promise<Uint8Array> {
-    if (!end.peers.has(to)) return Promise.reject(new PeerError({ code: "peer/unknown", member: to }));
+    if (!(end.peers.has(to) || end.callers.has(to)))
+      return Promise.reject(new PeerError({ code: "peer/unknown", member: to }));
     return new Promise((resolve, reject) => {
       const fail = (error: PeerError): void => this.#tell(end, () => reject(error));
       const timer = this.#clock.after(timeoutMs, () => fail(new PeerError({ code: "peer/timeout", member: to })));
@@ -279,10 +293,12 @@ export class SimulatedNetwork {
   }
 
   #status(from: MemberId, to: MemberId): PeerStatus {
-    const isConnected = this.#ends.has(to) && !this.isCut(from, to) && !this.isCut(to, from);
+    const isReachable = this.#ends.has(to) && !this.isCut(from, to) && !this.isCut(to, from);
+    const isConnected = isReachable && !this.#closedPorts.has(to);
     return {
       isConnected,
       activeSinceMs: isConnected ? 0 : undefined,
+      inboundSinceMs: isReachable && !this.#closedPorts.has(from) ? 0 : undefined,
       roundTripMs: isConnected ? 2 : undefined,
       clockDifferenceMs: isConnected ? 0 : undefined,
     };

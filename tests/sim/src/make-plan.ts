@@ -9,7 +9,7 @@ const keyCount = 8;
 const leaseCount = 6;
 
 /** Bad disks and refused connections are drawn apart from these. */
-type FaultKind = Exclude<WorldAction["kind"], "bad-disk" | "reject" | "kill-leader">;
+type FaultKind = Exclude<WorldAction["kind"], "bad-disk" | "reject" | "kill-leader" | "close-port">;
 
 /** Chances of what happens in one run, drawn for each run anew: a run with few kinds of trouble finds other bugs than one with all. */
 type Mood = Readonly<{
@@ -87,6 +87,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   if (disks !== "healthy") steps.push(...makeDiskSteps(diskRandom, faultsMs));
   if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
   if (!isHunt && disks !== "alone") steps.push(...makeRefusalSteps(seed, faultsMs));
+  if (!isHunt) steps.push(...makeClosedPort(seed, faultsMs));
   steps.sort((a, b) => a.atMs - b.atMs);
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
@@ -141,6 +142,15 @@ function makeRefusalSteps(seed: number, faultsMs: number): Step[] {
     }
   }
   return steps;
+}
+
+/** In half of the runs, all links to one member are one-way. It begins early, to outlast the time that the progress check allows. */
+function makeClosedPort(seed: number, faultsMs: number): Step[] {
+  const random = new SimulatedRandom(seed + 5_000_011);
+  if (!random.chance(0.5)) return [];
+  const member = random.chance(0.7) ? "leader" : random.integer(0, 59);
+  const action: WorldAction = { kind: "close-port", member, forMs: random.pick([2000, faultsMs, faultsMs]) };
+  return [{ atMs: random.integer(0, Math.floor(faultsMs / 5)), who: "world", action }];
 }
 
 function makeRevocations(random: SimulatedRandom, faultsMs: number): Step[] {

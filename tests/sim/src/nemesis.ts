@@ -74,6 +74,13 @@ export class Nemesis {
         return;
       case "reject":
         return this.#reject(action);
+      case "close-port": {
+        const member = action.member === "leader" ? this.#world.leader() : this.#world.pick(action.member);
+        if (member === undefined) return;
+        this.counts.partitions += 1;
+        cluster.network.closePort(member);
+        return this.#healLater(action.forMs);
+      }
       case "kill-leader": {
         const leader = this.#world.leader();
         if (leader !== undefined) this.#crash(leader, "process", action.downMs);

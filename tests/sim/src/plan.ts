@@ -46,6 +46,8 @@ export type WorldAction = Readonly<
    * with equally long breaks. Bit n of `members` selects the nth member.
    */
   | { kind: "reject"; members: number; isOneWay: boolean; forMs: number; times: number }
+  /** Nobody can connect to a member, which can still connect to the others. */
+  | { kind: "close-port"; member: number | "leader"; forMs: number }
   | { kind: "kill-leader"; downMs: number }
   | { kind: "network"; drop: number; repeat: number; delayMsMax: number; late: number; forMs: number }
   | { kind: "slow-disk"; member: number; syncMs: number; forMs: number }
@@ -96,7 +98,7 @@ export type Setting = Readonly<{
   hasGuests?: boolean | undefined;
   /** Changes that may wait for the database before apply waits, in bytes. */
   headBytesMax?: number | undefined;
-  /** Only disks fail in this run, so a healthy quorum has to serve throughout. */
+  /** Only disks fail in this run, or one peer port is closed, so a healthy quorum has to serve throughout. */
   checksProgress?: boolean | undefined;
 }>;
 

@@ -75,6 +75,12 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,
   },
+  "renew-on-own-link-only": {
+    file: "/apps/server/dist/core/lease/lease-forwarding.js",
+    from: "else if (network !== undefined)",
+    to: "else if (network?.status(leader)?.isConnected === true)",
+    why: "renewals do not reach a leader whose peer port is closed, although Raft does",
+  },
   "watch-skips-revision": {
     file: "/packages/mvcc/dist/watch/watcher-state.js",
     from: "request.startRevision ?? after(present)",

@@ -13,7 +13,7 @@ const heldTtlSeconds = 3;
 type Parts = Readonly<{ world: SimWorld; work: ClientWork; disks: BadDisks }>;
 
 /**
- * Checks a run in which only disks fail. While the members with healthy disks are a quorum, each of
+ * Checks a run in which only disks fail and one peer port may be closed. While the members with healthy disks are a quorum, each of
  * them serves writes, linearizable reads and renewals. A lease that is renewed all the time survives,
  * with or without such a quorum.
  */

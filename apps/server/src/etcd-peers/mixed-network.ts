@@ -158,11 +158,7 @@ export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
   }
 
   async ask(to: MemberId, question: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array> {
-    if (this.#own.status(to) !== undefined || this.#wire.status(to) === undefined) {
-      return this.#own.ask(to, question, options);
-    }
-    if (!this.direct.carries(to))
-      throw new PeerError({ code: "peer/unreachable", member: to, reason: "not connected yet" });
+    if (this.#own.status(to) !== undefined || !this.direct.carries(to)) return this.#own.ask(to, question, options);
     try {
       const translate = this.#questions.get(question[0] ?? 0);
       if (translate === undefined) throw new Error("etcd has no such request");

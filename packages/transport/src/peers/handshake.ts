@@ -53,12 +53,17 @@ export function callHeaders(
 ): readonly (readonly [string, string])[] {
   return [
     [name.cluster, hex(identity.cluster)],
-    [name.from, hex(identity.self)],
+    callerHeader(identity.self),
     [name.to, hex(to)],
     [name.version, identity.version.server],
     [name.minCluster, identity.version.minCluster],
     ...(origins === undefined ? [] : [[name.origin, origins.claim()] as const]),
   ];
+}
+
+/** The header that names the caller. */
+export function callerHeader(from: MemberId): readonly [string, string] {
+  return [name.from, hex(from)];
 }
 
 /** A caller that may go on, or why it may not: what it is told, and what is to be logged. */
@@ -68,7 +73,7 @@ export type Admission =
 
 /** Looks at the metadata of a call. */
 export function admit(
-  call: CallInfo,
+  call: Pick<CallInfo, "metadata" | "peer">,
   identity: PeerIdentity,
   isRemoved: (member: MemberId) => boolean,
   origins?: OriginJudge,

@@ -9,6 +9,7 @@ export const peerMethods = {
   snapshot: "/quorate.peer.v1.Peer/Snapshot",
   ask: "/quorate.peer.v1.Peer/Ask",
   probe: "/quorate.peer.v1.Peer/Probe",
+  reverse: "/quorate.peer.v1.Peer/Reverse",
 } as const;
 
 /** Says which lane a stream is. */

@@ -14,10 +14,11 @@ import { backoffMs, partly } from "./backoff.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
 import { LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
 import { MessageQueue } from "./message-queue.js";
-import { callPeer } from "./peer-calls.js";
+import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { Prober } from "./prober.js";
+import { ReverseCalls, type ReverseHost } from "./reverse-calls.js";
 
 /** What the links of a network share. */
 export interface LinkHost {
@@ -33,6 +34,7 @@ export interface LinkHost {
   flushLater(link: PeerLink): void;
   batch(from: MemberId, bytes: Buffer): void;
   receiver(): PeerReceiver | undefined;
+  readonly serve: ReverseHost["serve"];
   linkLost(member: MemberId): void;
   refused(by: MemberId, refusal: Refusal): void;
   /** A connection to or from that member has ended or failed. */
@@ -56,6 +58,8 @@ export class PeerLink {
   private readonly host: LinkHost;
   private readonly ordered: Lane;
   private readonly urgent: Lane;
+  /** Present while the link is up. */
+  private reverse: ReverseCalls | undefined;
   /** Questions that wait for their answer. */
   private questions = 0;
   private readonly prober: Prober;
@@ -154,6 +158,12 @@ export class PeerLink {
     return this.host.open(this.urls[this.urlPlace % this.urls.length] ?? "", onRejected);
   }
 
+  /** The connection of the ordered lane, for when no new one can be made. Undefined while the link is down. */
+  sharedClient(): StreamClient | undefined {
+    const { stream } = this.ordered;
+    return this.isUp && stream !== undefined ? borrowed(stream.client) : undefined;
+  }
+
   status(): PeerStatus {
     const { last } = this.prober;
     return {
@@ -231,6 +241,12 @@ export class PeerLink {
     this.activeSinceMs = clock.monotonicMs();
     this.rejections = 0;
     this.redials = [];
+    this.reverse = new ReverseCalls(this.urgent.stream.client, this.headers, {
+      member: this.member,
+      limits: this.host.limits,
+      serve: this.host.serve,
+      broken: (reason) => this.ended({ refusal: undefined, reason }),
+    });
     metrics.linked(identity.self, this.member, true);
     logger.info("peer became active", { "peer-id": hex(this.member) });
     void this.prober.probe();
@@ -266,6 +282,8 @@ export class PeerLink {
   private down(reason: string): void {
     this.timer?.cancel();
     this.lastReason = reason;
+    this.reverse?.close();
+    this.reverse = undefined;
     for (const lane of [this.ordered, this.urgent]) {
       lane.stream?.close();
       lane.stream = undefined;

@@ -17,7 +17,9 @@ import type { CallChannel } from "../calls/call-channel.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
-import { hex, type PeerIdentity, type Refusal } from "./handshake.js";
+import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
+import { peerMethods } from "./lane-stream.js";
+import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
 import { defaultPeerLimits, type PeerLimits } from "./peer-limits.js";
 import { openPeerClient, type PeerTls } from "./peer-client.js";
 import { type LinkHost, PeerLink } from "./peer-link.js";
@@ -125,20 +127,20 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     if (this.isStopped || length > this.limits.messageBytesMax) return false;
     const link = this.links.get(to);
     if (link?.isUp === true) return link.send(parts, length, urgency);
-    if (this.service.reply(to, parts, length)) return true;
+    if (this.service.reply(to, parts, length, urgency)) return true;
     // Each dropped message counts, as in etcd: its alert for members that are down asks for the rate.
     if (link !== undefined) this.metrics.sendFailures.add(1, { To: hex(to) });
     return false;
   }
 
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
-    const link = this.links.get(to);
-    if (link === undefined) {
+    if (!this.links.has(to) && this.service.reverseChannel(to) === undefined) {
       snapshot.close();
       this.clock.after(0, () => done(false));
       return;
     }
-    const sender = new SnapshotSender(link, snapshot, this);
+    const openClient = (unanswered: number): StreamClient => this.snapshotClient(to, unanswered);
+    const sender = new SnapshotSender({ member: to, headers: this.headers(to), openClient }, snapshot, this);
     this.senders.add(sender);
     void sender.run().then((isDelivered) => {
       this.senders.delete(sender);
@@ -146,8 +148,29 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     });
   }
 
+  /** A new connection if possible. A firewall may let only those through that exist, so these take every other attempt. */
+  private snapshotClient(to: MemberId, unanswered: number): StreamClient {
+    const link = this.links.get(to);
+    const reverse = this.service.reverseChannel(to);
+    const existing = link?.sharedClient() ?? (reverse && borrowed(reverse));
+    if (existing !== undefined && (link?.isUp !== true || unanswered % 2 === 1)) return existing;
+    if (link === undefined) throw new PeerError({ code: "peer/unknown", member: to });
+    return link.openClient();
+  }
+
+  private headers(to: MemberId): ReadonlyMap<string, string> {
+    return new Map(callHeaders(this.identity, to, this.receiver()?.origins));
+  }
+
+  readonly serve: LinkHost["serve"] = (path, call) => this.service.serveReverse(path, call);
+
   ask(to: MemberId, question: Uint8Array, { timeoutMs }: { timeoutMs: number }): Promise<Uint8Array> {
     const link = this.links.get(to);
+    const client = link?.isUp === true ? undefined : this.service.reverseChannel(to);
+    if (client !== undefined) {
+      const request = { path: peerMethods.ask, metadata: this.headers(to), message: question, timeoutMs };
+      return callPeer({ client, member: to }, request);
+    }
     if (link !== undefined) return link.ask(question, timeoutMs);
     return Promise.reject(new PeerError({ code: "peer/unknown", member: to }));
   }
@@ -161,7 +184,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   status(member: MemberId): PeerStatus | undefined {
-    return this.links.get(member)?.status();
+    const status = this.links.get(member)?.status();
+    return status && { ...status, inboundSinceMs: this.service.reverseChannel(member)?.sinceMs };
   }
 
   stats(): PeerNetworkStats {

@@ -1,11 +1,13 @@
-import { AssertionError, type MemberId } from "@quorate/common";
-import type { CallEnd, CallInfo, StreamCall, UnaryCall } from "../grpc/call.js";
+import { AssertionError, type MemberId, type MessageUrgency } from "@quorate/common";
+import type { StreamCall } from "../grpc/call.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { Code } from "../grpc/status.js";
 import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
 import { admit, hex } from "./handshake.js";
 import { laneHeader, peerMethods } from "./lane-stream.js";
+import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
 import { probeAnswer } from "./prober.js";
+import { ReverseChannel } from "./reverse-channel.js";
 import type { ServiceHost } from "./service-host.js";
 import { SnapshotReceivers } from "./snapshot-receiver.js";
 
@@ -18,6 +20,7 @@ export class PeerService {
   private readonly host: ServiceHost;
   /** The latest stream of each lane of each member: `from lane`. */
   private readonly inbound = new Map<string, StreamCall>();
+  private readonly reverse = new Map<MemberId, Readonly<{ call: StreamCall; channel: ReverseChannel }>>();
   private readonly questions = new Map<MemberId, number>();
   private readonly refused = new Map<string, number>();
   private readonly snapshots: SnapshotReceivers;
@@ -29,20 +32,38 @@ export class PeerService {
 
   register(services: GrpcServices): void {
     services.bidi(peerMethods.messages, (call) => this.messages(call));
-    services.bidi(peerMethods.snapshot, (call) => {
-      const from = this.admitted(call);
-      if (from !== undefined) this.snapshots.accept(from, call);
-    });
+    services.bidi(peerMethods.reverse, (call) => this.acceptReverse(call));
+    services.bidi(peerMethods.snapshot, (call) => this.snapshot(call));
     services.unary(peerMethods.ask, (call, question) => this.ask(call, question));
     services.unary(peerMethods.probe, (call) => {
       if (this.admitted(call) !== undefined) call.reply(probeAnswer(this.host.clock));
     });
   }
 
-  /** Sends a message back on the stream on which that member speaks to us, for when we cannot reach it. @returns false when it was dropped. */
-  reply(to: MemberId, parts: readonly Uint8Array[], length: number): boolean {
-    const call = this.inbound.get(`${to} ordered`);
-    if (call === undefined || call.isOver || call.queuedBytes + length > this.host.limits.unsentBytesMax) return false;
+  /** Takes a call that has come on a reverse stream. Messages and probes belong to a connection, and do not come that way. */
+  serveReverse(path: string, call: IncomingStream & IncomingUnary): void {
+    if (path === peerMethods.snapshot) this.snapshot(call);
+    else if (path === peerMethods.ask) call.onMessage((question) => this.ask(call, question));
+    else call.fail({ code: Code.Unimplemented, message: "unknown method" });
+  }
+
+  /** The way to call a member that has connected to us. Undefined when it has not, or its release has no reverse streams. */
+  reverseChannel(member: MemberId): ReverseChannel | undefined {
+    return this.reverse.get(member)?.channel;
+  }
+
+  /** Sends a message back on a stream on which that member speaks to us, for when we cannot reach it. @returns false when it was dropped. */
+  reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: MessageUrgency): boolean {
+    const ordered = this.inbound.get(`${to} ordered`);
+    const overtakes = urgency === "urgent" && (ordered?.queuedBytes ?? 0) > this.host.limits.batchBytesMax;
+    const call = (overtakes ? this.inbound.get(`${to} urgent`) : undefined) ?? ordered;
+    if (call === undefined || call.isOver) return false;
+    // A message of any size may go when little waits. The listener ends a connection that queues much more.
+    if (
+      call.queuedBytes > this.host.limits.unsentBytesMax &&
+      call.queuedBytes + length > this.host.limits.queueBytesMax / 2
+    )
+      return false;
     const batch = Buffer.allocUnsafe(batchHeadBytes + framedBytes(length));
     writeFrame(batch, batchHeadBytes, parts, length);
     call.send(sealBatch(batch));
@@ -59,15 +80,17 @@ export class PeerService {
       const from = BigInt(key.slice(0, key.indexOf(" "))) as MemberId;
       if (this.host.isRemoved(from)) this.drop(key, call, "removed member");
     }
+    for (const from of this.reverse.keys()) if (this.host.isRemoved(from)) this.dropReverse(from, "removed member");
   }
 
   stop(): void {
     for (const [key, call] of this.inbound) this.drop(key, call, "the member stops");
+    for (const from of this.reverse.keys()) this.dropReverse(from, "the member stops");
     this.snapshots.stop();
   }
 
   /** The caller's id; undefined when it has been turned away. */
-  admitted(call: CallEnd & CallInfo): MemberId | undefined {
+  admitted(call: IncomingCall): MemberId | undefined {
     const { identity, logger, clock } = this.host;
     const admission = admit(call, identity, (member) => this.host.isRemoved(member), this.host.receiver()?.origins);
     if (admission.kind === "admitted") return admission.from;
@@ -113,7 +136,36 @@ export class PeerService {
     call.fail({ code, message });
   }
 
-  private ask(call: UnaryCall, question: Uint8Array): void {
+  private acceptReverse(call: StreamCall): void {
+    const from = this.admitted(call);
+    if (from === undefined) return;
+    this.dropReverse(from, "another stream of the same member has come");
+    const channel = new ReverseChannel(call, this.host);
+    this.reverse.set(from, { call, channel });
+    const end = (reason: string): void => {
+      if (this.reverseChannel(from) === channel) this.dropReverse(from, reason);
+    };
+    call.onMessage((frame) => {
+      if (!channel.receive(frame)) end("malformed frame");
+    });
+    call.onHalfClose(() => end("the stream has ended"));
+    call.onCancel(() => end("the member's connection has ended"));
+    call.sendHead();
+  }
+
+  private dropReverse(from: MemberId, message: string): void {
+    const reverse = this.reverse.get(from);
+    this.reverse.delete(from);
+    reverse?.call.fail({ code: Code.Unavailable, message });
+    reverse?.channel.lost(message);
+  }
+
+  private snapshot(call: IncomingStream): void {
+    const from = this.admitted(call);
+    if (from !== undefined) this.snapshots.accept(from, call);
+  }
+
+  private ask(call: IncomingUnary, question: Uint8Array): void {
     const from = this.admitted(call);
     if (from === undefined) return;
     const receiver = this.host.receiver();

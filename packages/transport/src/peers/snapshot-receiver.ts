@@ -1,8 +1,8 @@
 import { createHash, type Hash } from "node:crypto";
 import { AssertionError, equalBytes, type MemberId, type PeerReceiver, type SnapshotSink } from "@quorate/common";
-import type { StreamCall } from "../grpc/call.js";
 import { Code } from "../grpc/status.js";
 import { hex } from "./handshake.js";
+import type { IncomingStream } from "./peer-calls.js";
 import type { ServiceHost } from "./service-host.js";
 import { decodeSenderFrame, encodeReceiverFrame, type SenderFrame } from "./snapshot-frames.js";
 
@@ -21,7 +21,7 @@ export class SnapshotReceivers {
   }
 
   /** Takes a call over. */
-  accept(from: MemberId, call: StreamCall): void {
+  accept(from: MemberId, call: IncomingStream): void {
     const receiver = this.host.receiver();
     const before = this.active.get(from);
     before?.cancel();
@@ -43,7 +43,7 @@ export class SnapshotReceivers {
 /** One attempt of a member to send us a snapshot. Frames are worked off one after the other. */
 class SnapshotReceive {
   private readonly from: MemberId;
-  private readonly call: StreamCall;
+  private readonly call: IncomingStream;
   private readonly host: ServiceHost;
   private readonly receiver: PeerReceiver;
   private readonly digests: Map<MemberId, Digest>;
@@ -66,7 +66,7 @@ class SnapshotReceive {
 
   constructor(
     from: MemberId,
-    call: StreamCall,
+    call: IncomingStream,
     host: ServiceHost,
     receiver: PeerReceiver,
     digests: Map<MemberId, Digest>,

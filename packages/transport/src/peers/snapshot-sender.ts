@@ -1,11 +1,10 @@
 import { createHash, type Hash } from "node:crypto";
 import type { Clock, Logger, MemberId, Random, SnapshotSource, Timer } from "@quorate/common";
-import type { CallChannel } from "../calls/call-channel.js";
-import type { CallStream } from "../calls/running-stream.js";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
 import { hex } from "./handshake.js";
 import { peerMethods } from "./lane-stream.js";
+import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
@@ -13,8 +12,8 @@ import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 /** How to get to the peer. */
 export interface SnapshotRoute {
   readonly member: MemberId;
-  /** A client with a connection of its own. May throw. */
-  openClient(): CallChannel;
+  /** A client for one attempt. May throw. @param unanswered attempts in a row that the receiver has not answered. */
+  openClient(unanswered: number): StreamClient;
   readonly headers: ReadonlyMap<string, string>;
 }
 
@@ -29,7 +28,7 @@ export class SnapshotSender {
   private readonly route: SnapshotRoute;
   private readonly source: SnapshotSource;
   private readonly ports: Ports;
-  private call: CallStream | undefined;
+  private call: OutgoingStream | undefined;
   /** How the running attempt has ended, or undefined. */
   private outcome: Outcome | undefined;
   private lastReason = "";
@@ -76,8 +75,8 @@ export class SnapshotSender {
     const { limits, random, clock } = this.ports;
     let failures = 0;
     let furthestBytes = 0;
-    for (;;) {
-      const outcome = await this.attempt();
+    for (let unanswered = 0; ; unanswered = this.hasBegun ? 0 : unanswered + 1) {
+      const outcome = await this.attempt(unanswered);
       if (outcome !== "broken" || this.isCancelled) return outcome;
       failures = this.takenBytes > furthestBytes ? 1 : failures + 1;
       furthestBytes = Math.max(furthestBytes, this.takenBytes);
@@ -89,12 +88,12 @@ export class SnapshotSender {
     }
   }
 
-  private async attempt(): Promise<Outcome> {
+  private async attempt(unanswered: number): Promise<Outcome> {
     this.outcome = undefined;
     this.hasBegun = false;
-    let client: CallChannel;
+    let client: StreamClient;
     try {
-      client = this.route.openClient();
+      client = this.route.openClient(unanswered);
     } catch (error) {
       this.lastReason = (error as Error).message; // a URL or a certificate that cannot be used: perhaps later
       return "broken";
@@ -123,7 +122,7 @@ export class SnapshotSender {
     return this.outcome;
   }
 
-  private async sendRest(call: CallStream): Promise<void> {
+  private async sendRest(call: OutgoingStream): Promise<void> {
     const { snapshotChunkBytes, snapshotWindowBytes } = this.ports.limits;
     let offset = this.takenBytes;
     const pace = this.startPace(offset);

@@ -40,11 +40,9 @@ describe("a refused connection", () => {
   });
 
   it("is not reported until the peer's own connections have closed", async () => {
-    const { a, b, relay, refusals } = await startPair();
+    const { a, b, relay, refusals } = await startPair({ limits: { probeIntervalMs: 20 } });
     await relay.close();
-    const reason = (): Promise<string> =>
-      a.network.ask(b.id, Buffer.from("?"), { timeoutMs: 1000 }).then(String, (error) => error.fault.reason);
-    while (!(await reason())?.includes("ECONNREFUSED")) await new Promise(setImmediate);
+    await until(() => a.lines.some(({ fields }) => String(fields?.error).includes("ECONNREFUSED")));
     expect(refusals).toEqual([]);
     b.network.setPeers([]);
     await until(() => refusals.length > 0);

@@ -2,6 +2,7 @@ import type { Clock, PeerNetwork, Timer } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { Leadership } from "./leadership.js";
 
@@ -79,7 +80,7 @@ export class FirstElection {
     inbox.stepNow(); // a heartbeat that has just arrived must not be followed by the skipped ticks
     if (raft.leader !== undefined || this.#leftMs < 0) return;
     const { voters } = raft.confState;
-    const present = voters.filter((id) => id === state.member || this.#network?.status(id)?.isConnected === true);
+    const present = voters.filter((id) => id === state.member || reachableSinceMs(this.#network, id) !== undefined);
     if (voters.length < 2 || present.length < Math.floor(voters.length / 2) + 1) return this.#lookLater();
     const ticks = this.#options.electionTicks - ticksLeft;
     inbox.pushAll(Array.from({ length: Math.max(0, ticks) }, () => ({ kind: "tick" })));

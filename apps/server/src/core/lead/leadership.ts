@@ -11,6 +11,7 @@ import type { RaftNode, SoftState } from "@quorate/raft";
 import type { Fault } from "../../public-errors.js";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
 
 type LeadershipParts = Readonly<{
   member: MemberId;
@@ -86,7 +87,7 @@ export class Leadership {
     const { leader } = this.#soft;
     if (leader === undefined || network === undefined) return { code: "server/timed-out" };
     const isConnected = (id: MemberId): boolean => {
-      const since = id === member ? sinceMs : network.status(id)?.activeSinceMs;
+      const since = id === member ? sinceMs : reachableSinceMs(network, id);
       return since !== undefined && since <= sinceMs;
     };
     if (leader !== member)
@@ -170,12 +171,12 @@ export class Leadership {
     // A voter that lacks committed entries may have a stalled disk, and is chosen only when all do.
     const { commit, progress } = raft.status();
     const others = raft.confState.voters.filter(
-      (id) => id !== member && this.#network?.status(id)?.isConnected === true,
+      (id) => id !== member && reachableSinceMs(this.#network, id) !== undefined,
     );
     const current = others.filter((id) => progress.some((peer) => peer.member === id && peer.match >= commit));
     let longest: { id: MemberId; sinceMs: number } | undefined;
     for (const id of current.length > 0 ? current : others) {
-      const sinceMs = this.#network?.status(id)?.activeSinceMs;
+      const sinceMs = reachableSinceMs(this.#network, id);
       if (sinceMs !== undefined && (longest === undefined || sinceMs < longest.sinceMs)) longest = { id, sinceMs };
     }
     return longest?.id;

@@ -2,6 +2,7 @@ import type { Clock, Logger, MemberId, PeerNetwork } from "@quorate/common";
 import { type MemberRecord, memberIdOf } from "@quorate/datadir";
 import type { ConfChange } from "@quorate/raft";
 import type { ReconfigOptions } from "../contract/core-options.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Proposals } from "../propose/proposals.js";
 import {
@@ -108,7 +109,7 @@ export class ChangeMembers implements RequestOwner {
     const { clock, network } = this.#ports;
     const { member, membership } = this.#state;
     const sinceMs = (id: MemberId): number | undefined =>
-      id === member ? Number.NEGATIVE_INFINITY : network?.status(id)?.activeSinceMs;
+      id === member ? Number.NEGATIVE_INFINITY : reachableSinceMs(network, id);
     const healthyBeforeMs = clock.monotonicMs() - healthyAfterMs;
     return {
       members: membership.list(),

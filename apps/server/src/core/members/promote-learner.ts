@@ -3,6 +3,7 @@ import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import { type Fault, publicError } from "../../public-errors.js";
 import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -101,7 +102,9 @@ export class PromoteLearner implements RequestOwner {
       });
       this.#retries.set(serial, timer);
     };
-    if (leader === undefined || network === undefined || network.status(leader)?.isConnected === false) return retry();
+    if (leader === undefined || network === undefined) return retry();
+    // A leader that is not listed yet has no status, but may be reached on its own connection.
+    if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry();
     const question = encodeQuestion(PeerQuestion.memberPromote, encodeId(learner));
     forwarded.add(serial);
     network.ask(leader, question, { timeoutMs: leftMs, token }).then(

@@ -1,0 +1,176 @@
+import type { MemberId } from "@quorate/common";
+import type { CallChannel } from "../calls/call-channel.js";
+import type { CallStream } from "../calls/running-stream.js";
+import type { CallInfo } from "../grpc/call.js";
+import { Metadata } from "../grpc/metadata.js";
+import { Code, type Status } from "../grpc/status.js";
+import { callerHeader } from "./handshake.js";
+import { peerMethods } from "./lane-stream.js";
+import type { IncomingStream, IncomingUnary } from "./peer-calls.js";
+import type { PeerLimits } from "./peer-limits.js";
+import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "./reverse-frames.js";
+
+/** A paused call fails after this many snapshot windows, since nothing else makes its caller wait. */
+const pausedWindowsMax = 16;
+
+/** What a reverse stream needs of its link. */
+export type ReverseHost = Readonly<{
+  member: MemberId;
+  limits: PeerLimits;
+  /** Hands a call of that member to the handler of its method. */
+  serve(path: string, call: IncomingStream & IncomingUnary): void;
+  /** The stream cannot go on. Not reported when the peer's release has no reverse streams. */
+  broken(reason: string): void;
+}>;
+
+/**
+ * Opens a stream on which a peer can call this member although it cannot connect to it, and serves
+ * those calls. `ReverseChannel` is the other end.
+ */
+export class ReverseCalls {
+  readonly #host: ReverseHost;
+  readonly #stream: CallStream;
+  readonly #calls = new Map<number, ReverseCall>();
+  #unsentBytes = 0;
+
+  constructor(client: CallChannel, metadata: ReadonlyMap<string, string>, host: ReverseHost) {
+    this.#host = host;
+    this.#stream = client.stream(
+      { path: peerMethods.reverse, metadata },
+      {
+        message: (bytes) => this.#receive(bytes),
+        ended: ({ code, message }) => {
+          if (code !== Code.Unimplemented) host.broken(message);
+        },
+      },
+    );
+  }
+
+  close(): void {
+    this.#stream.cancel();
+    for (const call of [...this.#calls.values()]) call.cancel();
+  }
+
+  #receive(bytes: Buffer): void {
+    const frame = decodeReverseFrame(bytes);
+    if (frame === undefined || frame.kind === "status") return this.#host.broken("malformed frame");
+    const call = this.#calls.get(frame.call);
+    if (frame.kind === "message") call?.receive(frame.bytes);
+    else if (frame.kind === "half-close") call?.halfClose();
+    else call?.cancel();
+    if (frame.kind === "open") this.#open(frame);
+  }
+
+  #open({ call: number, path, metadata }: Extract<ReverseFrame, { kind: "open" }>): void {
+    const { member, limits } = this.#host;
+    // The caller is the member that this link leads to, whatever it claims.
+    const fields = Metadata.fromWire([callerHeader(member), ...metadata]);
+    const call = new ReverseCall(number, fields, limits, {
+      send: (frame) => this.#send(frame),
+      over: () => this.#calls.delete(number),
+    });
+    // One more than the questions, for a snapshot.
+    if (this.#calls.size > limits.questionsMax)
+      return call.fail({ code: Code.ResourceExhausted, message: "too many calls" });
+    this.#calls.set(number, call);
+    this.#host.serve(path, call);
+  }
+
+  #send(frame: ReverseFrame): void {
+    if (this.#unsentBytes > this.#host.limits.queueBytesMax) return this.#host.broken("responses are not read");
+    const bytes = encodeReverseFrame(frame);
+    this.#unsentBytes += bytes.length;
+    this.#stream.write(bytes, () => {
+      this.#unsentBytes -= bytes.length;
+    });
+  }
+}
+
+type Line = Readonly<{ send(frame: ReverseFrame): void; over(): void }>;
+
+/** One call on a reverse stream, as its handler sees it. */
+class ReverseCall implements IncomingStream, IncomingUnary {
+  readonly metadata: Metadata;
+  readonly peer: CallInfo["peer"] = { remoteAddress: "", remotePort: 0, isTls: false, commonName: undefined };
+  readonly #number: number;
+  readonly #limits: PeerLimits;
+  readonly #line: Line;
+  #onMessage: ((message: Uint8Array) => void) | undefined;
+  #onHalfClose: (() => void) | undefined;
+  #onCancel: (() => void) | undefined;
+  /** What has arrived since the handler paused; undefined while it reads. */
+  #pausedBytes: number | undefined;
+  #isOver = false;
+
+  constructor(number: number, metadata: Metadata, limits: PeerLimits, line: Line) {
+    this.#number = number;
+    this.metadata = metadata;
+    this.#limits = limits;
+    this.#line = line;
+  }
+
+  receive(message: Uint8Array): void {
+    if (this.#pausedBytes !== undefined) this.#pausedBytes += message.length;
+    if ((this.#pausedBytes ?? 0) <= pausedWindowsMax * this.#limits.snapshotWindowBytes)
+      return this.#onMessage?.(message);
+    this.fail({ code: Code.ResourceExhausted, message: "the caller does not wait for responses" });
+    this.#onCancel?.();
+  }
+
+  halfClose(): void {
+    this.#onHalfClose?.();
+  }
+
+  cancel(): void {
+    if (this.#close()) this.#onCancel?.();
+  }
+
+  onMessage(run: (message: Uint8Array) => void): void {
+    this.#onMessage = run;
+  }
+
+  onHalfClose(run: () => void): void {
+    this.#onHalfClose = run;
+  }
+
+  onCancel(run: () => void): void {
+    this.#onCancel = run;
+  }
+
+  pauseReading(): void {
+    this.#pausedBytes ??= 0;
+  }
+
+  resumeReading(): void {
+    this.#pausedBytes = undefined;
+  }
+
+  send(bytes: Uint8Array): boolean {
+    if (!this.#isOver) this.#line.send({ kind: "message", call: this.#number, bytes });
+    return true;
+  }
+
+  reply(message: Uint8Array): void {
+    if (message.length > this.#limits.messageBytesMax) {
+      return this.fail({ code: Code.ResourceExhausted, message: "the response is too large" });
+    }
+    this.send(message);
+    this.end();
+  }
+
+  end(): void {
+    this.fail({ code: Code.OK, message: "" });
+  }
+
+  fail(status: Status): void {
+    if (this.#close()) this.#line.send({ kind: "status", call: this.#number, status });
+  }
+
+  /** @returns false when the call was over already. */
+  #close(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = true;
+    this.#line.over();
+    return true;
+  }
+}

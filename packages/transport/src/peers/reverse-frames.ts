@@ -1,0 +1,58 @@
+import { Code, type Status } from "../grpc/status.js";
+
+/** One step of a call on a reverse stream. The caller numbers its calls, and only the other side sends `status`. */
+export type ReverseFrame = Readonly<
+  { call: number } & (
+    | { kind: "open"; path: string; metadata: readonly (readonly [string, string])[] }
+    | { kind: "message"; bytes: Uint8Array }
+    | { kind: "half-close" }
+    | { kind: "cancel" }
+    | { kind: "status"; status: Status }
+  )
+>;
+
+const Tag = { open: 1, message: 2, "half-close": 3, cancel: 4, status: 5 } as const;
+/** Tag and call. */
+const headBytes = 5;
+
+export function encodeReverseFrame(frame: ReverseFrame): Buffer {
+  const head = Buffer.allocUnsafe(headBytes);
+  head[0] = Tag[frame.kind];
+  head.writeUInt32BE(frame.call, 1);
+  switch (frame.kind) {
+    case "open":
+      // No header has a line break.
+      return Buffer.concat([head, Buffer.from([frame.path, ...frame.metadata.flat()].join("\n"))]);
+    case "message":
+      return Buffer.concat([head, frame.bytes]);
+    case "status":
+      return Buffer.concat([head, Buffer.of(frame.status.code), Buffer.from(frame.status.message)]);
+    default:
+      return head;
+  }
+}
+
+/** The bytes of a message are a view. Undefined when the frame cannot be read. */
+export function decodeReverseFrame(bytes: Uint8Array): ReverseFrame | undefined {
+  if (bytes.length < headBytes) return undefined;
+  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const call = view.readUInt32BE(1);
+  const rest = view.subarray(headBytes);
+  switch (view[0]) {
+    case Tag.open: {
+      const [path = "", ...lines] = rest.toString().split("\n");
+      const metadata = lines.flatMap((name, at) => (at % 2 === 0 ? [[name, lines[at + 1] ?? ""] as const] : []));
+      return { kind: "open", call, path, metadata };
+    }
+    case Tag.message:
+      return { kind: "message", call, bytes: rest };
+    case Tag["half-close"]:
+      return { kind: "half-close", call };
+    case Tag.cancel:
+      return { kind: "cancel", call };
+    case Tag.status:
+      return { kind: "status", call, status: { code: rest[0] ?? Code.Unknown, message: rest.toString("utf8", 1) } };
+    default:
+      return undefined;
+  }
+}

@@ -2,36 +2,12 @@
 // Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
 import { keyOf } from "../../bench/load/requests.mjs";
-import { MemoryGroup } from "../../bench/memory-group.ts";
-import { quorateBinary, Server } from "../../bench/server.mjs";
-
-const limitBytes = 256 * 2 ** 20;
-const groups: MemoryGroup[] = [];
-try {
-  while (groups.length < 3) groups.push(new MemoryGroup(limitBytes));
-} catch (error) {
-  console.log(
-    `skipped: a cluster in 256 MiB cgroups needs root and the memory controller (${(error as Error).message})`,
-  );
-  console.log("0 passed, 0 failed, 1 skipped");
-  process.exit(0);
-}
+import { LimitedCluster, limitBytes, type Member } from "./limited-cluster.ts";
 
 type Response = { status: string; message: string; bytes: number };
-type Member = {
-  port: number;
-  directory: string;
-  binary: string | undefined;
-  hasEnded: boolean;
-  memory(kind: string): number;
-  spawn(initialCluster: string, environment: object): void;
-  answered(): Promise<number>;
-  stop(signal: string): Promise<void>;
-};
 
 /** A gRPC connection that counts the bytes of responses and keeps none. */
 function dial({ port }: Member) {
@@ -94,14 +70,8 @@ async function metric({ port }: Member, name: string): Promise<number> {
   );
 }
 
-// A busy machine must not cause elections.
-const environment = { ETCD_ELECTION_TIMEOUT: "4000" };
-const cluster = new Server("quorate", quorateBinary, { members: 3, environment });
-const members: [Member, Member, Member] = await cluster.prepare();
-const [first, second, third] = members;
-for (const [i, member] of members.entries()) {
-  member.binary = groups[i]?.launcher(quorateBinary, join(member.directory, "launch"));
-}
+const cluster = await LimitedCluster.prepare();
+const [first, second, third] = cluster.members;
 const putLarge = (member: Member, total: number) =>
   many(member, { total, atOnce: 100 }, (i) => [
     "KV/Put",
@@ -125,8 +95,7 @@ const checks: Record<string, () => Promise<unknown>> = {
     await Promise.all([putLarge(first, 60), putLarge(second, 40)]);
   },
   "sends and installs a snapshot under load": async () => {
-    third.spawn(cluster.initialCluster, environment);
-    await Promise.all([third.answered(), putLarge(first, 20)]);
+    await Promise.all([cluster.start([third]), putLarge(first, 20)]);
     assert.ok((await metric(third, "etcd_snap_db_save_total_duration_seconds_count")) > 0);
   },
   "serves many pages, whole lists and large values at once": () =>
@@ -188,28 +157,15 @@ const checks: Record<string, () => Promise<unknown>> = {
 let passed = 0;
 try {
   for (const [title, check] of Object.entries(checks)) {
-    const startMs = performance.now();
-    let peak = 0;
-    const sampler = setInterval(() => {
-      try {
-        peak = Math.max(peak, ...members.filter(({ hasEnded }) => !hasEnded).map((member) => member.memory("RssAnon")));
-      } catch {
-        // A member is starting or ending.
-      }
-    }, 20);
-    await check().finally(() => clearInterval(sampler));
-    assert.deepEqual(
-      groups.map(({ kills }) => kills),
-      [0, 0, 0],
-    );
-    console.log(`ok: ${title} (${((performance.now() - startMs) / 1000).toFixed(1)} s, peak ${Math.round(peak)} MB)`);
+    const measured = await cluster.measure(check);
+    assert.equal(cluster.kills, 0);
+    console.log(`ok: ${title} (${measured})`);
     passed++;
   }
 } catch (error) {
-  console.log(`failed: ${Object.keys(checks)[passed]}; kills: ${groups.map(({ kills }) => kills)}`, error);
+  console.log(`failed: ${Object.keys(checks)[passed]}; kills: ${cluster.kills}`, error);
 } finally {
   await cluster.destroy();
-  for (const group of groups) group.remove();
 }
 const left = Object.keys(checks).length - passed;
 console.log(`${passed} passed, ${Math.min(left, 1)} failed, ${Math.max(left - 1, 0)} skipped`);

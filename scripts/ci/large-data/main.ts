@@ -1,0 +1,97 @@
+// Sends every KV, watch and lease request over more data than fits into the memory of three members
+// in 256 MiB cgroups, and compares each response with a model of etcd. Needs root and the memory
+// controller. Ends with "N passed, N failed, N skipped".
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { LimitedCluster } from "../limited-cluster.ts";
+import { checksOf } from "./checks.ts";
+import { Session } from "./session.ts";
+import { largeKeys, type Shape, smallKeys } from "./shapes.ts";
+
+const usage = `node scripts/ci/large-data/main.ts [OPTION...]
+  --megabytes N        the size of each data set, from 8 to 1000 (default 56, above every memory share)
+  --full               1000 megabytes: two million small keys, then large keys and values
+  --shape small|large  only one of the two data sets
+  --peer PATH          runs that etcd, without a memory limit, to check the suite's expectations`;
+
+const { values } = parseArgs({
+  options: {
+    megabytes: { type: "string", default: "56" },
+    full: { type: "boolean" },
+    shape: { type: "string" },
+    peer: { type: "string" },
+    help: { type: "boolean" },
+  },
+});
+const megabytes = values.full ? 1000 : Number(values.megabytes);
+const shapes = Object.entries({ small: smallKeys, large: largeKeys }).filter(
+  ([name]) => name === (values.shape ?? name),
+);
+if (values.help || shapes.length === 0 || !Number.isInteger(megabytes) || megabytes < 8 || megabytes > 1000) {
+  console.log(usage);
+  process.exit(values.help ? 0 : 2);
+}
+
+const counts = { passed: 0, failed: 0, skipped: 0, refused: 0 };
+const describe = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** @returns whether the check has passed. */
+async function runCheck(session: Session, title: string, check: () => Promise<unknown>): Promise<boolean> {
+  const { cluster } = session;
+  const kills = cluster.kills;
+  try {
+    const measured = await cluster.measure(async () => {
+      await check();
+      // This also shows that a refused request has had no effect.
+      await session.settle();
+      await session.assertSameLeader();
+    });
+    assert.equal(cluster.kills, kills, "a member ran out of memory");
+    console.log(`ok: ${title} (${measured})`);
+    return true;
+  } catch (error) {
+    console.log(`failed: ${title}; ${cluster.kills - kills} killed for lack of memory; ${describe(error)}`);
+    return false;
+  } finally {
+    counts.refused += session.refusals.length;
+    for (const refusal of session.refusals.splice(0)) console.log(`  refused: ${refusal}`);
+  }
+}
+
+async function runShape(shape: Shape): Promise<void> {
+  const environment = { ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL: "200ms" };
+  const cluster = await LimitedCluster.prepare({ peer: values.peer, environment });
+  const interrupt = (): void => void cluster.destroy().finally(() => process.exit(1));
+  process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  const session = new Session(cluster, shape, 60_000 + megabytes * 1000);
+  const left = Object.entries(checksOf(session));
+  console.log(`${shape.name}: ${shape.keyCount} keys, ${megabytes} MB`);
+  try {
+    await session.start([...cluster.members]);
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const hasPassed = await runCheck(session, ...next);
+      counts[hasPassed ? "passed" : "failed"]++;
+      if (hasPassed) continue;
+      // The other checks can still run if the members come back with the model's revision.
+      // A killed member closes its connections a moment before its end is reported.
+      await sleep(1000);
+      session.close();
+      await session.start();
+      await session.settle();
+    }
+  } catch (error) {
+    console.log(`failed: the cluster cannot run the other ${left.length} checks; ${describe(error)}`);
+    counts.failed++;
+    counts.skipped += left.length;
+  } finally {
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    session.close();
+    await cluster.destroy();
+  }
+}
+
+for (const [, shapeOf] of shapes) await runShape(shapeOf(megabytes));
+console.log(`${counts.refused} requests were refused, as permitted`);
+console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+process.exit(Math.min(counts.failed, 1));

@@ -53,6 +53,10 @@ export function notePiece(call: object, parts: readonly Uint8Array[], restBytes:
 /** The header of a response and the field after it fit into this. */
 const leadingBytes = 64;
 
+/** A line describes this much of a request. Quoting all of a large one would stop the member for seconds. */
+const describedItemsMax = 32;
+const describedKeyBytesMax = 256;
+
 const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, responseBytes: -1, content: "" };
 
 /**
@@ -146,16 +150,20 @@ function varintAt(bytes: Uint8Array, from: number): number {
 }
 
 /** etcd has a form of its own for transactions, because it has to leave out the values in them. */
-function describeTxn({ compare, success, failure }: TxnRequest): string {
-  const conditions = compare.map((condition) => describe(condition)).join(" ");
-  const operations = (list: readonly RequestOp[]): string => list.map(describeOperation).join(" ");
-  return `compare:<${conditions}> success:<${operations(success)}> failure:<${operations(failure)}>`;
-}
-
-function describeOperation(operation: RequestOp): string {
-  const { request } = operation;
-  if (request?.kind === "requestTxn") return `request_txn:<${describeTxn(request.value)}>`;
-  return request?.kind === "requestPut" ? `request_put:<${describe(request.value)}>` : describe(operation);
+function describeTxn({ compare, success, failure }: TxnRequest, left = { items: describedItemsMax }): string {
+  const listed = <Item>(items: readonly Item[], describeItem: (item: Item) => string): string => {
+    const texts: string[] = [];
+    for (const item of items) if (left.items-- > 0) texts.push(describeItem(item));
+    if (texts.length < items.length) texts.push(`(${items.length - texts.length} more)`);
+    return texts.join(" ");
+  };
+  const describeOperation = (operation: RequestOp): string => {
+    const { request } = operation;
+    if (request?.kind === "requestTxn") return `request_txn:<${describeTxn(request.value, left)}>`;
+    return request?.kind === "requestPut" ? `request_put:<${describe(request.value)}>` : describe(operation);
+  };
+  const conditions = listed(compare, describe);
+  return `compare:<${conditions}> success:<${listed(success, describeOperation)}> failure:<${listed(failure, describeOperation)}>`;
 }
 
 const orders = { none: 0, ascend: 1, descend: 2 } as const;
@@ -205,7 +213,9 @@ function describeField(name: string, value: unknown): string {
   const shown = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   if (value instanceof Uint8Array) {
     if (value.length === 0) return "";
-    return name === "value" ? `value_size:${value.length}` : `${shown}:${quoteGoBytes(value)}`;
+    if (name === "value") return `value_size:${value.length}`;
+    const rest = value.length > describedKeyBytesMax ? `...(${value.length} bytes)` : "";
+    return `${shown}:${quoteGoBytes(value.subarray(0, describedKeyBytesMax))}${rest}`;
   }
   if (typeof value !== "object" || value === null) {
     const word = Object.entries(words[name] ?? {}).find(([, number]) => number === value)?.[0];

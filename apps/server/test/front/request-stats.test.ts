@@ -117,6 +117,14 @@ describe("logRequestStats", () => {
     expect(statsOf("KV/Txn", read, [answer])).toMatchObject({ content });
   });
 
+  it("describes only the beginning of long keys and long transactions", () => {
+    const value = PutRequest.create({ key: new Uint8Array(10_000).fill(0xff) });
+    const success = Array.from({ length: 100 }, () => ({ request: { kind: "requestPut" as const, value } }));
+    const { content } = statsOf("KV/Txn", propose(EntryField.txn, TxnRequest, TxnRequest.create({ success })));
+    expect(content).toMatch(/\.\.\.\(10000 bytes\)> \(68 more\)> failure:<>$/);
+    expect(String(content).length).toBeLessThan(40_000);
+  });
+
   it("counts nothing of other calls, and of calls that failed before they were asked", () => {
     const nothing = { request: [-1, -1], response: [-1, -1], content: "" };
     expect(statsOf("Lease/LeaseGrant", propose(EntryField.leaseGrant, PutRequest, put), [new Uint8Array(9)])).toEqual(

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
-import Database, { type Statement } from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type Mvcc, MvccError, openMvcc } from "../src/index.js";
+import { breakWrites } from "./support/break-writes.js";
 import {
   buildPorts,
   bytes,
@@ -18,24 +18,6 @@ afterEach(() => {
   vi.restoreAllMocks();
   removeScratch();
 });
-
-/** Lets SQLite's writes on all connections of this thread fail with a code, until it is told otherwise. */
-function breakWrites(): { with(code: string | undefined): void } {
-  const db = new Database(":memory:");
-  const prototype = Object.getPrototypeOf(db.prepare("SELECT 1")) as Statement;
-  db.close();
-  const run = prototype.run;
-  let broken: string | undefined;
-  vi.spyOn(prototype, "run").mockImplementation(function (this: Statement, ...parameters: unknown[]) {
-    if (broken !== undefined) throw new Database.SqliteError("it does not work", broken);
-    return run.apply(this, parameters);
-  });
-  return {
-    with: (code) => {
-      broken = code;
-    },
-  };
-}
 
 const codeOf = (work: Promise<unknown>): Promise<string> =>
   work.then(

@@ -1,6 +1,7 @@
-import { LeaseTimeToLiveResponse, MemberListResponse, RangeResponse } from "@quorate/proto";
+import { LeaseTimeToLiveResponse, MemberListResponse, RangeResponse, TxnResponse, WatchResponse } from "@quorate/proto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { JsonStream } from "../../src/gateway/json-stream.js";
 import { jsonPieces, sendPieces } from "../../src/gateway/large-answer.js";
 import { type Route, routes } from "../../src/gateway/routes.js";
 import { FakeHttpCall } from "./fake-http-call.js";
@@ -11,7 +12,21 @@ const kvs = fc.array(
   bytes.map((key) => ({ key, value: key, version: 1n })),
   { maxLength: 8 },
 );
+const { txn } = fc.letrec<{ txn: object; operation: object }>((tie) => ({
+  txn: fc.record({ header, succeeded: fc.boolean(), responses: fc.array(tie("operation"), { maxLength: 3 }) }),
+  operation: fc
+    .oneof(
+      { maxDepth: 3 },
+      fc.record({ kind: fc.constant("responseRange"), value: fc.record({ header, kvs, more: fc.boolean() }) }),
+      fc.record({ kind: fc.constant("responsePut"), value: fc.record({ header }) }),
+      fc.record({ kind: fc.constant("responseDeleteRange"), value: fc.record({ header, prevKvs: kvs }) }),
+      fc.record({ kind: fc.constant("responseTxn"), value: tie("txn") }),
+    )
+    .map((response) => ({ response })),
+}));
 const answers: readonly (readonly [string, fc.Arbitrary<Uint8Array>])[] = [
+  ["/v3/kv/txn", txn.map((one) => TxnResponse.encode(one as never))],
+  ["/v3/watch", kvs.map((all) => WatchResponse.encode({ watchId: 3n, events: all.map((kv) => ({ kv })) } as never))],
   [
     "/v3/kv/range",
     fc
@@ -39,6 +54,24 @@ describe("jsonPieces", () => {
       fc.property(arbitrary, fc.integer({ min: 1, max: 100 }), (message, bytesMax) => {
         const { wire, json } = route.response;
         expect([...jsonPieces(route, message, bytesMax)].join("")).toBe(json.format(wire.decode(message) as object));
+      }),
+      { numRuns: 200 },
+    );
+  });
+});
+
+describe("JsonStream", () => {
+  it.each(answers)("makes the JSON of an answer of %s that comes in pieces", (path, arbitrary) => {
+    const route = routes.get(path) as Route;
+    const size = fc.integer({ min: 1, max: 100 });
+    fc.assert(
+      fc.property(arbitrary, size, size, (message, pieceBytes, sliceBytes) => {
+        const stream = new JsonStream(route.responseType, message.length, sliceBytes);
+        let text = "";
+        for (let at = 0; at === 0 || at < message.length; at += pieceBytes) {
+          text += [...stream.push(message.subarray(at, at + pieceBytes))].join("");
+        }
+        expect(text).toBe(route.response.json.format(route.response.wire.decode(message) as object));
       }),
       { numRuns: 200 },
     );

@@ -1,4 +1,4 @@
-import type { Random } from "@quorate/common";
+import type { SimulatedRandom } from "@quorate/testkit";
 import { expect } from "vitest";
 import type { MemoryGauge } from "../../src/core/contract/core-options.js";
 import type { FakeUnary } from "../support/fake-call.js";
@@ -14,7 +14,7 @@ export const resourceExhausted = 8;
 
 /** Clients that take their time to read a response, while the history goes on. */
 export class SlowReaders {
-  readonly #random: Random;
+  readonly #random: SimulatedRandom;
   readonly #responseBytes: number;
   #readers: Reader[] = [];
   readonly gauge: MemoryGauge = {
@@ -23,7 +23,7 @@ export class SlowReaders {
     allocated: () => {},
   };
 
-  constructor(random: Random, memory: { responseBytes: number }) {
+  constructor(random: SimulatedRandom, memory: { responseBytes: number }) {
     this.#random = random;
     this.#responseBytes = memory.responseBytes;
   }

@@ -1,12 +1,19 @@
 import type { Random } from "@quorate/common";
+import { divideMemory } from "../../src/config/memory-budget.js";
 import type { MemoryOptions } from "../../src/core/contract/core-options.js";
 
 const mebibyte = 1024 * 1024;
 
+/** The shares of a member with 256 MiB, but for those that a test makes smaller. */
+export function memoryWith(shares: Partial<MemoryOptions>): MemoryOptions {
+  const blockFile = { directory: undefined, bytesMax: 0 };
+  return { ...divideMemory(256 * mebibyte, { frontThreads: 0 }), segmentBytes: 65_536, blockFile, ...shares };
+}
+
 /** A member's memory shares, each drawn by itself between 200 bytes and 200 kB. */
 export function drawMemory(random: Random): MemoryOptions {
   const draw = (): number => Math.round(200 * 2 ** (random.integer(0, 100) / 10));
-  return {
+  return memoryWith({
     blockCacheBytes: draw(),
     blockIndexBytes: draw(),
     recentKeysBytes: draw(),
@@ -25,12 +32,6 @@ export function drawMemory(random: Random): MemoryOptions {
     leaseKeysBytes: draw(),
     watchBytes: draw(),
     watchRevisionBytes: draw(),
-    // These refuse requests before they are proposed, so that small values would leave little to test.
-    uncommittedBytes: 16 * mebibyte,
-    requestBytes: 16 * mebibyte,
-    inflightBytes: mebibyte, // at least one message
-    segmentBytes: 65_536,
-    workerYoungBytes: 4 * mebibyte,
-    blockFile: { directory: undefined, bytesMax: 0 },
-  };
+    // The shares of requests stay: they refuse before anything is proposed, which would leave little to test.
+  });
 }

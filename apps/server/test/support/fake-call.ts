@@ -4,6 +4,8 @@ import type { StreamCall, UnaryCall } from "@quorate/transport";
 
 const peer = { remoteAddress: "127.0.0.1", remotePort: 40000 } as unknown as PeerInfo;
 const certified = (commonName: string): PeerInfo => ({ ...peer, isTls: true, commonName });
+/** Another connection of a client. */
+export const newConnection = (): PeerInfo => ({ ...peer });
 const ok: Status = { code: Code.OK, message: "" };
 
 /** What both kinds of call share: how it ended, and what the handler wants to hear of. */
@@ -39,7 +41,8 @@ abstract class FakeEnd {
     this.metadata = options.metadata ?? emptyMetadata;
     this.span = options.span;
     this.room = options.room ?? Number.POSITIVE_INFINITY;
-    this.peer = options.certificateName === undefined ? peer : certified(options.certificateName);
+    this.peer =
+      options.connection ?? (options.certificateName === undefined ? peer : certified(options.certificateName));
   }
 
   get isOver(): boolean {
@@ -117,6 +120,8 @@ export type CallOptions = Readonly<{
   span?: Span | undefined;
   /** The name in the client's verified certificate. */
   certificateName?: string | undefined;
+  /** Calls share one connection unless they name another, or a certificate. */
+  connection?: PeerInfo | undefined;
   /** Bytes the client has room for from the start. Absent: for everything. */
   room?: number | undefined;
 }>;

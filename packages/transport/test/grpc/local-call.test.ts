@@ -48,6 +48,18 @@ describe("a local call", () => {
     expect(services.list()[0]?.handled[Code.OK]).toBe(1);
   });
 
+  it("gets a message that is sent in pieces as one", () => {
+    const { services, call, messages, statuses } = build();
+    services.unary("/t.S/Large", (one) => {
+      one.sendPiece([text("a"), text("b")], 1);
+      one.sendPiece([text("c")], 0);
+      one.end();
+    });
+    call("/t.S/Large").request(text(""));
+    expect([messages, statuses]).toEqual([["abc"], [{ code: Code.OK, message: "" }]]);
+    expect(services.list()[0]).toMatchObject({ sent: 1, sentBytes: 3 });
+  });
+
   it("is looked at by interceptors, with its metadata", () => {
     const { services, call, messages, statuses } = build({ metadata: new Metadata([["authorization", "x"]]) });
     services.unary("/t.S/Echo", (one, message) => one.reply(message.slice()));

@@ -149,7 +149,7 @@ export class Reads {
     const { clock } = this.#ports;
     const startMs = clock.monotonicMs();
     stages.served(serial, startMs, 0);
-    const span = spans.start("core.range", trace);
+    const span = spans.range(trace);
     try {
       // Most reads are of one small key, and need no snapshot.
       const result = query.range.kind === "key" ? state.mvcc.range(query, span?.trace) : undefined;
@@ -205,7 +205,7 @@ export class Reads {
   #readTxn({ serial, request: encoded, trace: caller }: Extract<ReadRequest, { kind: "read-txn" }>): void {
     const { state, responses, headers, spans, stages, access } = this.#parts;
     stages.served(serial, this.#ports.clock.monotonicMs(), 0);
-    const span = spans.start("core.read-txn", caller);
+    const span = spans.readTxn(caller);
     const request = TxnRequest.decode(encoded);
     const snapshot = openTxnSnapshot(state.mvcc, request, responses.memory.forReads);
     const header = headers.now();

@@ -62,8 +62,17 @@ export class ReadSpans {
     this.#unasked.delete(serial);
   }
 
-  /** Starts the span of a range or a read-only transaction, which may take many turns. Undefined: it is not traced. */
-  start(name: "core.range" | "core.read-txn", caller: SpanContext | undefined): ReadSpan | undefined {
+  /** Starts the span of a range, which may take many turns. Undefined: it is not traced. */
+  range(caller: SpanContext | undefined): ReadSpan | undefined {
+    return this.#start("core.range", caller);
+  }
+
+  /** The same for a read-only transaction. */
+  readTxn(caller: SpanContext | undefined): ReadSpan | undefined {
+    return this.#start("core.read-txn", caller);
+  }
+
+  #start(name: string, caller: SpanContext | undefined): ReadSpan | undefined {
     if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return undefined;
     const span = this.#tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {

@@ -1,0 +1,170 @@
+import { describe, expect, it } from "vitest";
+import type { MemoryOptions } from "../../src/core/contract/core-options.js";
+import type { MemoryPressure } from "../../src/ports/memory-guard.js";
+import { memoryWith } from "../support/drawn-limits.js";
+import { type FakeStream, type FakeUnary, newConnection } from "../support/fake-call.js";
+import { harnesses } from "../support/harnesses.js";
+import { answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
+import type { PlainMessage } from "../support/plain.js";
+
+const mustStart = harnesses();
+const everything = { key: "\0", rangeEnd: "\0" };
+const keyOf = (i: number): string => `k${String(i).padStart(3, "0")}`;
+const value = "v".repeat(10_000);
+const small = { responseBytes: 400_000, rangeBytes: 100_000, pieceBytes: 20_000, sortBytes: 100_000 };
+
+/** A member with 2 MB of values, whose clients' unread bytes count against its memory. */
+async function begin(shares: Partial<MemoryOptions> = {}) {
+  const calls: (FakeUnary | FakeStream)[] = [];
+  const world = { pressure: "none" as MemoryPressure };
+  const unsentBytes = () => calls.reduce((sum, call) => sum + (call.isOver ? 0 : call.queuedBytes), 0);
+  const harness = await mustStart({
+    options: { memory: memoryWith({ ...small, ...shares }), heapShareBytes: 10_000 },
+    memoryGauge: { pressure: () => world.pressure, unsentBytes, allocated() {} },
+  });
+  for (let i = 0; i < 200; i++) await harness.must("KV/Put", { key: keyOf(i), value });
+  const paused = (method: string, request: PlainMessage, connection = newConnection()) => {
+    const call = harness.begin(method, request, { room: 0, connection });
+    calls.push(call);
+    return call;
+  };
+  const watch = (...creates: PlainMessage[]) => {
+    const stream = harness.stream(pathOf("Watch/Watch"));
+    for (const create of creates) {
+      stream.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "createRequest", value: create } }));
+    }
+    return stream;
+  };
+  const heldBytes = () => unsentBytes() + harness.member.core.memoryUse().rangeBytes;
+  return { harness, world, paused, watch, heldBytes };
+}
+
+const lengthOf = (list: unknown): number => (list as unknown[]).length;
+const told = (stream: FakeStream) => stream.take().map((message) => decodeResponse("Watch/Watch", message));
+
+describe("a response that is larger than its memory", () => {
+  it("holds one piece while its client pauses, and is completed after its keys have gone", async () => {
+    const { harness, paused, heldBytes } = await begin();
+    const deleting = paused("KV/DeleteRange", { ...everything, prevKv: true });
+    await harness.advance(10_000);
+    expect(await harness.must("KV/Range", everything)).toMatchObject({ count: 0n });
+    await harness.must("KV/Compact", { revision: 202n });
+    await harness.advance(10_000);
+    expect([deleting.isOver, heldBytes() < 3 * small.pieceBytes]).toEqual([false, true]);
+    for (let i = 0; i < 1000 && !deleting.isOver; i++) {
+      deleting.drain();
+      await harness.settle();
+    }
+    const prevKvs = Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i), value }));
+    expect(answerOf("KV/DeleteRange", deleting)).toMatchObject({ ok: { deleted: 200n, prevKvs } });
+    expect([heldBytes(), harness.member.front.pending]).toEqual([0, 0]);
+  });
+
+  it("says that its write was applied when it has to give way to a compaction", async () => {
+    const { harness, paused } = await begin();
+    const deleting = paused("KV/DeleteRange", { ...everything, prevKv: true });
+    await harness.advance(100);
+    const compaction = harness.begin("KV/Compact", { revision: 202n, physical: true });
+    await harness.advance(40_000);
+    expect(deleting.status?.message).toMatch(/^etcdserver: the request was applied, but .* has been compacted$/);
+    expect(compaction.status?.code).toBe(0);
+  });
+
+  it("is refused only as a read that sorts far more than fits", async () => {
+    const { harness } = await begin();
+    const sorted = { ...everything, sortOrder: 2, sortTarget: 4 };
+    expect(await harness.ask("KV/Range", sorted)).toMatchObject({
+      error: { code: 8, message: expect.stringMatching(/set a limit/) },
+    });
+    expect(lengthOf((await harness.must("KV/Range", { ...sorted, limit: 50n })).kvs)).toBe(50);
+    const success = [
+      { request: { kind: "requestPut", value: { key: "z", value: "z" } } },
+      { request: { kind: "requestRange", value: sorted } },
+    ];
+    const kvs = [{ key: "z" }, ...Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i) }))];
+    expect(await harness.must("KV/Txn", { success })).toMatchObject({
+      responses: [{}, { response: { value: { kvs, count: 201n } } }],
+    });
+  });
+});
+
+describe("clients that have stopped reading", () => {
+  it("hold a part of the memory with one connection, however many requests it has", async () => {
+    const { harness, paused, heldBytes } = await begin();
+    const connection = newConnection();
+    for (let i = 0; i < 100; i++) paused("KV/Range", everything, connection);
+    await harness.advance(5000);
+    expect(heldBytes()).toBeLessThan(small.responseBytes / 2);
+    const other = harness.begin("KV/Range", everything);
+    await harness.settle();
+    expect(answerOf("KV/Range", other)).toMatchObject({ ok: { count: 200n } });
+  });
+
+  it("delay others for a moment when they hold all of it, and have them refused only under critical pressure", async () => {
+    const { harness, world, paused, heldBytes } = await begin();
+    for (let i = 0; i < 100; i++) paused("KV/Range", everything);
+    await harness.advance(100);
+    expect(heldBytes()).toBeGreaterThan(small.responseBytes);
+    expect(await harness.must("KV/Range", everything)).toMatchObject({ count: 200n });
+    world.pressure = "critical";
+    expect(await harness.ask("KV/Range", everything)).toMatchObject({
+      error: { message: expect.stringMatching(/too many requests/) },
+    });
+    expect(await harness.must("KV/Range", { key: keyOf(0) })).toMatchObject({ count: 1n });
+  });
+});
+
+describe("a watch revision that is larger than its memory", () => {
+  const shares = { watchRevisionBytes: 50_000 };
+
+  it("comes as one message or as fragments, and what follows waits for it", async () => {
+    const { harness, watch } = await begin(shares);
+    for (let i = 200; i < 250; i++) await harness.must("KV/Put", { key: keyOf(i), value });
+    const [whole, fragmented] = [false, true].map((fragment) => watch({ ...everything, prevKv: true, fragment })) as [
+      FakeStream,
+      FakeStream,
+    ];
+    whole.room = 0;
+    await harness.must("KV/DeleteRange", everything);
+    await harness.must("KV/Put", { key: "later" });
+    whole.drain();
+    await harness.settle();
+    whole.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "createRequest", value: { key: "other" } } }));
+    expect([told(whole).length, whole.queuedBytes < 200_000]).toEqual([1, true]);
+    whole.room = Number.POSITIVE_INFINITY;
+    whole.drain();
+    await harness.advance(100);
+    expect(told(whole).map(({ created, events }) => [created, lengthOf(events)])).toEqual([
+      [false, 250],
+      [true, 0],
+      [false, 1],
+    ]);
+    const [, ...messages] = told(fragmented);
+    expect(messages.map(({ fragment }) => fragment).slice(-3)).toEqual([true, false, false]);
+    expect(messages.reduce((sum, { events }) => sum + lengthOf(events), 0)).toBe(251);
+  });
+
+  it("ends the stream of a client that delays a compaction, so that it watches again", async () => {
+    const { harness, watch } = await begin(shares);
+    const stream = watch({ ...everything, prevKv: true });
+    stream.room = 1000;
+    await harness.must("KV/DeleteRange", everything);
+    const compaction = harness.begin("KV/Compact", { revision: 202n, physical: true });
+    await harness.advance(40_000);
+    expect([stream.status?.code, compaction.status?.code, harness.member.core.watchStreams]).toEqual([14, 0, 0]);
+  });
+});
+
+it("takes watchers and leases beyond their share while memory is plentiful", async () => {
+  const { harness, world, watch } = await begin();
+  const refusals = async () => {
+    await harness.advance(200);
+    const stream = watch(...Array.from({ length: 20 }, () => ({ key: "k" })));
+    const grants = Array.from({ length: 20 }, () => harness.begin("Lease/LeaseGrant", { TTL: 60n }));
+    await harness.settle();
+    return [told(stream).filter(({ canceled }) => canceled).length, grants.filter(({ status }) => status?.code).length];
+  };
+  expect(await refusals()).toEqual([0, 0]);
+  world.pressure = "high";
+  expect(await refusals()).toEqual([20, 20]);
+});

@@ -2,4 +2,4 @@ export {
   RaftEventLog,
   RaftSpans,
 } from "@quorate/raft";
-export { type CompactedEntries } from "@quorate/raft";
+export type { CompactedEntries } from "@quorate/raft";

@@ -61,10 +61,16 @@ export class LimitedCluster {
     const environment = { ETCD_ELECTION_TIMEOUT: "4000", ...options.environment };
     const server = new Server("quorate", options.peer ?? quorateBinary, { members: 3, environment });
     const members: [Member, Member, Member] = await server.prepare();
-    for (const [i, member] of members.entries()) {
-      member.binary = groups[i]?.launcher(quorateBinary, join(member.directory, "launch")) ?? member.binary;
+    const cluster = new LimitedCluster({ server, members, groups, environment });
+    cluster.install(quorateBinary);
+    return cluster;
+  }
+
+  /** Sets the program that members run in their cgroups from their next start. */
+  install(binary: string): void {
+    for (const [i, member] of this.members.entries()) {
+      member.binary = this.#groups[i]?.launcher(binary, join(member.directory, "launch")) ?? member.binary;
     }
-    return new LimitedCluster({ server, members, groups, environment });
   }
 
   /** How many processes the kernel has killed for lack of memory. */

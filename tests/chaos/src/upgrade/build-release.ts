@@ -1,16 +1,42 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
+/**
+ * The launcher of an earlier release: RELEASED_BINARY, or else a build of the commit. Suites that
+ * run one after another share their builds in RELEASES_DIRECTORY. A clone that lacks the commit
+ * reports the suite as skipped and ends the process.
+ */
+export function releasedBinaryOrSkip(commit: string, suite: string): string {
+  if (process.env.RELEASED_BINARY !== undefined) return process.env.RELEASED_BINARY;
+  if (!hasCommit(commit)) {
+    console.log(`SKIPPED ${suite}: this clone does not have commit ${commit}`);
+    console.log("0 passed, 0 failed, 1 skipped");
+    process.exit(0);
+  }
+  const directory = join(process.env.RELEASES_DIRECTORY ?? temporaryDirectory(), commit);
+  if (!existsSync(directory)) buildRelease(commit, directory);
+  return join(directory, "bin/quorate");
+}
+
+function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-release-"));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
 /** False in a shallow clone, and in a source archive. */
-export function hasCommit(commit: string): boolean {
+function hasCommit(commit: string): boolean {
   return spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root }).status === 0;
 }
 
-/** Builds the server of an earlier commit in an empty directory. @returns the path of its launcher. */
-export function buildRelease(commit: string, directory: string): string {
+/** Builds the server of an earlier commit in a new directory. */
+function buildRelease(commit: string, directory: string): void {
+  mkdirSync(directory, { recursive: true });
   const run = (program: string, ...words: string[]): void => {
     execFileSync(program, words, { cwd: directory, stdio: ["ignore", "ignore", "inherit"] });
   };
@@ -18,5 +44,4 @@ export function buildRelease(commit: string, directory: string): string {
   run("git", "checkout", "--quiet", "--detach", commit);
   run("pnpm", "install", "--frozen-lockfile", "--prefer-offline");
   run("pnpm", "run", "build", "--filter=@quorate/server");
-  return join(directory, "bin/quorate");
 }

@@ -1,29 +1,15 @@
-// Upgrades a cluster of the last release to this checkout, member by member and under load.
-// RELEASED_BINARY names a launcher of that release; without it, the release is built from git.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// Upgrades a cluster of a release to this checkout, member by member and under load.
+// The argument is the commit of the release; the default is the current one.
 import { memberBinary } from "@quorate/tests-compat";
 import { ChaosCluster } from "../chaos-cluster.js";
 import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
 import { finish } from "../finish.js";
-import { buildRelease, hasCommit } from "./build-release.js";
+import { releasedBinaryOrSkip } from "./build-release.js";
 
-const release = "b2d5f8c";
+const release = process.argv[2] ?? "ee92b513";
 const seed = Number(process.env.SEED ?? 1);
 
-let released = process.env.RELEASED_BINARY;
-if (released === undefined) {
-  if (!hasCommit(release)) {
-    console.log(`SKIPPED the rolling upgrade: this clone does not have commit ${release}`);
-    console.log("0 passed, 0 failed, 1 skipped");
-    process.exit(0);
-  }
-  const directory = mkdtempSync(join(tmpdir(), "quorate-release-"));
-  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
-  released = buildRelease(release, directory);
-}
-finish("upgrade", seed, await upgrade(released));
+finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));
 
 async function upgrade(binary: string): Promise<ChaosReport> {
   // With so short a log, a member that was down catches up from a snapshot of the other version.

@@ -7,8 +7,8 @@ import type { Compatibility } from "../state/compatibility.js";
 import type { CompactedLog } from "./compacted-log.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 
-/** A member that returns gets entries up to this size, or the database's. Beyond it a snapshot is cheaper. */
-const returningBytesMin = 67_108_864;
+/** A member that returns gets entries up to the database's size plus this. Beyond it a snapshot is cheaper. */
+const returningExtraBytes = 67_108_864;
 /** A member that is catching up may fall behind by this much, or by twice the database's size. */
 const catchingUpBytesMin = 1_073_741_824;
 /** etcd's default. A lower setting asks for snapshots, so it also limits what a returning member gets from the WAL. */
@@ -114,7 +114,7 @@ export class CatchUp implements CompactedEntries {
       return bytes <= Math.max(catchingUpBytesMin, 2 * databaseBytes);
     }
     if (catchUpEntries < catchUpEntriesDefault && log.lastIndex - index > catchUpEntries) return false;
-    return catchUpBytes === undefined && bytes <= Math.max(returningBytesMin, databaseBytes);
+    return catchUpBytes === undefined && bytes <= databaseBytes + returningExtraBytes;
   }
 
   #begin(member: MemberId, from: LogIndex): Reader {

@@ -15,7 +15,10 @@ const catchingUpBytesMin = 1_073_741_824;
 const catchUpEntriesDefault = 5000;
 
 type Parts = Readonly<{
-  state: { readonly mvcc: Pick<Mvcc, "size">; readonly compatibility: Pick<Compatibility, "unreplayableIndex"> };
+  state: {
+    readonly mvcc: Pick<Mvcc, "size">;
+    readonly compatibility: Pick<Compatibility, "unreplayableIndex" | "isMigrating">;
+  };
   raft: Pick<RaftNode, "status" | "isLeader">;
   log: Pick<MemoryLog, "firstIndex" | "lastIndex">;
   inbox: Pick<Inbox, "push">;
@@ -113,7 +116,8 @@ export class CatchUp implements CompactedEntries {
     if (isAfterSnapshot || (member !== undefined && this.#readers.has(member))) {
       return bytes <= Math.max(catchingUpBytesMin, 2 * databaseBytes);
     }
-    if (catchUpEntries < catchUpEntriesDefault && log.lastIndex - index > catchUpEntries) return false;
+    const isCounted = catchUpEntries < catchUpEntriesDefault || state.compatibility.isMigrating;
+    if (isCounted && log.lastIndex - index > catchUpEntries) return false;
     return catchUpBytes === undefined && bytes <= databaseBytes + returningExtraBytes;
   }
 

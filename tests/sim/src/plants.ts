@@ -59,7 +59,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "this.#raft.loneReadIndex !== undefined",
     to: "true",
     why: "a leader serves leases without knowing that it still leads",
-    firstSeed: 40,
+    firstSeed: 71,
   },
   "expire-while-stalled": {
     file: "/packages/lease/dist/lease-time.js",
@@ -80,6 +80,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "else if (network !== undefined)",
     to: "else if (network?.status(leader)?.isConnected === true)",
     why: "renewals do not reach a leader whose peer port is closed, although Raft does",
+    firstSeed: 61,
   },
   "watch-skips-revision": {
     file: "/packages/mvcc/dist/watch/watcher-state.js",

@@ -67,6 +67,7 @@ describe("makePlan", () => {
         "add-member",
         "bad-disk",
         "clock-jump",
+        "close-port",
         "close-room",
         "compact",
         "crash",

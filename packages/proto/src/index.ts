@@ -234,5 +234,6 @@ export { fromJson, type JsonValue, type ToJsonOptions, toJson } from "./json.js"
 export { type JsonCodec, jsonCodecOf } from "./json-text/json-codec.js";
 export type { MessageCodec } from "./message-codec.js";
 export { ProtoError, type ProtoFault } from "./proto-error.js";
+export { tooManyMessages } from "./reader.js";
 export { codecOf, enums, messages, services } from "./registry.js";
 export { Writer } from "./writer.js";

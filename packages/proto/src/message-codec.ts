@@ -1,4 +1,4 @@
-import { depthMaxDefault, Reader } from "./reader.js";
+import { anyNumberOfMessages, depthMaxDefault, Reader } from "./reader.js";
 import { Writer } from "./writer.js";
 
 /** Reads and writes one type of message. */
@@ -20,9 +20,10 @@ export interface MessageCodec<T> {
   /**
    * Decodes `bytes` from `start` (default 0) to `end` (default: all). Bytes fields are views of `bytes`: who keeps one for long
    * keeps all of it, and sees later changes. Unknown fields, and known ones with an unexpected wire type, are passed over.
+   * @param messagesMax how many nested messages it may contain in all. Each takes far more memory than its encoding.
    * @throws ProtoError "proto/malformed"
    */
-  decode(bytes: Uint8Array, start?: number, end?: number): T;
+  decode(bytes: Uint8Array, start?: number, end?: number, messagesMax?: number): T;
 }
 
 /** What the generator makes for each message; everything else is the same for all. */
@@ -69,10 +70,11 @@ export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
       idlePool = writer;
       return writer.take();
     },
-    decode(bytes, start = 0, end = bytes.length) {
+    decode(bytes, start = 0, end = bytes.length, messagesMax = anyNumberOfMessages) {
       const reader = idleReader ?? new Reader();
       idleReader = undefined;
       reader.start(bytes, start, end, depthMax);
+      reader.messagesLeft = Math.min(messagesMax, anyNumberOfMessages);
       const message = read(reader, make());
       reader.finish();
       idleReader = reader;

@@ -7,6 +7,11 @@ import { ProtoError } from "./proto-error.js";
  */
 export const depthMaxDefault = 300;
 
+/** The `reason` of the fault when the input has more nested messages than the caller's `messagesMax`. */
+export const tooManyMessages = "too many messages";
+/** The default of `messagesMax`: more than any input can hold, and still a small integer for V8. */
+export const anyNumberOfMessages = 2 ** 30 - 1;
+
 /** The value of every absent or empty bytes field. Has no bytes, so that nobody can change it for another. */
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
@@ -22,6 +27,8 @@ export class Reader {
   pos = 0;
   /** End of the message being read. */
   limit = 0;
+  /** How many more nested messages may be read. */
+  messagesLeft = anyNumberOfMessages;
   private depth = 0;
   private depthMax = depthMaxDefault;
   private bytes: Uint8Array = emptyBytes;
@@ -133,6 +140,7 @@ export class Reader {
     const end = this.end();
     const outer = this.limit;
     if (++this.depth > this.depthMax) throw this.malformed("nested too deep");
+    if (--this.messagesLeft < 0) throw this.malformed(tooManyMessages);
     this.limit = end;
     return outer;
   }

@@ -37,5 +37,6 @@ it("exports nothing else but what the README names", () => {
     "messages",
     "services",
     "toJson",
+    "tooManyMessages",
   ]);
 });

@@ -1,6 +1,7 @@
 import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
 import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
+import { txnMessagesMax } from "../../../apps/server/dist/front/kv-checks.js";
 import { type Fault, publicErrors } from "../../../apps/server/dist/public-errors.js";
 import { defaultLimits } from "../../../packages/transport/dist/index.js";
 import { code, table } from "../markdown.ts";
@@ -27,6 +28,11 @@ export function limitsTable(repository: Repository): string {
       [
         "Operations in a transaction (`--max-txn-ops`)",
         count(settings["max-txn-ops"].default),
+        error("server/too-many-operations"),
+      ],
+      [
+        "Operations in a transaction and all those nested in it (grows with `--max-txn-ops`; a comparison counts half)",
+        count(txnMessagesMax(Number(settings["max-txn-ops"].default)) / 2),
         error("server/too-many-operations"),
       ],
       [

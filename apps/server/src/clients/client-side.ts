@@ -14,6 +14,7 @@ import type { StartFailure } from "../failure/start-failure.js";
 import type { Front } from "../front/front.js";
 import { registerInterceptors } from "../front/interceptors.js";
 import { logRequestStats } from "../front/request-stats.js";
+import { txnMessagesMax } from "../front/kv-checks.js";
 import { Gateway } from "../gateway/gateway.js";
 import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
 import { CallMetrics } from "../metrics/call-metrics.js";
@@ -169,8 +170,10 @@ export class ClientSide {
     const options = { services: this.#services, maxReceiveBytes: messageBytesMax, onHandled: this.#onHandled };
     const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
     const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
+    const { http, limits, memory } = this.#config;
+    const nestedMessagesMax = txnMessagesMax(limits.txnOperationsMax);
     return new Gateway(
-      { ...this.#config.http, messageBytesMax, heldBytesMax: this.#config.memory.requestBytes },
+      { ...http, messageBytesMax, nestedMessagesMax, heldBytesMax: memory.requestBytes },
       { caller, needsCallers, turn: this.#ports.turn },
     );
   }

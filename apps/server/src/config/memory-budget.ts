@@ -46,7 +46,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     logTailBytes: share(64, 8),
     /** Entries for a follower that lags, and entries that a follower has not applied yet. */
     logBytes: share(16, 256),
-    /** The same while a snapshot is being sent: its receiver needs all entries that follow. */
+    /** Committed entries that this member has not applied yet. */
     pinnedLogBytes: share(8, 1024),
     uncommittedBytes: share(8, 256),
     /** Entries on their way to one follower. */

@@ -1,6 +1,6 @@
 import { type Clock, IdMap, type Logger, RefusalLog, type Timer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
-import { ProtoError } from "@quorate/proto";
+import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
 import { Code, type UnaryCall } from "@quorate/transport";
 import {
   type Caller,
@@ -395,14 +395,19 @@ function endCancelled(call: Asker): void {
  */
 export function decodeRequest<T>(
   call: { fail(status: { code: number; message: string }): void },
-  codec: { decode(bytes: Uint8Array): T },
+  codec: Pick<MessageCodec<T>, "decode">,
   bytes: Uint8Array,
+  messagesMax?: number,
 ): T | undefined {
   try {
-    return codec.decode(bytes);
+    return codec.decode(bytes, 0, bytes.length, messagesMax);
   } catch (error) {
     if (!(error instanceof ProtoError)) throw error;
-    const { status, message } = publicError({ code: "server/malformed-request", reason: error.message });
+    const { status, message } = publicError(
+      error.fault.reason === tooManyMessages
+        ? { code: "server/too-many-operations" }
+        : { code: "server/malformed-request", reason: error.message },
+    );
     call.fail({ code: status, message });
     return undefined;
   }

@@ -8,6 +8,15 @@ const lastSortOrder = 2;
 const lastSortTarget = 4;
 
 /**
+ * How many messages a transaction may contain at all depths; an operation is two, and a comparison
+ * one. etcd limits each level only, so 1.5 MB can hold 200,000 operations, and they take a hundred
+ * times that much memory on every member. This admits any transaction of two levels by default.
+ */
+export function txnMessagesMax(operationsMax: number): number {
+  return 512 * Math.max(operationsMax, 128);
+}
+
+/**
  * Arguments of a range, in etcd's order.
  * @returns the first fault, or undefined when there is none.
  */

@@ -15,6 +15,7 @@ import {
   checkRange,
   checkRangeStream,
   checkTxn,
+  txnMessagesMax,
   isReadOnly,
   isSerializable,
   newestRevisionOf,
@@ -78,7 +79,7 @@ function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
 }
 
 function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, TxnRequest, message);
+  const request = decodeRequest(call, TxnRequest, message, txnMessagesMax(front.limits.txnOperationsMax));
   if (request === undefined) return;
   const fault: ServerFault | undefined =
     findQuotaFault(front, txnCost(request)) ?? checkTxn(request, front.limits.txnOperationsMax);

@@ -14,6 +14,8 @@ export type GatewayOptions = Readonly<{
   hostWhitelist: readonly string[];
   /** Largest message that a method takes, in bytes of protobuf. */
   messageBytesMax: number;
+  /** Nested messages of one request. Only a transaction can have many. */
+  nestedMessagesMax?: number | undefined;
   /** Bytes of all request bodies that are being received. */
   heldBytesMax?: number | undefined;
 }>;
@@ -109,7 +111,7 @@ export class Gateway implements HttpCalls {
 
   #serveOne(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {
     const call = (body: Uint8Array): void => {
-      const message = encodeRequest(route, body);
+      const message = encodeRequest(route, body, this.#options.nestedMessagesMax);
       if ("code" in message) return refuse(http, refusalOf(message), common);
       const Answer = route.answersMany ? ManyAnswers : OneAnswer;
       const resume = (): void => local.resume();

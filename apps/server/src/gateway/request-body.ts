@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
-import { ProtoError } from "@quorate/proto";
+import { ProtoError, tooManyMessages } from "@quorate/proto";
 import { type BodyReader, Code, type HttpCall, type LocalCall, type Status } from "@quorate/transport";
+import { publicError } from "../public-errors.js";
 import { JsonMessages } from "./json-messages.js";
 import type { Route } from "./routes.js";
 
@@ -65,15 +66,18 @@ export class BodyBudget {
  * Turns the JSON of a request into the bytes of its message, or says why it cannot. An empty text
  * is a message without fields.
  */
-export function encodeRequest(route: Route, json: Uint8Array): Uint8Array | Status {
+export function encodeRequest(route: Route, json: Uint8Array, messagesMax?: number): Uint8Array | Status {
   const text = Buffer.from(json.buffer, json.byteOffset, json.length).toString();
   if (text.trim() === "") return route.request.wire.encode({});
   // Bytes that are no text have become this character; it may have been sent as well.
   if (text.includes("\ufffd") && !isUtf8(json)) return invalid("malformed request body: the text is not UTF-8");
   try {
-    return route.request.wire.encodePooled(route.request.json.parse(text));
+    return route.request.wire.encodePooled(route.request.json.parse(text, messagesMax));
   } catch (error) {
     if (!(error instanceof ProtoError) || error.fault.code !== "proto/json") throw error;
+    if (error.fault.reason === tooManyMessages) {
+      return invalid(publicError({ code: "server/too-many-operations" }).message);
+    }
     return invalid(`malformed request body: ${error.fault.path}: ${error.fault.reason}`);
   }
 }

@@ -54,6 +54,16 @@ describe("a unary method", () => {
     expect(call.header("grpc-metadata-content-type")).toBe("application/grpc");
   });
 
+  it("refuses a transaction with too many operations before it has read them all", () => {
+    const { ask, calls } = build({ nestedMessagesMax: 2 });
+    const call = ask(new FakeHttpCall("/v3/kv/txn"), '{"compare":[{},{},{} and more');
+    expect([call.status, call.body, calls]).toEqual([
+      400,
+      '{"code":3,"message":"etcdserver: too many operations in txn request"}',
+      [],
+    ]);
+  });
+
   it.each([["/v3/kv/put?x=1"], ["/v3beta/kv/put"], ["/v3/kv%2Fput"], ["http://other/v3/kv/put"]])(
     "is found at %s",
     (target) => {

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { codecOf, ProtoError, services } from "@quorate/proto";
+import { codecOf, ProtoError, type RequestOp, services, TxnRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { FakeStream, FakeUnary } from "../support/fake-call.js";
@@ -190,6 +190,30 @@ describe("requests beyond the limits", () => {
       await harness.must("KV/Put", { key: "alive" });
     },
   );
+
+  it("takes the widest transaction of two levels, and refuses one whose levels multiply further", async () => {
+    const harness = await mustStart();
+    const key = Buffer.from("a");
+    const deletion = { request: { kind: "requestDeleteRange", value: { key } } } as RequestOp;
+    const nested = (value: object) => ({ request: { kind: "requestTxn", value } }) as RequestOp;
+    const level = (width: number, operation: RequestOp) => ({
+      compare: Array(width).fill({ key }),
+      success: Array(width).fill(operation),
+      failure: Array(width).fill(operation),
+    });
+    const send = async (request: object) => {
+      await harness.must("KV/Put", { key: "a" });
+      const call = harness.unary("/etcdserverpb.KV/Txn", TxnRequest.encode(request));
+      await harness.settle();
+      const { count = 0 } = await harness.must("KV/Range", { key: "a" });
+      return [call.status?.message, Number(count)];
+    };
+    expect(await send(level(64, nested(level(64, deletion))))).toEqual(["", 0]);
+    expect(await send(level(20, nested(level(20, nested(level(20, deletion))))))).toEqual([
+      "etcdserver: too many operations in txn request",
+      1,
+    ]);
+  });
 
   it("refuses an entry larger than --max-request-bytes, and takes one that is just as large", async () => {
     const harness = await mustStart();

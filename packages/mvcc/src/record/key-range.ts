@@ -49,11 +49,6 @@ export function textSpanOf(range: KeyRange): TextSpan {
   };
 }
 
-/** The range of a span. */
-export function rangeOfSpan({ start, end }: TextSpan): KeyRange {
-  return { kind: "span", start: bytesFromLatin1(start), end: end === undefined ? undefined : bytesFromLatin1(end) };
-}
-
 /** What is left of a span after one of its keys; undefined when nothing can be. */
 export function spanAfter(span: TextSpan, key: string): TextSpan | undefined {
   const rest = { start: `${key}\0`, end: span.end };

@@ -10,10 +10,11 @@ export interface JsonCodec {
    * Reads the first value in `text`; what follows it is not looked at. Forgiving where the gateway
    * is: unknown fields and unknown names of enums count as not given, base64 may be of either
    * alphabet and without padding, integers may be strings or have an exponent.
+   * @param messagesMax how many nested messages it may contain in all
    * @returns a message with all fields set
    * @throws ProtoError "proto/json" with the path of what is wrong
    */
-  parse(text: string): object;
+  parse(text: string, messagesMax?: number): object;
   /**
    * A message on one line: names as in the .proto file, defaults left out, 64-bit integers as
    * strings, bytes as base64 with padding, enums by name.
@@ -30,7 +31,7 @@ export function jsonCodecOf(name: string): JsonCodec {
   const plan = planOf(name);
   return {
     name,
-    parse: (text) => readJson(plan, text),
+    parse: (text, messagesMax) => readJson(plan, text, messagesMax),
     format: (message) => writeJson(plan, message),
   };
 }

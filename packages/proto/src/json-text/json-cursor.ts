@@ -39,6 +39,8 @@ export class JsonCursor {
    */
   readonly trail: string[] = [];
   depth = 0;
+  /** How many more messages may be read. */
+  messagesLeft = 0;
 
   constructor(text: string) {
     this.text = text;

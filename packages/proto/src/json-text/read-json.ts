@@ -1,4 +1,4 @@
-import { depthMaxDefault } from "../reader.js";
+import { anyNumberOfMessages, depthMaxDefault, tooManyMessages } from "../reader.js";
 import { decodeBase64 } from "./base64.js";
 import { JsonCursor } from "./json-cursor.js";
 import type { FieldPlan, MessagePlan } from "./json-plan.js";
@@ -21,12 +21,15 @@ const uint64Most = 2n ** 64n - 1n;
  * Reads the first value of `text` as a message. What follows it is not looked at. @throws
  * ProtoError "proto/json"
  */
-export function readJson(plan: MessagePlan, text: string): object {
-  return readMessage(new JsonCursor(text), plan);
+export function readJson(plan: MessagePlan, text: string, messagesMax = anyNumberOfMessages): object {
+  const cursor = new JsonCursor(text);
+  cursor.messagesLeft = messagesMax + 1; // the outermost message is not nested
+  return readMessage(cursor, plan);
 }
 
 function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
   if (cursor.depth >= depthMaxDefault) throw cursor.wrong("nested too deep");
+  if (--cursor.messagesLeft < 0) throw cursor.wrong(tooManyMessages);
   cursor.expect("{");
   const message = plan.codec.create() as Fields;
   if (cursor.takeIf(objectEnd)) return message;

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { BodyReader, HeaderPairs, HttpCall } from "./http-call.js";
 import type { HttpInfo } from "./http-handler.js";
+import type { SocketBacklog } from "./socket-backlog.js";
 import { bodyError, throwAwayBody } from "./unwanted-body.js";
 
 /** One HTTP/1.1 request for a handler that does without Fetch. */
@@ -8,6 +9,7 @@ export class Http1Call implements HttpCall {
   readonly info: HttpInfo;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
+  readonly #backlog: SocketBacklog;
   #awaitsContinue: boolean;
   #reader: BodyReader | undefined;
   #onGone: (() => void) | undefined;
@@ -15,11 +17,12 @@ export class Http1Call implements HttpCall {
   constructor(
     exchange: { request: IncomingMessage; response: ServerResponse },
     info: HttpInfo,
-    options: { awaitsContinue: boolean },
+    options: { awaitsContinue: boolean; backlog: SocketBacklog },
   ) {
     this.info = info;
     this.#request = exchange.request;
     this.#response = exchange.response;
+    this.#backlog = options.backlog;
     this.#awaitsContinue = options.awaitsContinue;
   }
 
@@ -85,6 +88,7 @@ export class Http1Call implements HttpCall {
     const length = Buffer.byteLength(body);
     response.writeHead(status, flat(headers, ["content-length", String(length)], this.#awaitsContinue));
     response.end(body);
+    this.#backlog.wrote(this.#request.socket);
     this.#throwAway();
   }
 
@@ -95,7 +99,9 @@ export class Http1Call implements HttpCall {
   }
 
   write(text: string): boolean {
-    return this.#response.destroyed || this.#response.write(text);
+    if (this.#response.destroyed || this.#response.write(text)) return true;
+    this.#backlog.wrote(this.#request.socket);
+    return false;
   }
 
   onDrain(run: () => void): void {

@@ -10,6 +10,7 @@ import { Http1Call } from "./http1-call.js";
 import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
+import type { SocketBacklog } from "./socket-backlog.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
 /**
@@ -18,7 +19,7 @@ import { requestsUpgradedIf } from "./upgrade-choice.js";
  */
 const substituteMethod = "SOURCE";
 
-type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog }>;
+type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog; backlog: SocketBacklog }>;
 
 /** The errors of Node's server that stand for one of our limits. */
 const limitOfError: Readonly<Record<string, keyof Limits>> = {
@@ -126,7 +127,7 @@ export class Http1Server {
     info: HttpInfo,
     awaitsContinue: boolean,
   ): boolean {
-    const call = new Http1Call(exchange, info, { awaitsContinue });
+    const call = new Http1Call(exchange, info, { awaitsContinue, backlog: this.ports.backlog });
     if (!calls.handle(call)) return false;
     call.taken();
     this.remember(exchange.request.socket, exchange.response, call);
@@ -165,6 +166,7 @@ export class Http1Server {
       openWebSocket({ request, socket, head, info }, calls.handle, {
         messageBytesMax: calls.webSocketBytesMax,
         log: this.ports.limitLog,
+        backlog: this.ports.backlog,
       }),
     );
   }

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { SocketBacklog } from "./socket-backlog.js";
 import { type RawData, type WebSocket, WebSocketServer } from "ws";
 import type { LimitLog } from "../limit-log.js";
 import type { BodyReader, HeaderPairs, HttpCall, HttpCallHandler } from "./http-call.js";
@@ -20,7 +21,7 @@ const closeTimeoutMs = 1000;
 export function openWebSocket(
   upgrade: Upgrade,
   calls: HttpCallHandler,
-  limits: { messageBytesMax: number; log: LimitLog },
+  limits: { messageBytesMax: number; log: LimitLog; backlog: SocketBacklog },
 ): void {
   const options = { noServer: true, maxPayload: limits.messageBytesMax, closeTimeout: closeTimeoutMs };
   const server = new WebSocketServer(options);
@@ -29,7 +30,7 @@ export function openWebSocket(
       if (code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH")
         limits.log.connectionClosed("webSocketBytesMax", upgrade.info, message);
     });
-    const call = new WebSocketCall(socket, upgrade);
+    const call = new WebSocketCall(socket, upgrade, () => limits.backlog.wrote(upgrade.socket));
     if (!calls(call)) call.end();
   });
 }
@@ -41,6 +42,7 @@ export function openWebSocket(
 class WebSocketCall implements HttpCall {
   readonly info: HttpInfo;
   readonly #socket: WebSocket;
+  readonly #wrote: () => void;
   readonly #request: IncomingMessage;
   #reader: BodyReader | undefined;
   #onDrain: (() => void) | undefined;
@@ -48,7 +50,8 @@ class WebSocketCall implements HttpCall {
   #isFull = false;
   #isEnded = false;
 
-  constructor(socket: WebSocket, { request, info }: Upgrade) {
+  constructor(socket: WebSocket, { request, info }: Upgrade, wrote: () => void) {
+    this.#wrote = wrote;
     this.#socket = socket;
     this.#request = request;
     this.info = { ...info, method: "POST", isWebSocket: true };
@@ -89,6 +92,7 @@ class WebSocketCall implements HttpCall {
   write(text: string, { isPart } = { isPart: false }): boolean {
     if (this.#isEnded) return true;
     this.#socket.send(isPart ? text : text.trimEnd(), { fin: !isPart }, () => this.#sent());
+    this.#wrote();
     this.#isFull ||= this.#socket.bufferedAmount > highWaterBytes;
     return !this.#isFull;
   }

@@ -9,6 +9,7 @@ import { CallTracing } from "../grpc/tracing.js";
 import { HttpApplication } from "../http/http2-exchange.js";
 import type { HttpCalls } from "../http/http-call.js";
 import type { HttpHandler } from "../http/http-handler.js";
+import { type Backlogged, SocketBacklog } from "../http/socket-backlog.js";
 import { Http1Server } from "../http/http1-server.js";
 import { Admission } from "../http2/admission.js";
 import { Connection } from "../http2/connection.js";
@@ -77,6 +78,11 @@ export interface Listener {
   stats(): ListenerStats;
   /** Memory that unsent responses occupy. Cheap enough to be asked for each request. */
   unsentBytes(): number;
+  /**
+   * Closes the connection whose responses have waited longest, if its client has taken nothing for
+   * `stalledMs`. For a host that is short of memory. @returns false when there is none.
+   */
+  dropStalled(stalledMs: number): boolean;
   /** Carries what was counted since the last call over to the meter. To be called before metrics are read. */
   report(): void;
 }
@@ -111,6 +117,13 @@ class PortListener implements Listener {
   /** Sockets of which nothing is known yet: not opened, or their first bytes have not come. */
   private readonly beginners = new Set<Socket>();
   private readonly turnEnd = new TurnEnd();
+  private readonly backlog = new SocketBacklog(
+    () => this.ports.clock.monotonicMs(),
+    (bytes) => {
+      this.engine.queued.bytes += bytes;
+      if (bytes > 0 && this.engine.queued.bytes > this.limits.queuedBytesTotal) this.dropStalled(0);
+    },
+  );
 
   constructor(options: ListenerOptions, ports: ListenerPorts) {
     this.options = options;
@@ -134,7 +147,9 @@ class PortListener implements Listener {
     const http = options.accepts === "grpcOnly" ? undefined : options.http;
     const { httpCalls } = options;
     this.http1 =
-      http === undefined ? undefined : new Http1Server(http, this.limits, { clock, logger, limitLog }, httpCalls);
+      http === undefined
+        ? undefined
+        : new Http1Server(http, this.limits, { clock, logger, limitLog, backlog: this.backlog }, httpCalls);
     const deadlines = new Wheel({ tickMs: 10, slots: 1024 }, ports);
     this.engine = {
       limits: this.limits,
@@ -149,7 +164,7 @@ class PortListener implements Listener {
       deadlines,
       timers: new Wheel({ tickMs: 250, slots: 256 }, ports),
       flushLater: (connection) => this.turnEnd.add(connection),
-      relieve: () => this.relieve(),
+      relieve: () => this.dropStalled(0),
     };
     this.application = new GrpcApplication({
       services: options.services ?? new GrpcServices(),
@@ -277,19 +292,27 @@ class PortListener implements Listener {
     this.turnEnd.flush();
   }
 
-  /** Drops the connection that has waited longest for its peer to take what is queued. */
-  private relieve(): void {
-    let worst: Connection | undefined;
+  dropStalled(stalledMs: number): boolean {
+    let worst: Connection | Backlogged | undefined;
     for (const { connection } of this.links) {
       if (connection.queuedBytes === 0 || connection.isEnding) continue;
       if (worst === undefined || connection.stalledSinceMs < worst.stalledSinceMs) worst = connection;
     }
-    if (worst === undefined) return;
+    for (const one of this.backlog.all)
+      if (worst === undefined || one.stalledSinceMs < worst.stalledSinceMs) worst = one;
+    if (worst === undefined || this.ports.clock.monotonicMs() - worst.stalledSinceMs < stalledMs) return false;
     this.counts.droppedForMemory++;
     const reason = `the client does not read, and ${worst.queuedBytes} bytes wait for it`;
-    this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.peer, reason);
-    worst.wire.destroy();
-    worst.closed();
+    if (worst instanceof Connection) {
+      this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.peer, reason);
+      worst.wire.destroy();
+      worst.closed();
+    } else {
+      this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.socket, reason);
+      worst.socket.destroy();
+      this.backlog.forget(worst.socket);
+    }
+    return true;
   }
 
   async stop({ graceMs }: { readonly graceMs: number }): Promise<void> {

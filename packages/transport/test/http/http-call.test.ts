@@ -104,6 +104,33 @@ describe("HTTP without Fetch", () => {
     expect(await exchange(port, `POST /echo HTTP/1.1\r\nHost: a\r\n${lines}\r\na`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
+  it.each(["HTTP/1.1", "WebSocket"])("counts what a client does not read, and can drop it (%s)", async (protocol) => {
+    const port = await start({
+      handle: (call) => {
+        call.head(200, []);
+        call.write("x".repeat(30_000_000));
+        return true;
+      },
+    });
+    const listener = running.at(-1) as Listener;
+    const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n";
+    const headers = protocol === "WebSocket" ? `${upgrade}Sec-WebSocket-Key: ${"A".repeat(22)}==\r\n` : "";
+    const open = async () => {
+      const socket = connect(port, "127.0.0.1").on("error", () => {});
+      socket.write(`GET /echo HTTP/1.1\r\nHost: a\r\n${headers}\r\n`);
+      await expect.poll(() => listener.unsentBytes(), { timeout: 10_000 }).toBeGreaterThan(30_000_000);
+      return socket;
+    };
+    const reading = (await open()).resume();
+    await expect.poll(() => listener.unsentBytes(), { timeout: 10_000 }).toBe(0);
+    expect(listener.dropStalled(0)).toBe(false);
+    const paused = await open();
+    expect([listener.dropStalled(600_000), listener.dropStalled(0), listener.unsentBytes()]).toEqual([false, true, 0]);
+    await once(paused.resume(), "close");
+    expect(reading.destroyed).toBe(false);
+    reading.destroy();
+  });
+
   it("streams an answer to a plain request", async () => {
     const port = await start();
     const socket = connect(port, "127.0.0.1");

@@ -1,0 +1,46 @@
+import type { Socket } from "node:net";
+
+/** A socket whose client has not taken what was written, and since when. */
+export type Backlogged = Readonly<{ socket: Socket; queuedBytes: number; stalledSinceMs: number }>;
+
+/** Counts the unsent responses of HTTP/1.1 and WebSocket connections, which wait in their sockets. */
+export class SocketBacklog {
+  readonly #sockets = new Map<Socket, Backlogged>();
+  readonly #nowMs: () => number;
+  readonly #changed: (bytes: number) => void;
+
+  /** @param changed is told by how many bytes the total has grown or shrunk. */
+  constructor(nowMs: () => number, changed: (bytes: number) => void) {
+    this.#nowMs = nowMs;
+    this.#changed = changed;
+  }
+
+  get all(): Iterable<Backlogged> {
+    return this.#sockets.values();
+  }
+
+  /** To be called after a write. It counts until the socket has drained. */
+  wrote(socket: Socket): void {
+    if (!socket.writableNeedDrain) return;
+    const known = this.#sockets.get(socket);
+    if (known === undefined) {
+      const forget = (): void => {
+        socket.off("drain", forget).off("close", forget);
+        this.forget(socket);
+      };
+      // Before the handler's own listener, which writes again.
+      socket.prependListener("drain", forget).on("close", forget);
+    }
+    // Text is held twice: as a string, and encoded.
+    const queuedBytes = 2 * socket.writableLength;
+    this.#sockets.set(socket, { socket, queuedBytes, stalledSinceMs: known?.stalledSinceMs ?? this.#nowMs() });
+    this.#changed(queuedBytes - (known?.queuedBytes ?? 0));
+  }
+
+  forget(socket: Socket): void {
+    const known = this.#sockets.get(socket);
+    if (known === undefined) return;
+    this.#sockets.delete(socket);
+    this.#changed(-known.queuedBytes);
+  }
+}

@@ -41,6 +41,8 @@ export class WatchHub<Handle> {
   /** Those that wait for a survey, by revision, and the survey in progress. */
   readonly #large = new Map<Revision, Set<WatcherState<Handle>>>();
   #survey: Survey<Handle> | undefined;
+  /** While the parts of a large transaction are announced: the watchers that it may concern. */
+  #concerned: Set<WatcherState<Handle>> | undefined;
   readonly #outlets = new Map<WatchSink<Handle>, Outlet<Handle>>();
   readonly #blockedOutlets = new Set<Outlet<Handle>>();
   readonly #touchedOutlets: Outlet<Handle>[] = [];
@@ -112,9 +114,21 @@ export class WatchHub<Handle> {
     return this.#published + 1 - oldest;
   }
 
+  /**
+   * Takes a part of a large transaction before its commit. Either all parts are announced or none.
+   * Watchers that none of them concerns stay up to date, instead of reading the revision from the history.
+   */
+  announce(changes: readonly Change[]): void {
+    this.#concerned ??= new Set();
+    if (this.#live.size === 0) return;
+    for (const watcher of this.#liveWatchersOf(changes)) this.#concerned.add(watcher);
+  }
+
   /** Delivers what a transaction did to those that are up to date. To be called after each commit, in order, before anything else. */
   publish(committed: Committed | LargeCommit): void {
-    if (!("changes" in committed)) return this.#readFromHistory();
+    const concerned = this.#concerned;
+    this.#concerned = undefined;
+    if (!("changes" in committed)) return this.#readFromHistory(concerned ?? this.#live.members());
     const { changes } = committed;
     if (changes.length === 0) return;
     this.#enter();
@@ -140,12 +154,13 @@ export class WatchHub<Handle> {
     this.#endSurvey();
     for (const watcher of this.#behind) watcher.measured = undefined;
     for (const { blocked } of this.#blockedOutlets) for (const watcher of blocked) watcher.measured = undefined;
-    this.#readFromHistory();
+    this.#concerned = undefined;
+    this.#readFromHistory(this.#live.members());
   }
 
   /** The store has revisions that were not published. Those who were up to date read them from its history. */
-  #readFromHistory(): void {
-    this.#fallBehind(this.#live.members(), after(this.#published));
+  #readFromHistory(synced: Iterable<WatcherState<Handle>>): void {
+    this.#fallBehind(synced, after(this.#published));
     this.#published = this.#source.revision;
   }
 
@@ -185,9 +200,7 @@ export class WatchHub<Handle> {
     const { revision } = changes[0] as Change;
     const gathering = newGathering(this.#live, revision, this.#countEncoding);
     if (gatherRevisions(gathering, changes, this.#options) !== undefined) {
-      const groups = new Set<readonly WatcherState<Handle>[]>();
-      for (const { keyLatin1 } of changes) this.#live.match(keyLatin1, (members) => groups.add(members));
-      return this.#fallBehind([...groups].flat(), revision);
+      return this.#fallBehind(this.#liveWatchersOf(changes), revision);
     }
     for (const watcher of gathering.touched) {
       const list = watcher.list as EventList;
@@ -195,6 +208,12 @@ export class WatchHub<Handle> {
       if (watcher.at !== "synced") continue; // A sink removed it meanwhile.
       if (!this.#deliver(watcher, list)) this.#block(watcher, list.firstRevision, list.count);
     }
+  }
+
+  #liveWatchersOf(changes: readonly Change[]): WatcherState<Handle>[] {
+    const groups = new Set<readonly WatcherState<Handle>[]>();
+    for (const { keyLatin1 } of changes) this.#live.match(keyLatin1, (members) => groups.add(members));
+    return [...groups].flat();
   }
 
   /** One history read, from about where the first in the queue is, for all in the round whose position lies in what was read. */
@@ -358,6 +377,7 @@ export class WatchHub<Handle> {
     if (watcher.next > revision) {
       watcher.at = "synced";
       this.#live.add(watcher);
+      this.#concerned?.add(watcher); // It has missed the earlier parts.
     } else {
       watcher.at = "behind";
       this.#behind.add(watcher);
@@ -373,6 +393,7 @@ export class WatchHub<Handle> {
     switch (watcher.at) {
       case "synced":
         this.#live.remove(watcher);
+        this.#concerned?.delete(watcher);
         break;
       case "behind":
         this.#behind.delete(watcher);

@@ -90,7 +90,10 @@ export class Applier {
   readonly #lastOfStart: number;
   /** The serial of the last entry of this member's own in the run that is being applied. */
   #lastOwn: number | undefined;
-  readonly #onPart: ApplyContext["onPart"] = (changes) => this.#ports.observe.changedPart?.(changes);
+  readonly #onPart: ApplyContext["onPart"] = (changes) => {
+    this.#parts.watches.announce(changes);
+    this.#ports.observe.changedPart?.(changes);
+  };
 
   constructor(parts: ApplierParts, options: Pick<CoreOptions, "store" | "limits" | "bootstrap">, ports: CorePorts) {
     this.#parts = parts;

@@ -8,6 +8,7 @@ import {
   type Timer,
 } from "@quorate/common";
 import type {
+  Change,
   Committed,
   LargeBatch,
   LargeCommit,
@@ -270,6 +271,11 @@ export class WatchStreams {
     this.#hub.publish(committed);
     this.#delivered = undefined;
     if (this.#hub.progress !== "idle") this.#moveOn(this.#hub.progress === "more" ? 0 : retryMs);
+  }
+
+  /** @see WatchHub.announce */
+  announce(changes: readonly Change[]): void {
+    this.#hub.announce(changes);
   }
 
   /**

@@ -67,9 +67,10 @@ export class LimitedCluster {
   }
 
   /** Sets the program that members run in their cgroups from their next start. */
-  install(binary: string): void {
-    for (const [i, member] of this.members.entries()) {
-      member.binary = this.#groups[i]?.launcher(binary, join(member.directory, "launch")) ?? member.binary;
+  install(binary: string, members: readonly Member[] = this.members): void {
+    for (const member of members) {
+      member.binary =
+        this.#groups[this.members.indexOf(member)]?.launcher(binary, join(member.directory, "launch")) ?? member.binary;
     }
   }
 

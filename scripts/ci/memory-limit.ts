@@ -2,6 +2,7 @@
 // Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
+import { connect as connectTcp } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
 import { keyOf } from "../../bench/load/requests.mjs";
@@ -70,7 +71,8 @@ async function metric({ port }: Member, name: string): Promise<number> {
   );
 }
 
-const cluster = await LimitedCluster.prepare();
+// With so few entries kept, a member that was down gets a snapshot and not the leader's WAL.
+const cluster = await LimitedCluster.prepare({ environment: { ETCD_SNAPSHOT_CATCHUP_ENTRIES: "10" } });
 const [first, second, third] = cluster.members;
 const putLarge = (member: Member, total: number) =>
   many(member, { total, atOnce: 100 }, (i) => [
@@ -106,36 +108,51 @@ const checks: Record<string, () => Promise<unknown>> = {
     ]),
   "serves many transactions that read large values": () =>
     many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Txn", bytesField(2, bytesField(1, text(1, `large/${i}`)))]),
-  "refuses a range that cannot fit, also in a transaction": async () => {
+  "serves a range above every share, also in a transaction": async () => {
     using client = dial(first);
-    assert.match(
-      (await client.call("KV/Range", ...prefix("large"))).message,
-      /too large for the member's memory limit/,
-    );
     const txn = bytesField(2, bytesField(1, Buffer.concat(prefix("large"))));
-    assert.match((await client.call("KV/Txn", txn)).message, /too large for the member's memory limit/);
+    for (const response of [await client.call("KV/Range", ...prefix("large")), await client.call("KV/Txn", txn)]) {
+      isOk(response);
+      assert.ok(response.bytes > 60e6);
+    }
   },
-  "refuses ranges while clients do not read, serves the rest, and recovers": async () => {
+  "serves many sorts of large values at once": () =>
+    many(first, { total: 100, atOnce: 100 }, () => [
+      "KV/Range",
+      ...span("large/10", "large/15"),
+      ...[numberField(3, 1), numberField(5, 1), numberField(6, 4)],
+    ]),
+  "serves many transactions of thousands of operations at once": () => {
+    const level = (count: number, operation: Buffer) => Buffer.concat(Array(count).fill(bytesField(2, operation)));
+    const txn = level(16, bytesField(4, level(32, bytesField(4, level(32, bytesField(1, text(1, "none")))))));
+    return many(first, { total: 20, atOnce: 20 }, () => ["KV/Txn", txn]);
+  },
+  "serves others while clients do not read, by gRPC or through the gateway": async () => {
     using client = dial(first);
-    {
-      using stalled = dial(first);
-      await new Promise((resolve) => stalled.open("KV/Range", prefix("/bench")).on("response", resolve));
-      assert.equal((await client.call("KV/Range", ...prefix("/bench"))).message, "etcdserver: too many requests");
+    using stalled = dial(first);
+    await new Promise((resolve) => stalled.open("KV/Range", prefix("/bench")).on("response", resolve));
+    const body = JSON.stringify({ key: btoa("large/10"), range_end: btoa("large/19") });
+    const request = `POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+    const sockets = Array.from({ length: 100 }, () => connectTcp(first.port, "127.0.0.1").on("error", () => {}));
+    try {
+      for (const socket of sockets) socket.write(request);
+      await sleep(3000);
       isOk(await client.call("KV/Range", ...span("/bench/000000000001", "/bench/000000000003")));
       isOk(await client.call("KV/DeleteRange", text(1, "large/0")));
       assert.equal((await fetch(`http://127.0.0.1:${first.port}/health`)).status, 200);
+      await many(first, { total: 1, atOnce: 1 }, () => ["KV/Range", ...span("large/10", "large/19")]);
+    } finally {
+      for (const socket of sockets) socket.destroy();
     }
-    await many(first, { total: 1, atOnce: 1 }, () => ["KV/Range", ...prefix("/bench")]);
   },
-  "refuses a deletion that cannot fit, and takes it in parts": async () => {
+  "returns large previous values to many puts at once": () =>
+    many(first, { total: 60, atOnce: 60 }, (i) => ["KV/Put", text(1, `large/${i}`), numberField(4, 1)]),
+  "deletes more keys than fit into memory": async () => {
     const put = (number: number): Buffer => bytesField(2, bytesField(2, bytesField(1, keyOf(number))));
     await many(first, { total: 500, atOnce: 8 }, (i) => [
       "KV/Txn",
       ...Array.from({ length: 125 }, (_, j) => put(100_000 + i * 125 + j)),
     ]);
-    using client = dial(first);
-    assert.match((await client.call("KV/DeleteRange", ...prefix("/bench"))).message, /deletes too many keys/);
-    await many(first, { total: 1, atOnce: 1 }, () => ["KV/DeleteRange", ...span("/bench/", "/bench/000000140000")]);
     await many(first, { total: 1, atOnce: 1 }, () => ["KV/DeleteRange", ...prefix("/bench")]);
   },
   "compacts, hashes, defragments and saves a snapshot": async () => {

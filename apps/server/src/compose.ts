@@ -186,9 +186,11 @@ class ServingMember implements RunningMember {
       confirmForce: prepared.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       hasRoom: () => prepared.room.hasRoom(),
+      freeDiskBytes: () => prepared.room.freeBytes(),
       memoryGauge: {
         pressure: () => this.#guard?.pressure ?? "none",
         unsentBytes: () => this.#clients.unsentBytes(),
+        dropStalled: (stalledMs) => this.#clients.dropStalled(stalledMs),
         allocated: (bytes) => this.#guard?.allocated(bytes),
       },
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),

@@ -92,6 +92,11 @@ export class ClientSide {
     return bytes;
   }
 
+  /** @see Listener.dropStalled */
+  dropStalled(stalledMs: number): boolean {
+    return this.#listeners.some(({ listener }) => listener.dropStalled(stalledMs));
+  }
+
   /** Bytes of requests that are being received or handled. */
   requestBytes(): number {
     const stats = this.#listeners.map(({ listener }) => listener.stats());

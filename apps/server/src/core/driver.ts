@@ -232,6 +232,7 @@ export class Driver {
     const last = entries[entries.length - 1] as Entry;
     if (last.index > progress.commit) progress.commit = last.index;
     applier.push(entries);
+    this.#parts.milestones.committed(entries);
   }
 
   /**

@@ -34,6 +34,7 @@ import { LeaveSlowDisk } from "./insight/leave-slow-disk.js";
 import { MemberConditions } from "./insight/member-condition.js";
 import { RequestTraces } from "./insight/request-traces.js";
 import { TraceAnswers } from "./insight/trace-answers.js";
+import { DeletionGuard } from "./propose/deletion-guard.js";
 import { LeaseExpiry } from "./lease/lease-expiry.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
@@ -144,6 +145,7 @@ export class MemberCore implements CoreLink {
   readonly #leaveSlowDisk: LeaveSlowDisk;
   readonly #insight: Insight;
   readonly #changeNotes: ChangeNotes;
+  readonly #deletions: DeletionGuard;
   readonly #keepNotes: KeepNotes;
   readonly #witness: ChangeWitness;
   readonly #peers: Peers;
@@ -291,7 +293,10 @@ export class MemberCore implements CoreLink {
       { ...options.limits, leaseKeysBytes: memory.bounds.leaseKeysBytes },
       ports,
     );
-    const leaseRequests = new LeaseRequests({ state, progress, requests, headers, leaseForwarding, access });
+    const leaseRequests = new LeaseRequests(
+      { state, progress, requests, headers, leaseForwarding, access, memory },
+      ports,
+    );
 
     const watches = new WatchStreams({ hub, state, headers, access, memory, pacer, emit }, options.limits, ports);
     const reads = new Reads(
@@ -443,6 +448,7 @@ export class MemberCore implements CoreLink {
     this.#leaveSlowDisk = leaveSlowDisk;
     this.#insight = insight;
     this.#changeNotes = notes;
+    this.#deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
     this.#keepNotes = keepNotes;
     this.#witness = witness;
     this.#peers = peers;
@@ -553,9 +559,12 @@ export class MemberCore implements CoreLink {
     const message = admitted && this.migration.admit(admitted);
     if (message === undefined) return;
     switch (message.kind) {
-      case "propose":
-        if (message.client !== undefined) this.#changeNotes.proposed(message.serial, message.client);
-        return this.#proposals.propose(message.serial, message.entry, message.trace);
+      case "propose": {
+        const verdict = this.#deletions.admits(message.serial, message.entry);
+        if (verdict === true) this.#propose(message);
+        else if (verdict === "ask") this.#proposeAfterAsking(message);
+        return;
+      }
       case "login":
         return this.#logins.request(message);
       case "set-password":
@@ -650,6 +659,17 @@ export class MemberCore implements CoreLink {
   /**
    * The caller has waited as long as it may. A request that nobody knows is a proposal on its way.
    */
+  #propose({ serial, entry, client, trace }: Extract<ToCore, { kind: "propose" }>): void {
+    if (client !== undefined) this.#changeNotes.proposed(serial, client);
+    this.#proposals.propose(serial, entry, trace);
+  }
+
+  #proposeAfterAsking(message: Extract<ToCore, { kind: "propose" }>): void {
+    this.#deletions.ask(message.serial, () => {
+      if (!this.#isStopped) this.#propose(message);
+    });
+  }
+
   #giveUp(serial: number, waitedMs: number): void {
     const isKnown = this.#requests.giveUp(serial, waitedMs) || this.#reads.giveUp(serial);
     if (!isKnown) this.#proposals.giveUp(serial, waitedMs);

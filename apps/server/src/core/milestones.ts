@@ -103,6 +103,11 @@ export class Milestones {
     }
   }
 
+  /** A run of entries is committed, and has been handed to the applier. */
+  committed(entries: readonly Entry[]): void {
+    this.#parts.leaseExpiry.committed(entries);
+  }
+
   /** A run of entries is applied. @param entry the last of them. */
   applied(entry: Entry): void {
     const { inbox, firstElection, logCompaction } = this.#parts;

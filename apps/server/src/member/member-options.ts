@@ -87,6 +87,8 @@ export type MemberPorts = Readonly<{
   noteFile?: NoteFile | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */
   hasRoom?: (() => boolean) | undefined;
+  /** Free space on the disk of the database, if it is known. */
+  freeDiskBytes?: (() => number | undefined) | undefined;
   /** Sends what is queued for members and clients now, and not at the end of this turn of the event loop. */
   flush?: (() => void) | undefined;
   /** A promise cannot be kept any more: the process has to end, now. */

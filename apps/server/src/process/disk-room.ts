@@ -36,6 +36,7 @@ export class DiskRoom {
   #nextLookMs = 0;
   #looking: Promise<void> | undefined;
   #hasRoom = true;
+  #freeBytes: number | undefined;
 
   /** @param directories the database's first, where the spare file is, and the log's. They exist. */
   constructor(directories: readonly [string, ...string[]], ports: RoomPorts) {
@@ -60,6 +61,11 @@ export class DiskRoom {
     return this.#hasRoom;
   }
 
+  /** Free space on the database's disk at the last look. Undefined where the figure is missing or has proved wrong. */
+  freeBytes(): number | undefined {
+    return this.#freeBytes;
+  }
+
   /** Looks at the disks now. One look runs at a time, however long a disk stalls. */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
@@ -73,7 +79,10 @@ export class DiskRoom {
     const { logger } = this.#ports;
     for (const path of this.#directories) {
       const freeBytes = await this.#files.freeBytes(path);
-      if (freeBytes === undefined || !(await this.#isFull(path, freeBytes))) continue;
+      const isFull = freeBytes !== undefined && (await this.#isFull(path, freeBytes));
+      if (path === this.#directories[0])
+        this.#freeBytes = isFull || Number(freeBytes) >= roomBytesMin ? freeBytes : undefined;
+      if (!isFull) continue;
       const fields = { path, "free-bytes": freeBytes, "needed-bytes": roomBytesMin };
       if (this.#hasRoom) logger.error("the disk is full; writes are refused until there is room", fields);
       this.#hasRoom = false;

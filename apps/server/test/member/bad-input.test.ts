@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { codecOf, ProtoError, type RequestOp, services, TxnRequest } from "@quorate/proto";
+import { codecOf, DeleteRangeRequest, ProtoError, type RequestOp, services, TxnRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { FakeStream, FakeUnary } from "../support/fake-call.js";
@@ -194,7 +194,7 @@ describe("requests beyond the limits", () => {
   it("takes the widest transaction of two levels, and refuses one whose levels multiply further", async () => {
     const harness = await mustStart();
     const key = Buffer.from("a");
-    const deletion = { request: { kind: "requestDeleteRange", value: { key } } } as RequestOp;
+    const deletion: RequestOp = { request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create({ key }) } };
     const nested = (value: object) => ({ request: { kind: "requestTxn", value } }) as RequestOp;
     const level = (width: number, operation: RequestOp) => ({
       compare: Array(width).fill({ key }),

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { memoryWith } from "../support/drawn-limits.js";
 import { guard, logIn, READWRITE } from "../support/guarded.js";
 import { harnesses } from "../support/harnesses.js";
-import { answerOf } from "../support/method-codec.js";
+import { answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = harnesses();
@@ -13,9 +13,13 @@ const putOf = (value: PlainMessage) => ({ request: { kind: "requestPut", value }
 
 /** A member whose keys are all on lease 1, and for which a few dozen of them are a large entry. */
 async function begin() {
-  const world = { turnMs: 0 };
+  const world = { turnMs: 0, freeBytes: 1e9 };
   const memory = memoryWith({ transactionBytes: 4000, pieceBytes: 2000, leaseKeysBytes: 5000 });
-  const harness = await mustStart({ options: { memory }, turnMs: () => world.turnMs });
+  const harness = await mustStart({
+    options: { memory },
+    turnMs: () => world.turnMs,
+    freeDiskBytes: () => world.freeBytes,
+  });
   await harness.must("Lease/LeaseGrant", { ID: 1n, TTL: 600n });
   for (let from = 0; from < keys; from += 100) {
     const success = Array.from({ length: 100 }, (_, i) => putOf({ key: keyOf(from + i), value: "v", lease: 1n }));
@@ -66,6 +70,64 @@ describe.each([
     await harness.start();
     expect(await count()).toEqual([0, 22]);
   });
+});
+
+describe("beside a large deletion", () => {
+  it("renewals are acknowledged at once, also of leases that have checkpoints, are overdue or do not exist", async () => {
+    const { harness, world } = await begin();
+    const long = Array.from({ length: 100 }, (_, i) => BigInt(100 + i));
+    for (const ID of long) await harness.must("Lease/LeaseGrant", { ID, TTL: 60n });
+    await harness.advance(20_000);
+    expect(harness.member.state.lessor.records().at(-1)?.remainingTtlSeconds).toBeLessThan(60);
+    await harness.must("Lease/LeaseGrant", { ID: 2n, TTL: 2n });
+    world.turnMs = 100;
+    const deletion = harness.begin("KV/DeleteRange", everything);
+    await harness.advance(3000);
+    const stream = harness.stream(pathOf("Lease/LeaseKeepAlive"));
+    for (let round = 0; round < 2; round++) {
+      const ids = [2n, 99n, ...long.slice(round * 30, round * 30 + 60)];
+      for (const ID of ids) stream.receive(encodeRequest("Lease/LeaseKeepAlive", { ID }));
+      await harness.advance(1500);
+      const ttls = stream.take().map((message) => decodeResponse("Lease/LeaseKeepAlive", message).TTL);
+      expect(ttls).toEqual([0n, 0n, ...Array(60).fill(60n)]);
+    }
+    expect(deletion.isOver).toBe(false);
+  });
+
+  it("watchers of other keys stay up to date, and one that begins halfway misses nothing", async () => {
+    const { harness, world } = await begin();
+    const watch = (key: string) => {
+      const stream = harness.stream(pathOf("Watch/Watch"));
+      stream.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "createRequest", value: { key } } }));
+      return () => stream.take().map((message) => decodeResponse("Watch/Watch", message));
+    };
+    const other = watch("other");
+    world.turnMs = 100;
+    harness.begin("KV/DeleteRange", everything);
+    await harness.advance(5000);
+    const late = watch(keyOf(0));
+    harness.begin("KV/Put", { key: "x" });
+    harness.begin("KV/Put", { key: "other" });
+    harness.begin("KV/Compact", { revision: 24n });
+    world.turnMs = 0;
+    await harness.advance(1000);
+    expect(other()).toMatchObject([{ created: true }, { canceled: false, events: [{ kv: { modRevision: 24n } }] }]);
+    const [, told] = late();
+    expect(told?.compactRevision === 24n || (told?.events as unknown[] | undefined)?.length === 1).toBe(true);
+  });
+});
+
+it("refuses a deletion that would not fit on the disk, and takes it in parts", async () => {
+  const { harness, world, count } = await begin();
+  world.freeBytes = 300_000;
+  const refused = { error: { code: 8, message: expect.stringMatching(/not enough free disk space/) } };
+  expect(await harness.ask("KV/DeleteRange", everything)).toMatchObject(refused);
+  const failure = [{ request: { kind: "requestDeleteRange", value: everything } }];
+  expect(await harness.ask("KV/Txn", { failure })).toMatchObject(refused);
+  expect(await count()).toEqual([keys, 21]);
+  await harness.must("KV/DeleteRange", { key: "k", rangeEnd: keyOf(keys / 2) });
+  await harness.must("KV/DeleteRange", everything);
+  expect(await count()).toEqual([0, 23]);
 });
 
 describe("a lease with more keys than fit into memory", () => {

@@ -16,11 +16,12 @@ const small = { responseBytes: 400_000, rangeBytes: 100_000, pieceBytes: 20_000,
 /** A member with 2 MB of values, whose clients' unread bytes count against its memory. */
 async function begin(shares: Partial<MemoryOptions> = {}) {
   const calls: (FakeUnary | FakeStream)[] = [];
-  const world = { pressure: "none" as MemoryPressure };
-  const unsentBytes = () => calls.reduce((sum, call) => sum + (call.isOver ? 0 : call.queuedBytes), 0);
+  const world = { pressure: "none" as MemoryPressure, turnMs: 0, unsentBytes: 0 };
+  const unsentBytes = () => calls.reduce((sum, call) => sum + (call.isOver ? 0 : call.queuedBytes), world.unsentBytes);
   const harness = await mustStart({
     options: { memory: memoryWith({ ...small, ...shares }), heapShareBytes: 10_000 },
     memoryGauge: { pressure: () => world.pressure, unsentBytes, allocated() {} },
+    turnMs: () => world.turnMs,
   });
   for (let i = 0; i < 200; i++) await harness.must("KV/Put", { key: keyOf(i), value });
   const paused = (method: string, request: PlainMessage, connection = newConnection()) => {
@@ -85,6 +86,67 @@ describe("a response that is larger than its memory", () => {
     expect(await harness.must("KV/Txn", { success })).toMatchObject({
       responses: [{}, { response: { value: { kvs, count: 201n } } }],
     });
+  });
+});
+
+describe("many responses at once", () => {
+  it("hold no previous values of puts while their client does not read", async () => {
+    const { harness, paused, heldBytes } = await begin();
+    const large = "v".repeat(50_000);
+    for (let i = 0; i < 50; i++) await harness.must("KV/Put", { key: keyOf(i), value: large });
+    const connection = newConnection();
+    const puts = Array.from({ length: 50 }, (_, i) => paused("KV/Put", { key: keyOf(i), prevKv: true }, connection));
+    await harness.advance(100);
+    expect(heldBytes()).toBeLessThan(small.responseBytes);
+    for (let i = 0; i < 200; i++) {
+      for (const put of puts) put.drain();
+      await harness.advance(10);
+    }
+    expect(puts.map((put) => answerOf("KV/Put", put))).toMatchObject(
+      puts.map((_, i) => ({ ok: { prevKv: { key: keyOf(i), value: large } } })),
+    );
+  });
+
+  it("sort a few at a time, and do not wait for those whose clients pause", async () => {
+    const { harness, world, paused, heldBytes } = await begin();
+    const sorted = { ...everything, sortOrder: 1, sortTarget: 4 };
+    world.turnMs = 10;
+    const sorts = Array.from({ length: 30 }, () => harness.begin("KV/Range", { ...sorted, limit: 1n }));
+    await harness.advance(200);
+    expect(sorts.filter(({ isOver }) => isOver).length).toBeLessThan(10);
+    expect(heldBytes()).toBeLessThan(2 * small.sortBytes);
+    world.turnMs = 0;
+    for (let i = 0; i < 8; i++) paused("KV/Range", { ...sorted, limit: 50n });
+    sorts.push(harness.begin("KV/Range", { ...sorted, limit: 1n }));
+    await harness.advance(2000);
+    for (const sort of sorts) expect(answerOf("KV/Range", sort)).toMatchObject({ ok: { kvs: [{ key: keyOf(0) }] } });
+  });
+
+  it("choose the same branches again for a transaction that was too large to keep", async () => {
+    const { harness } = await begin();
+    const op = (kind: string, fields: PlainMessage) => ({ request: { kind, value: fields } });
+    const reads = op("requestTxn", { success: Array(40).fill(op("requestRange", { key: "new", keysOnly: true })) });
+    const isAbsent = { key: "new", target: 0, result: 0, targetUnion: { kind: "version", value: 0n } };
+    const request = { compare: [isAbsent], success: [op("requestPut", { key: "new" }), ...Array(30).fill(reads)] };
+    const found = { response: { value: { responses: Array(40).fill({ response: { value: { count: 1n } } }) } } };
+    expect(await harness.must("KV/Txn", request)).toMatchObject({
+      succeeded: true,
+      responses: [{}, ...Array(30).fill(found)],
+    });
+  });
+
+  it("list the keys of a lease only as fast as clients take them", async () => {
+    const { harness, world } = await begin({ leaseKeysBytes: 100_000 });
+    await harness.must("Lease/LeaseGrant", { ID: 1n, TTL: 600n });
+    await harness.must("KV/Put", { key: "k".repeat(80_000), lease: 1n });
+    world.unsentBytes = 2 * small.responseBytes;
+    const calls = Array.from({ length: 30 }, () => harness.begin("Lease/LeaseTimeToLive", { ID: 1n, keys: true }));
+    await harness.advance(1000);
+    expect(calls.filter(({ isOver }) => isOver).length).toBe(1);
+    expect(await harness.must("Lease/LeaseTimeToLive", { ID: 1n })).toMatchObject({ grantedTTL: 600n });
+    world.unsentBytes = 0;
+    await harness.advance(100);
+    expect(calls.map(({ status }) => status?.code)).toEqual(calls.map(() => 0));
   });
 });
 

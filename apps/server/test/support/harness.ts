@@ -47,6 +47,7 @@ export type HarnessOptions = Readonly<{
   observe?: Partial<CoreObserver>;
   passwords?: PasswordWork;
   memoryGauge?: MemoryGauge;
+  freeDiskBytes?: () => number;
   /** How long a turn takes: 0, unless the machine is busy. */
   turnMs?: () => number;
   /** How long a sync takes. */
@@ -188,6 +189,7 @@ export class Harness {
         observe: { ...silentObserver, ...observe },
         disk: this.disk,
         memoryGauge: this.#given.memoryGauge,
+        freeDiskBytes: this.#given.freeDiskBytes,
         passwords: this.#given.passwords ?? plainPasswords,
         fatal: (error) => {
           // A machine without power runs nothing, so it is not a mistake that the member cannot go on.

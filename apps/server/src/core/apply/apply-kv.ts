@@ -13,14 +13,16 @@ import { clampedRevision, putFromWire } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import type { ResponseBody } from "../wire/response-writer.js";
 import { openTxnSnapshot, planTxn, writesOf } from "./txn-plan.js";
-import { writeDeleteResponse, writeTxnResponse } from "./txn-response.js";
+import { txnResponseBody, writeDeleteResponse } from "./txn-response.js";
 import { findPlanFault, findPutFault } from "./txn-validate.js";
 
 const builder = new MessageBuilder();
 const nothing = new Uint8Array(0);
+/** Apply puts a previous value of up to this size into the response itself. */
+const gatheredBytesMax = 16_384;
 
 /** Puts one key. */
-export function applyPut(state: MemberState, request: PutRequest, context: ApplyContext): Outcome {
+export function applyPut(state: MemberState, request: PutRequest, context: ApplyContext): KvOutcome {
   const txn = beginTransaction(state, context);
   const fault = findPutFault(state, txn, request);
   if (fault !== undefined) {
@@ -31,10 +33,33 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
   const previous = request.prevKv && context.isAwaited ? put.previous : undefined; // read only when asked for, and only before the commit
   const committed = txn.commit();
   const header = headerAt(state, committed.revision, context.term);
+  if (previous !== undefined && previous.length > gatheredBytesMax) {
+    return { kind: "done", reply: previousValueBody(state, header, request.key, context), committed };
+  }
   // Without a previous value the answer is the header alone. Its bytes are never written to again,
   // so they can be shared.
   const reply = previous === undefined ? header : builder.raw(header).bytes(2, previous).take();
   return { kind: "done", reply, committed };
+}
+
+/** The response to the put that has just been applied, read again when its client can take it. */
+function previousValueBody(
+  { mvcc }: MemberState,
+  header: Uint8Array,
+  key: Uint8Array,
+  context: ApplyContext,
+): ResponseBody {
+  const revision = (mvcc.revision - 1) as Revision;
+  const snapshot = mvcc.openSnapshot({ oldest: revision, memory: context.memory });
+  const query = { range: keyRangeFromWire(key, nothing), revision };
+  return {
+    snapshot,
+    *write(out) {
+      out.raw(header);
+      yield* snapshot.range(query, (records) => out.records(2, records));
+      return undefined;
+    },
+  };
 }
 
 /** Deletes the keys of a range. */
@@ -70,7 +95,7 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
     // If no caller waits, nothing is read: a start that applies the log again does not gather its answers.
     if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
     const header = headerAt(state, committed.revision, context.term);
-    reply = { snapshot, write: (out) => writeTxnResponse(out.raw(header), { plan, snapshot, counts }) };
+    reply = txnResponseBody(header, request, { plan, snapshot, counts });
     return { kind: "done", reply, committed };
   } catch (error) {
     // A delete "from a key on" may have taken a key that a later put keeps. etcd's members crash on

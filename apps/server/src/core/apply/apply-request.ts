@@ -18,13 +18,7 @@ import {
 import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../access/key-access.js";
 import { checkPermission } from "../access/traced-check.js";
 import { txnCost } from "../state/quota.js";
-import {
-  type ApplyContext,
-  type KvOutcome,
-  type MemberState,
-  type Outcome,
-  refuse,
-} from "../state/replicated-state.js";
+import { type ApplyContext, type KvOutcome, type MemberState, refuse } from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
 import { applyAlarm, applyClusterVersion, applyDowngrade, applyMemberAttributes } from "./apply-cluster.js";
@@ -53,7 +47,7 @@ export function applyRequest(
   data: Uint8Array,
   view: EntryView,
   context: ApplyContext,
-): Outcome | WaitingSteps<KvOutcome> {
+): KvOutcome | WaitingSteps<KvOutcome> {
   if (refusedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
     return refuse({ code: "server/corrupt" });
   }

@@ -54,6 +54,15 @@ export function* planTxn(request: TxnRequest, snapshot: Snapshot): Steps<TxnPlan
   return { succeeded, steps };
 }
 
+/** The operations and comparisons of a transaction, in both branches and at all depths. */
+export function sizeOfTxn({ compare, success, failure }: TxnRequest): number {
+  let size = compare.length + success.length + failure.length;
+  for (const branch of [success, failure]) {
+    for (const { request } of branch) if (request?.kind === "requestTxn") size += sizeOfTxn(request.value);
+  }
+  return size;
+}
+
 /** The puts and deletions of a plan, in order. */
 export function writesOf({ steps }: TxnPlan, writes: Write[] = []): Write[] {
   for (const { operation, nested } of steps) {

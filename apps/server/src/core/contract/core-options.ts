@@ -97,6 +97,7 @@ export type Limits = Readonly<{
 /** A member's shares of its memory budget, in bytes. `config/memory-budget.ts` explains each. */
 export type MemoryOptions = Readonly<
   Record<
+    | "limitBytes"
     | "blockCacheBytes"
     | "blockIndexBytes"
     | "recentKeysBytes"
@@ -161,6 +162,8 @@ export interface MemoryGauge {
   pressure(): MemoryPressure;
   /** Bytes of responses that wait for their clients. */
   unsentBytes(): number;
+  /** Closes the connection of a client that has read nothing for so long. @returns false when there is none. */
+  dropStalled?(stalledMs: number): boolean;
   /** A read has allocated this much. Caches may be emptied before this returns. */
   allocated(bytes: number): void;
 }
@@ -227,6 +230,8 @@ export type CorePorts = Readonly<{
   network?: PeerNetwork | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */
   hasRoom?: (() => boolean) | undefined;
+  /** Free space on the disk of the database, if it is known. */
+  freeDiskBytes?: (() => number | undefined) | undefined;
   /** Absent: memory is never short. */
   memoryGauge?: MemoryGauge | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */

@@ -1,7 +1,7 @@
 import type { Clock, LeaseId, Logger, Span, Timer } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseWork } from "@quorate/proto";
-import type { RaftNode } from "@quorate/raft";
+import type { Entry, RaftNode } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
@@ -11,6 +11,7 @@ import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { EntryField } from "../wire/entry-codec.js";
 import { MessageBuilder } from "../wire/message-builder.js";
+import { LeaseWorkInFlight } from "./lease-work-in-flight.js";
 import { singleLeaseEntries } from "./single-lease-entries.js";
 
 const lookMs = 500;
@@ -51,10 +52,11 @@ export class LeaseExpiry {
   #timer: Timer | undefined;
   #isLeading = false;
   /**
-   * Renewals that wait for an entry to be applied: of an overdue lease for its end, of others for
+   * Renewals that wait for an entry to be committed: of an overdue lease for its end, of others for
    * the removal of their checkpoint.
    */
   readonly #waiting = new Map<LeaseId, Waiting>();
+  readonly #inFlight = new LeaseWorkInFlight();
   /** Leases renewed in this turn whose checkpoints are to be removed. They share an entry. */
   #toClear: LeaseId[] = [];
   /** Waiting leases whose earlier proposals are all applied or lost once the present end of the log is applied. */
@@ -89,10 +91,6 @@ export class LeaseExpiry {
     return this.#isLeading;
   }
 
-  has(id: LeaseId): boolean {
-    return this.#state.lessor.has(id);
-  }
-
   /**
    * This member leads and has applied the first entry of its term.
    * @param extendMs how much time each lease gets on top, for the time without a leader.
@@ -125,6 +123,7 @@ export class LeaseExpiry {
   stop(): void {
     this.#isLeading = false;
     this.#toClear = [];
+    this.#inFlight.clear();
     this.#settling = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -148,20 +147,28 @@ export class LeaseExpiry {
     this.checkpointAll(transferCheckpointsMax);
   }
 
+  committed(entries: readonly Entry[]): void {
+    if (this.#inFlight.committed(entries, this.#raft.term)) this.applied();
+  }
+
   /** Entries have been applied, which may have ended leases or removed checkpoints. */
   applied(): void {
     if (this.#waiting.size === 0) return;
     for (const [id, { answers }] of [...this.#waiting]) {
-      if (this.#state.lessor.has(id)) {
-        const again = this.#state.lessor.renew(id, this.#clock.monotonicMs());
-        if (again.kind !== "renewed" || again.clearsCheckpoint) continue;
-        this.#waiting.delete(id);
-        for (const tell of answers) tell(again.ttlSeconds);
-      } else {
-        this.#waiting.delete(id);
-        for (const tell of answers) tell(0);
-      }
+      const outcome = this.#tryRenewal(id);
+      if (typeof outcome !== "number") continue;
+      this.#waiting.delete(id);
+      for (const tell of answers) tell(outcome);
     }
+  }
+
+  /** @returns the TTL that may be acknowledged now, 0 for a lease that is over, or what the renewal has to wait for. */
+  #tryRenewal(id: LeaseId): number | "end" | "clearing" {
+    const renewed = this.#state.lessor.renew(id, this.#clock.monotonicMs());
+    if (renewed.kind === "not-found") return 0;
+    const effect = this.#inFlight.effectOn(id, this.#progress.applied.index);
+    if (renewed.kind === "pending") return effect === "ended" ? 0 : "end";
+    return renewed.clearsCheckpoint && effect !== "cleared" ? "clearing" : renewed.ttlSeconds;
   }
 
   /**
@@ -182,9 +189,8 @@ export class LeaseExpiry {
    */
   renew(id: LeaseId, answer: (ttlSeconds: number | undefined) => void): void {
     if (!this.#isLeading) return answer(undefined);
-    const renewed = this.#state.lessor.renew(id, this.#clock.monotonicMs());
-    if (renewed.kind === "not-found") return answer(0);
-    if (renewed.kind === "renewed" && !renewed.clearsCheckpoint) return answer(renewed.ttlSeconds);
+    const outcome = this.#tryRenewal(id);
+    if (typeof outcome === "number") return answer(outcome);
     const waiting = this.#waiting.get(id);
     if (waiting !== undefined) {
       waiting.answers.push(answer);
@@ -193,7 +199,7 @@ export class LeaseExpiry {
     this.#waiting.set(id, { sinceMs: this.#clock.monotonicMs(), answers: [answer] });
     // A new leader would count from the checkpoint, so the renewal is only safe once the checkpoint
     // is removed.
-    if (renewed.kind === "renewed") this.#clearCheckpoint(id);
+    if (outcome === "clearing") this.#clearCheckpoint(id);
   }
 
   /**
@@ -213,6 +219,7 @@ export class LeaseExpiry {
 
   #look(): void {
     this.#timer = this.#clock.after(lookMs, () => this.#look());
+    this.#inFlight.prune(this.#progress.applied.index);
     this.#recoverLostProposals();
     // A leader that cannot confirm its leadership refuses renewals, so it must not end leases either.
     if (this.#state.lessor.hasWork(this.#clock.monotonicMs())) {
@@ -284,7 +291,8 @@ export class LeaseExpiry {
       term: BigInt(this.#raft.term),
       seenIndex: BigInt(this.#progress.applied.index),
     };
-    this.#proposals.proposeOwn(EntryField.leaseWork, LeaseWork.encode(work), span);
+    const { serial } = this.#proposals.proposeOwn(EntryField.leaseWork, LeaseWork.encode(work), span);
+    this.#inFlight.proposed(serial, expired, checkpoints);
   }
 
   /** Writes no remaining times, since an etcd leader may never clear them. It clears those of etcd. */

@@ -134,24 +134,27 @@ export class LeaseForwarding {
 
   /**
    * How long a lease has left.
+   * @param asked `sinceMs` is when its deadline began to run, if not now.
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
-    lease: LeaseId,
-    wantsKeys: boolean,
+    { lease, wantsKeys, sinceMs }: Readonly<{ lease: LeaseId; wantsKeys: boolean; sinceMs?: number | undefined }>,
     trace: SpanContext | undefined,
     tell: (answer: LeaseAnswer<Uint8Array>) => void,
   ): void {
     const span = trace && this.#parts.spans?.request("time-to-live", trace, lease);
-    this.#send({
-      question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
-      here: (answer) => this.#timeToLiveHere(lease, wantsKeys, answer),
-      span,
-      tell: (answer) => {
-        span?.end("fault" in answer ? { fault: answer.fault.code } : {});
-        tell(answer);
+    this.#send(
+      {
+        question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
+        here: (answer) => this.#timeToLiveHere(lease, wantsKeys, answer),
+        span,
+        tell: (answer) => {
+          span?.end("fault" in answer ? { fault: answer.fault.code } : {});
+          tell(answer);
+        },
       },
-    });
+      sinceMs,
+    );
   }
 
   stop(): void {
@@ -159,8 +162,8 @@ export class LeaseForwarding {
     for (const errand of [...this.#errands]) this.#end(errand, { fault: { code: "server/stopped" } });
   }
 
-  #send(errand: Pick<Errand, "question" | "span" | "here" | "tell">): void {
-    const sent: Errand = { ...errand, untilMs: this.#clock.monotonicMs() + this.#timeoutMs, askedOf: undefined };
+  #send(errand: Pick<Errand, "question" | "span" | "here" | "tell">, sinceMs = this.#clock.monotonicMs()): void {
+    const sent: Errand = { ...errand, untilMs: sinceMs + this.#timeoutMs, askedOf: undefined };
     this.#errands.add(sent);
     this.#try(sent);
   }
@@ -223,8 +226,8 @@ export class LeaseForwarding {
       });
     };
     this.#whenConfirmed(() => {
-      // A lease that lives is not lost because other entries are slow to be applied.
-      if (leaseExpiry.has(lease) && !revocations.has(lease)) renew();
+      // A renewal does not wait for the entries of other leases or keys, which may be slow to be applied.
+      if (!revocations.has(lease)) renew();
       else this.#whenCaughtUp(renew, tell);
     }, tell);
   }

@@ -1,4 +1,4 @@
-import type { LeaseId, SpanContext } from "@quorate/common";
+import type { Clock, LeaseId, SpanContext } from "@quorate/common";
 import { LeaseTimeToLiveResponse } from "@quorate/proto";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -8,9 +8,12 @@ import type { Requests } from "../contract/requests.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { ifSampled } from "../tracing/sampled.js";
 import { MessageBuilder } from "../wire/message-builder.js";
+import type { ResponseMemory } from "../respond/response-memory.js";
+import { KeyListQueue } from "./key-list-queue.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
 type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live" | "lease-list" }>;
+type TimeToLiveRequest = Extract<LeaseRequest, { kind: "lease-time-to-live" }>;
 
 /**
  * Answers what clients ask about leases outside of the log. Each question has a deadline of its
@@ -23,15 +26,23 @@ export class LeaseRequests {
   readonly #headers: AnswerHeaders;
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
+  readonly #keyLists: KeyListQueue;
+  readonly #clock: Clock;
 
-  constructor(parts: {
-    state: MemberState;
-    progress: Progress;
-    requests: Requests;
-    headers: AnswerHeaders;
-    leaseForwarding: LeaseForwarding;
-    access: Access;
-  }) {
+  constructor(
+    parts: {
+      state: MemberState;
+      progress: Progress;
+      requests: Requests;
+      headers: AnswerHeaders;
+      leaseForwarding: LeaseForwarding;
+      access: Access;
+      memory: ResponseMemory;
+    },
+    ports: { clock: Clock },
+  ) {
+    this.#clock = ports.clock;
+    this.#keyLists = new KeyListQueue(parts.memory, ports.clock);
     this.#state = parts.state;
     this.#progress = parts.progress;
     this.#requests = parts.requests;
@@ -45,7 +56,7 @@ export class LeaseRequests {
       case "lease-renew":
         return this.#renew(request.serial, request.lease, ifSampled(request.trace));
       case "lease-time-to-live":
-        return this.#timeToLive(request);
+        return request.keys ? this.#queueKeyList(request) : this.#timeToLive(request);
       case "lease-list":
         return this.#list(request.serial);
     }
@@ -67,8 +78,20 @@ export class LeaseRequests {
     });
   }
 
-  #timeToLive({ serial, caller, lease, keys, trace }: Extract<LeaseRequest, { kind: "lease-time-to-live" }>): void {
-    this.#forwarding.timeToLive(lease, keys, ifSampled(trace), (answer) => {
+  #queueKeyList(request: TimeToLiveRequest): void {
+    const { serial } = request;
+    const sinceMs = this.#clock.monotonicMs();
+    const isWaiting = this.#keyLists.add(serial, (done) => this.#timeToLive(request, { sinceMs, done }));
+    if (isWaiting) this.#requests.enter(serial, { cancel: () => this.#keyLists.remove(serial) });
+  }
+
+  #timeToLive(
+    { serial, caller, lease, keys, trace }: TimeToLiveRequest,
+    queued?: { sinceMs: number; done(bytes: number): void },
+  ): void {
+    const asked = { lease, wantsKeys: keys, sinceMs: queued?.sinceMs };
+    this.#forwarding.timeToLive(asked, ifSampled(trace), (answer) => {
+      queued?.done("fault" in answer ? 0 : answer.result.length);
       if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
       if (keys && this.#access.isEnabled) {
         // The keys come from the leader, which may know of more than this member has applied.

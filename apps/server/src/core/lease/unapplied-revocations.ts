@@ -1,5 +1,5 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
-import { LeaseRevokeRequest } from "@quorate/proto";
+import { LeaseGrantRequest, LeaseRevokeRequest } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { Progress } from "../contract/progress.js";
 import { EntryField, viewEntry } from "../wire/entry-codec.js";
@@ -11,13 +11,13 @@ type Parts = Readonly<{
 }>;
 
 /**
- * Finds the revocations that another member may have applied and acknowledged before this leader
+ * Finds the revocations and grants that another member may have applied and acknowledged before this leader
  * has applied them. Only a renewal of such a lease has to wait for apply. Entries are examined on
  * demand, each once, so writes pay nothing for it.
  */
 export class UnappliedRevocations {
   readonly #parts: Parts;
-  /** The index of the last revocation of each lease, in ascending order. */
+  /** The index of the last revocation or grant of each lease, in ascending order. */
   readonly #found = new Map<LeaseId, number>();
   #examined = 0;
   #term = 0;
@@ -56,8 +56,9 @@ export class UnappliedRevocations {
 
   #examine(data: Uint8Array, index: LogIndex): void {
     const { field, start, end } = viewEntry(data);
-    if (field !== EntryField.leaseRevoke) return;
-    const lease = LeaseRevokeRequest.decode(data.subarray(start, end)).ID as LeaseId;
+    if (field !== EntryField.leaseRevoke && field !== EntryField.leaseGrant) return;
+    const codec = field === EntryField.leaseRevoke ? LeaseRevokeRequest : LeaseGrantRequest;
+    const lease = codec.decode(data.subarray(start, end)).ID as LeaseId;
     this.#found.delete(lease);
     this.#found.set(lease, index);
   }

@@ -15,7 +15,11 @@ export const PeerQuestion = {
   migration: 11,
   leaderLease: 12,
   backup: 13,
+  largeEntries: 14,
 } as const;
+
+/** How a member refuses a question of a later release. Other members rely on this text. */
+export const unknownQuestion = "a question that this version does not know";
 
 type Answerer = (body: Uint8Array, from: MemberId) => Promise<Uint8Array>;
 
@@ -35,7 +39,7 @@ export class PeerQuestions {
   /** Rejects when the question is unknown or malformed, or its answerer refuses it. */
   async answer(from: MemberId, question: Uint8Array): Promise<Uint8Array> {
     const answerer = this.#answerers.get(question[0] ?? 0);
-    if (answerer === undefined) throw new Error("a question that this version does not know");
+    if (answerer === undefined) throw new Error(unknownQuestion);
     return answerer(question.subarray(1), from);
   }
 }

@@ -87,11 +87,12 @@ export class Proposals {
    * @param field which request it is, a number of `EntryField`; `body` is the encoded request.
    * @param root a span that ends when the entry is applied.
    */
-  proposeOwn(field: number, body: Uint8Array, root?: Span): void {
+  proposeOwn(field: number, body: Uint8Array, root?: Span): RequestId {
     const { ids, inbox, spans } = this.#parts;
     const id = ids.nextId();
     if (root !== undefined) spans.proposedAlone(id.serial, root);
     inbox.push({ kind: "propose", data: encodeEntry(field, body, id), proposalId: id.serial });
+    return id;
   }
 
   /** Like `proposeOwn`, for an entry that is not an `InternalRaftRequest`. */

@@ -2,6 +2,7 @@ import type { Clock, Revision, Timer } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { Turn } from "../../ports/turn.js";
 import type { Fault } from "../../public-errors.js";
+import { CostlyPlaces } from "./costly-places.js";
 import type { ResponseMemory } from "./response-memory.js";
 
 /** A response that is produced in steps. */
@@ -10,6 +11,8 @@ export interface PacedJob {
   readonly oldestRevision: Revision | undefined;
   /** True when a refusal now would leave the client with a plain error, and nothing applied. */
   readonly isRefusable: boolean;
+  /** True when it needs one of the `CostlyPlaces` for its steps. */
+  readonly isCostly?: boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
   abort(fault: Fault): void;
@@ -24,8 +27,10 @@ const retryMs = 5;
  * go on, and the listener drops the connection that has stalled longest when it reaches its own bound.
  */
 const fullMsMax = 1000;
-/** The same while the whole process is short of memory. Reads are refused then. */
+/** The same while the whole process is short of memory. Stalled connections are dropped then, or else reads refused. */
 const criticalMsMax = 5000;
+/** A costly response whose client takes nothing for this long lets another one go on. Under pressure: `criticalMsMax`. */
+const placeIdleMsMax = 250;
 /** A client that takes nothing for this long loses its response, if that delays a compaction. */
 const stalledMsMax = 30_000;
 
@@ -41,6 +46,8 @@ export class Pacer {
   readonly #sending = new Set<PacedJob>();
   /** Those that wait for their clients, and since when. */
   readonly #stalled = new Map<PacedJob, number>();
+  readonly #places = new CostlyPlaces<PacedJob>();
+  #placesLook: Timer | undefined;
   #isDue = false;
   #fullSinceMs: number | undefined;
   #retry: Timer | undefined;
@@ -68,8 +75,23 @@ export class Pacer {
   /** Runs the next step at a later turn. If it `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
     this.#stalled.delete(job);
+    if (!this.mayGoOn(job)) {
+      this.#places.wait(job, () => this.schedule(job, { sends }));
+      this.#placesLook ??= this.#ports.clock.after(placeIdleMsMax, () => this.#freeIdlePlaces());
+      return;
+    }
     (sends ? this.#sending : this.#reading).add(job);
     this.#wake();
+  }
+
+  /** False for a costly job that has to wait for a place. It should hold nothing meanwhile. */
+  mayGoOn(job: PacedJob): boolean {
+    return job.isCostly !== true || this.#places.take(job);
+  }
+
+  /** The job is no longer costly. */
+  leavePlace(job: PacedJob): void {
+    this.#places.leave(job);
   }
 
   /** The job goes on when its client has taken what was sent. */
@@ -83,12 +105,14 @@ export class Pacer {
     this.#reading.delete(job);
     this.#sending.delete(job);
     this.#stalled.delete(job);
+    this.#places.leave(job);
   }
 
   stop(): void {
-    for (const job of [...this.#reading, ...this.#sending, ...this.#stalled.keys()]) {
+    for (const job of [...this.#places.waiting, ...this.#reading, ...this.#sending, ...this.#stalled.keys()]) {
       job.abort({ code: "server/stopped" });
     }
+    this.#placesLook?.cancel();
     this.#retry?.cancel();
     this.#sweep?.cancel();
   }
@@ -131,10 +155,19 @@ export class Pacer {
     this.#fullSinceMs ??= nowMs;
     const waitedMs = nowMs - this.#fullSinceMs;
     if (!this.#memory.isCritical) return waitedMs >= fullMsMax;
-    if (waitedMs >= criticalMsMax) {
+    if (!this.#memory.dropStalled(criticalMsMax) && waitedMs >= criticalMsMax + fullMsMax) {
       for (const job of this.#sending) if (job.isRefusable) job.abort({ code: "server/too-many-requests" });
     }
     return false;
+  }
+
+  #freeIdlePlaces(): void {
+    const { clock } = this.#ports;
+    const sinceMsMax = clock.monotonicMs() - (this.#memory.isUnderPressure ? criticalMsMax : placeIdleMsMax);
+    for (const job of this.#places.holders) {
+      if ((this.#stalled.get(job) ?? Number.POSITIVE_INFINITY) <= sinceMsMax) this.#places.leave(job);
+    }
+    this.#placesLook = this.#places.isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
   }
 
   #endStalled(): void {

@@ -49,6 +49,10 @@ export class ResponseMemory {
     return this.#isTightWith(0);
   }
 
+  get isUnderPressure(): boolean {
+    return this.#gauge !== undefined && this.#gauge.pressure() !== "none";
+  }
+
   get isCritical(): boolean {
     return this.#gauge?.pressure() === "critical";
   }
@@ -68,6 +72,16 @@ export class ResponseMemory {
     return bytes <= this.#smallBytes || (bytes <= this.bounds.rangeBytes && !this.#isTightWith(bytes - heldBytes));
   }
 
+  /** Bytes that are reserved for sorts in progress. */
+  get sortBytes(): number {
+    return this.#sortBytes;
+  }
+
+  /** @see MemoryGauge.dropStalled */
+  dropStalled(stalledMs: number): boolean {
+    return this.#gauge?.dropStalled?.(stalledMs) === true;
+  }
+
   allocated(bytes: number): void {
     this.#gauge?.allocated(bytes);
   }
@@ -82,7 +96,7 @@ export class ResponseMemory {
 
   #isTightWith(moreBytes: number): boolean {
     if (this.heldBytes + this.#unsentBytes + moreBytes > this.bounds.responseBytes / 2) return true;
-    return this.#gauge !== undefined && this.#gauge.pressure() !== "none";
+    return this.isUnderPressure;
   }
 
   /** Each sort gets half of what the others have left. */

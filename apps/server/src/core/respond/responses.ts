@@ -1,5 +1,4 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import type { Snapshot } from "@quorate/mvcc";
 import { type Fault, publicError } from "../../public-errors.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
@@ -18,7 +17,7 @@ export type Response = Readonly<{
    * Called once, when the response has been read to its end for the first time, or has failed before.
    * @returns why it must not be sent after all.
    */
-  read?(fault: Fault | undefined): Fault | undefined;
+  read?: ((fault: Fault | undefined) => Fault | undefined) | undefined;
 }>;
 
 export type ResponseParts = Readonly<{ requests: Requests; memory: ResponseMemory; pacer: Pacer }>;
@@ -32,10 +31,11 @@ export function respond(parts: ResponseParts, response: Response): void {
 }
 
 class ResponseJob implements PacedJob, RequestOwner {
+  isCostly: boolean;
   readonly #parts: ResponseParts;
-  readonly #response: Response;
+  readonly #response: Omit<Response, "body">;
   /** Undefined once nothing more has to be read. */
-  #snapshot: Snapshot | undefined;
+  #body: ResponseBody | undefined;
   #writer = new ResponseWriter();
   #steps: Steps<Fault | undefined> | undefined;
   /** Undefined until the response has been measured. */
@@ -46,14 +46,15 @@ class ResponseJob implements PacedJob, RequestOwner {
   #isRead = false;
   #hasSent = false;
 
-  constructor(parts: ResponseParts, response: Response) {
+  constructor(parts: ResponseParts, { serial, isApplied, read, body }: Response) {
     this.#parts = parts;
-    this.#response = response;
-    this.#snapshot = response.body.snapshot;
+    this.#response = { serial, isApplied, read };
+    this.#body = body;
+    this.isCostly = body.isCostly === true;
   }
 
   get oldestRevision(): Revision | undefined {
-    return this.#snapshot?.oldestRevision;
+    return this.#body?.snapshot.oldestRevision;
   }
 
   get isRefusable(): boolean {
@@ -62,7 +63,7 @@ class ResponseJob implements PacedJob, RequestOwner {
 
   step(): void {
     if (this.#restBytes === undefined) this.#measure();
-    else if (this.#snapshot === undefined) this.#sendKept();
+    else if (this.#body === undefined) this.#sendKept();
     else this.#sendNext();
   }
 
@@ -89,8 +90,11 @@ class ResponseJob implements PacedJob, RequestOwner {
   #measure(): void {
     const { requests, memory, pacer } = this.#parts;
     const { serial } = this.#response;
+    if (!pacer.mayGoOn(this)) return this.#startLater();
     const writer = this.#writer;
+    const { sortBytes } = memory;
     const step = this.#next();
+    this.isCostly ||= memory.sortBytes > sortBytes;
     if (writer.length > messageBytesMax) return this.abort({ code: "server/answer-too-large" });
     if (step.done === true) {
       const fault = step.value ?? this.#noteRead(undefined);
@@ -101,6 +105,7 @@ class ResponseJob implements PacedJob, RequestOwner {
         return requests.reply(serial, writer.take());
       }
     }
+    if (step.done !== true && !pacer.mayGoOn(this)) return this.#startLater();
     if (writer.isKeeping && !memory.mayKeep(writer.length, this.#heldBytes)) writer.stopKeeping();
     this.#hold(writer.isKeeping ? writer.length : 0);
     requests.enter(serial, this);
@@ -114,6 +119,16 @@ class ResponseJob implements PacedJob, RequestOwner {
       this.#steps = undefined;
     }
     this.#send([]); // The front asks for the first piece when the connection can take it.
+  }
+
+  /** Gives up what it has done, to begin again when it has a place. */
+  #startLater(): void {
+    this.#steps?.return(undefined);
+    this.#steps = undefined;
+    this.#writer = new ResponseWriter();
+    this.#hold(0);
+    this.#parts.requests.enter(this.#response.serial, this);
+    this.#parts.pacer.schedule(this, { sends: false });
   }
 
   #sendKept(): void {
@@ -150,7 +165,7 @@ class ResponseJob implements PacedJob, RequestOwner {
 
   #next(): IteratorResult<undefined, Fault | undefined> {
     try {
-      this.#steps ??= this.#response.body.write(this.#writer);
+      this.#steps ??= (this.#body as ResponseBody).write(this.#writer);
       return this.#steps.next();
     } finally {
       this.#writer.endStep();
@@ -171,8 +186,10 @@ class ResponseJob implements PacedJob, RequestOwner {
   #endReading(): void {
     this.#steps?.return(undefined);
     this.#steps = undefined;
-    this.#snapshot?.close();
-    this.#snapshot = undefined;
+    this.#body?.snapshot.close();
+    this.#body = undefined;
+    if (this.isCostly) this.#parts.pacer.leavePlace(this);
+    this.isCostly = false;
   }
 
   #release(): void {

@@ -6,6 +6,8 @@ import { MessageBuilder } from "./message-builder.js";
 /** A response that is read from a snapshot of the store. Whoever sends it closes the snapshot. */
 export type ResponseBody = Readonly<{
   snapshot: Snapshot;
+  /** `write` holds megabytes from its first step to its last. */
+  isCostly?: boolean;
   /** Writes all of it, the same each time. @returns why there is none, before it has written anything. */
   write(out: ResponseWriter): Steps<Fault | undefined>;
 }>;

@@ -1,0 +1,63 @@
+import type { Clock, Timer } from "@quorate/common";
+import type { ResponseMemory } from "../respond/response-memory.js";
+
+/** After a large list, the next one waits so long at most for clients to take what was sent. */
+const fullMsMax = 5000;
+const retryMs = 5;
+const smallListBytes = 65_536;
+
+/** Asks for a list, and calls `done` with its size once it has been passed on. */
+type Task = (done: (bytes: number) => void) => void;
+
+/**
+ * Lets only a few requests for the keys of a lease run at a time. Each list comes whole from the
+ * leader, and its size is not known in advance.
+ */
+export class KeyListQueue {
+  readonly #memory: ResponseMemory;
+  readonly #clock: Clock;
+  readonly #waiting = new Map<number, Task>();
+  #places: number;
+  #timer: Timer | undefined;
+
+  constructor(memory: ResponseMemory, clock: Clock) {
+    const { responseBytes, leaseKeysBytes } = memory.bounds;
+    this.#memory = memory;
+    this.#clock = clock;
+    this.#places = Math.max(1, Math.floor(responseBytes / leaseKeysBytes / 4));
+  }
+
+  /** @returns true when the task has to wait. */
+  add(serial: number, task: Task): boolean {
+    this.#waiting.set(serial, task);
+    if (this.#timer === undefined) this.#start();
+    return this.#waiting.has(serial);
+  }
+
+  /** Removes a task that has not begun. */
+  remove(serial: number): void {
+    this.#waiting.delete(serial);
+  }
+
+  #start(): void {
+    for (const [serial, task] of this.#waiting) {
+      if (this.#places === 0 || this.#timer !== undefined) return;
+      this.#waiting.delete(serial);
+      this.#places--;
+      task((bytes) => {
+        this.#places++;
+        this.#memory.allocated(bytes);
+        if (bytes > smallListBytes) this.#startAfter(0, fullMsMax);
+        else if (this.#waiting.size > 0) this.#startAfter(0, 0);
+      });
+    }
+  }
+
+  #startAfter(delayMs: number, patienceMs: number): void {
+    this.#timer ??= this.#clock.after(delayMs, () => {
+      this.#timer = undefined;
+      if (patienceMs > 0 && this.#memory.isFull) this.#startAfter(retryMs, patienceMs - retryMs);
+      else this.#start();
+    });
+  }
+}

@@ -1,0 +1,80 @@
+import { PeerError } from "@quorate/common";
+import type { Requests } from "../contract/requests.js";
+import type { OtherMembers } from "../peers/other-members.js";
+import { PeerQuestion, type PeerQuestions, unknownQuestion } from "../peers/peer-questions.js";
+import type { MemberState } from "../state/replicated-state.js";
+import { EntryField, fieldOf } from "../wire/entry-codec.js";
+import { deletionSizeOf } from "./deletion-size.js";
+
+/** Disk space that the deletion of a key takes in SQLite's log: its length so many times, and a fixed part. */
+const keyCopies = 3;
+const diskBytesPerKey = 150;
+/** No key takes less of the database than this, and no deletion more than so many times the database. */
+const storedBytesPerKeyMin = 32;
+const databaseCopiesMax = 6;
+/** Release ee92b513 refuses to delete more than one key for so many bytes of its memory limit. */
+const formerLimitBytesPerKey = 4800;
+const nothing = new Uint8Array(0);
+
+type Parts = Readonly<{ state: MemberState; requests: Requests; questions: PeerQuestions; others: OtherMembers }>;
+type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
+
+/**
+ * Refuses, before it is proposed, a deletion that would stop members although this one can apply any
+ * number of keys in its memory. That happens in two cases:
+ *
+ * - It does not fit into the free disk space. The compaction that would free some has to wait for it.
+ * - A member runs release ee92b513 or older, which holds all its keys in memory.
+ */
+export class DeletionGuard {
+  readonly #parts: Parts;
+  readonly #ports: Ports;
+  readonly #formerKeysMax: number;
+
+  constructor(parts: Parts, options: { memory?: { limitBytes: number } | undefined }, ports: Ports) {
+    this.#parts = parts;
+    this.#ports = ports;
+    this.#formerKeysMax = (options.memory?.limitBytes ?? Number.POSITIVE_INFINITY) / formerLimitBytesPerKey;
+    parts.questions.register(PeerQuestion.largeEntries, () => Promise.resolve(nothing));
+  }
+
+  /** @returns true for a request that may be proposed, "ask" for one that has to go to `ask`. Otherwise it has been failed. */
+  admits(serial: number, entry: Uint8Array): boolean | "ask" {
+    const field = fieldOf(entry);
+    if (field !== EntryField.txn && field !== EntryField.deleteRange) return true;
+    const { mvcc } = this.#parts.state;
+    const storedBytes = mvcc.size().inUseBytes + mvcc.headBytes();
+    const freeBytes = this.#ports.freeDiskBytes?.() ?? Number.POSITIVE_INFINITY;
+    const isSmall = storedBytes < Math.min(freeBytes / databaseCopiesMax, this.#formerKeysMax * storedBytesPerKeyMin);
+    if (isSmall) return true;
+    const { keys, keyBytes } = deletionSizeOf(mvcc, entry);
+    if (keyBytes * keyCopies + keys * diskBytesPerKey > freeBytes) {
+      this.#parts.requests.fail(serial, { code: "server/deletion-exceeds-disk" });
+      return false;
+    }
+    return keys <= this.#formerKeysMax || "ask";
+  }
+
+  /** Calls `propose` unless another member says that it runs an older release. One that is down cannot object. */
+  ask(serial: number, propose: () => void): void {
+    const { others, requests } = this.#parts;
+    if (others.ids.length === 0) return propose();
+    let isWanted = true;
+    let hasOlder = false;
+    const cancel = (): void => {
+      isWanted = false;
+    };
+    const failed = (_: unknown, error: unknown): void => {
+      const fault = error instanceof PeerError ? error.fault : undefined;
+      hasOlder ||= fault?.code === "peer/refused" && fault.reason.includes(unknownQuestion);
+    };
+    // It waits for a second at most.
+    requests.enter(serial, { cancel, giveUp: () => {} });
+    void others.ask(PeerQuestion.largeEntries, nothing, { decode: () => true }, { failed }).then(() => {
+      if (!isWanted) return;
+      if (hasOlder) return requests.fail(serial, { code: "server/deletion-exceeds-memory" });
+      requests.cancel(serial); // Proposals are not entered.
+      propose();
+    });
+  }
+}

@@ -1,5 +1,7 @@
+import { assert } from "@quorate/common";
 import { type CallKind, Code, emptyMetadata, Metadata, type PeerInfo, type Status } from "@quorate/transport";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
+import type { SlowReader } from "./slow-reader.js";
 
 const peer = { remoteAddress: "10.0.0.100", remotePort: 40_000, isTls: true } as PeerInfo;
 
@@ -8,7 +10,14 @@ export type Caller = Readonly<{ certificateName: string } | { token: string }>;
 /** The cluster's own clients may do everything. */
 export const root: Caller = { certificateName: "root" };
 
-/** What ends a call that a client makes: an answer, a status, or the connection's end. */
+/** The client of a call. */
+export type Client = Readonly<{
+  caller: Caller;
+  /** Absent: the client reads everything at once. @param drained tells the server to go on. */
+  slowReader?: ((drained: () => void) => SlowReader) | undefined;
+}>;
+
+/** What unary calls and streams share: the way of messages to the client, and how a call ends. */
 abstract class CallBase {
   readonly path: string;
   readonly kind: CallKind;
@@ -17,48 +26,89 @@ abstract class CallBase {
   readonly deadlineMs = undefined;
   readonly span = undefined;
   context: unknown = undefined;
+  readonly #reader: SlowReader | undefined;
   #cancelled: (() => void) | undefined;
+  #drained: (() => void) | undefined;
+  #isOver = false;
+  /** The message that is being sent in pieces, and how many of its bytes have yet to come. */
   #pieces: Uint8Array[] = [];
-  protected over = false;
+  #restBytes = 0;
 
-  constructor(path: string, kind: CallKind, caller: Caller) {
+  constructor(path: string, kind: CallKind, { caller, slowReader }: Client) {
     this.path = path;
     this.kind = kind;
     this.metadata = "token" in caller ? new Metadata([["token", caller.token]]) : emptyMetadata;
     this.peer = { ...peer, commonName: "token" in caller ? undefined : caller.certificateName };
+    this.#reader = slowReader?.(() => {
+      if (!this.#isOver) this.#drained?.();
+    });
   }
 
+  /** The client has read a whole message. */
+  protected abstract received(message: Uint8Array): void;
+
+  /** The client has read the status. */
+  protected abstract finished(status: Status): void;
+
   get isOver(): boolean {
-    return this.over;
+    return this.#isOver;
+  }
+
+  get queuedBytes(): number {
+    return this.#reader?.queuedBytes ?? 0;
   }
 
   setHead(): void {}
-
-  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
-    this.#pieces.push(...parts);
-    if (restBytes === 0 && !this.over) this.received(Buffer.concat(this.#pieces.splice(0)));
-    return true;
-  }
-
-  /** The last piece of a message has come. */
-  protected abstract received(message: Uint8Array): void;
-
-  onDrain(): void {}
 
   onCancel(run: () => void): void {
     this.#cancelled = run;
   }
 
+  onDrain(run: () => void): void {
+    this.#drained = run;
+  }
+
+  sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    if (this.#isOver) return true;
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    assert(this.#restBytes === 0 || bytes + restBytes === this.#restBytes, "a message is as long as it was announced");
+    this.#restBytes = restBytes;
+    // Like the transport, this keeps the parts until they are read: they must not change meanwhile.
+    for (const part of parts) this.#pieces.push(part);
+    const whole = restBytes === 0 ? this.#pieces.splice(0) : undefined;
+    return this.#transmit(bytes, () => {
+      if (whole !== undefined) this.received(Buffer.concat(whole));
+    });
+  }
+
+  end(): void {
+    assert(this.#isOver || this.#restBytes === 0, "a call succeeds only after a whole message");
+    this.fail({ code: Code.OK, message: "" });
+  }
+
+  fail(status: Status): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#transmit(0, () => this.finished(status));
+  }
+
   /** The client has gone: the server hears of it when it can. */
   cancel(): void {
-    if (this.over) return;
-    this.over = true;
-    this.#cancelled?.();
+    const wasOver = this.#isOver;
+    this.drop();
+    if (!wasOver) this.#cancelled?.();
   }
 
   /** The server's process is dead: nothing that its code still does counts. */
   drop(): void {
-    this.over = true;
+    this.#isOver = true;
+    this.#reader?.discard();
+  }
+
+  #transmit(bytes: number, arrive: () => void): boolean {
+    if (this.#reader !== undefined) return this.#reader.send(bytes, arrive);
+    arrive();
+    return true;
   }
 }
 
@@ -68,19 +118,11 @@ export type Ending = Readonly<{ message: Uint8Array } | { status: Status }>;
 /** A call with one answer. */
 export class SimUnary extends CallBase implements UnaryCall {
   readonly #ended: (ending: Ending) => void;
-  #whole: Uint8Array = new Uint8Array(0);
+  #message: Uint8Array | undefined;
 
-  constructor(path: string, ended: (ending: Ending) => void, caller: Caller) {
-    super(path, "unary", caller);
+  constructor(path: string, ended: (ending: Ending) => void, client: Client) {
+    super(path, "unary", client);
     this.#ended = ended;
-  }
-
-  protected received(message: Uint8Array): void {
-    this.#whole = message;
-  }
-
-  end(): void {
-    this.reply(this.#whole);
   }
 
   reply(message: Uint8Array): void {
@@ -88,33 +130,36 @@ export class SimUnary extends CallBase implements UnaryCall {
   }
 
   replyParts(parts: readonly Uint8Array[]): void {
-    if (this.over) return;
-    this.over = true;
-    this.#ended({ message: Buffer.concat(parts) });
+    this.sendPiece(parts, 0);
+    this.end();
   }
 
-  fail(status: Status): void {
-    if (this.over) return;
-    this.over = true;
-    this.#ended({ status });
+  protected received(message: Uint8Array): void {
+    assert(this.#message === undefined, "a unary call has one response");
+    this.#message = message;
+  }
+
+  protected finished(status: Status): void {
+    if (status.code !== Code.OK) return this.#ended({ status });
+    assert(this.#message !== undefined, "a unary call that succeeds has a response");
+    this.#ended({ message: this.#message });
   }
 }
 
-/** A call with streams, whose client reads everything at once. */
+/** A call with streams. */
 export class SimStream extends CallBase implements StreamCall {
-  readonly queuedBytes = 0;
-  readonly #message: (message: Uint8Array) => void;
-  readonly #ended: (status: Status) => void;
+  protected readonly received: (message: Uint8Array) => void;
+  protected readonly finished: (status: Status) => void;
   #toServer: ((message: Uint8Array) => void) | undefined;
 
   constructor(
     path: string,
-    client: { message: (message: Uint8Array) => void; ended: (status: Status) => void },
-    caller: Caller,
+    listener: { message: (message: Uint8Array) => void; ended: (status: Status) => void },
+    client: Client,
   ) {
-    super(path, "bidi", caller);
-    this.#message = client.message;
-    this.#ended = client.ended;
+    super(path, "bidi", client);
+    this.received = listener.message;
+    this.finished = listener.ended;
   }
 
   send(message: Uint8Array): boolean {
@@ -122,25 +167,10 @@ export class SimStream extends CallBase implements StreamCall {
   }
 
   sendParts(parts: readonly Uint8Array[]): boolean {
-    if (!this.over) this.#message(Buffer.concat(parts));
-    return true;
-  }
-
-  protected received(message: Uint8Array): void {
-    this.#message(message);
+    return this.sendPiece(parts, 0);
   }
 
   sendHead(): void {}
-
-  end(): void {
-    this.fail({ code: Code.OK, message: "" });
-  }
-
-  fail(status: Status): void {
-    if (this.over) return;
-    this.over = true;
-    this.#ended(status);
-  }
 
   onMessage(run: (message: Uint8Array) => void): void {
     this.#toServer = run;
@@ -154,6 +184,6 @@ export class SimStream extends CallBase implements StreamCall {
 
   /** The client sends a message. */
   write(message: Uint8Array): void {
-    if (!this.over) this.#toServer?.(message);
+    if (!this.isOver) this.#toServer?.(message);
   }
 }

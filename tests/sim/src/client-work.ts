@@ -26,13 +26,18 @@ import { SimFailure } from "./sim-failure.js";
 import type { CallEnd, SimWorld } from "./sim-world.js";
 import { encodePut, encodeTxn, keyStateOf, resultOf, spanOf } from "./wire.js";
 
-/** Statuses that say that nothing has happened and nothing will: InvalidArgument, NotFound, FailedPrecondition, OutOfRange, Unimplemented. */
-const definite = new Set([3, 5, 9, 11, 12]);
+/** Statuses that say that nothing has happened and nothing will: InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition, OutOfRange, Unimplemented. */
+const definite = new Set([3, 5, 8, 9, 11, 12]);
+
+/** True when a call has ended in a way that promises that it has no effect. */
+export function isRefused(end: CallEnd): boolean {
+  return "status" in end ? definite.has(end.status.code) : "silence" in end && end.silence === "unsent";
+}
 
 type Answer = Readonly<{ revision: number; result: KeyResult }>;
 
 export const keyName = (number: number): string => `k${String(number).padStart(2, "0")}`;
-const leaseId = (number: number): bigint => BigInt(number + 1000);
+export const leaseId = (number: number): bigint => BigInt(number + 1000);
 const revisionOf = (header: ResponseHeader | undefined): number => Number(header?.revision ?? 0n);
 
 /** What clients do, and how they write it down. */
@@ -44,6 +49,8 @@ export class ClientWork {
   /** What clients saw last of a key. */
   readonly #seen = new Map<string, KeyState>();
   #compacted = 0;
+  /** The highest revision at which a member may have compacted. */
+  compactionAsked = 0;
   readonly #members: MemberWork;
   counts = { asked: 0, done: 0 };
 
@@ -212,6 +219,7 @@ export class ClientWork {
 
   #compact(at: MemberId, revisionsBack: number): void {
     const revision = Math.max(1, this.#world.truth.revision - revisionsBack);
+    this.compactionAsked = Math.max(this.compactionAsked, revision);
     const message = CompactionRequest.encode({ revision: BigInt(revision), physical: revisionsBack % 2 === 0 });
     this.#world.unary(at, "/etcdserverpb.KV/Compact", message, (end) => {
       if (!("message" in end)) return;
@@ -258,11 +266,9 @@ export class ClientWork {
       this.#world.note(`${id} done at ${answer.revision}: ${show(answer.result)}`);
       return this.#log.end(id, { kind: "done", ...answer });
     }
-    const isRefused = "status" in end ? definite.has(end.status.code) : end.silence === "unsent";
-    this.#world.note(
-      `${id} ${isRefused ? "refused" : "unknown"}: ${"status" in end ? end.status.message : end.silence}`,
-    );
-    this.#log.end(id, { kind: isRefused ? "refused" : "unknown" });
+    const kind = isRefused(end) ? "refused" : "unknown";
+    this.#world.note(`${id} ${kind}: ${"status" in end ? end.status.message : end.silence}`);
+    this.#log.end(id, { kind });
   }
 }
 

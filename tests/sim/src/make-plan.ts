@@ -1,4 +1,5 @@
 import { SimulatedRandom } from "@quorate/testkit";
+import { makeMixedSteps } from "./make-mixed-steps.js";
 import { roomCount } from "./room-work.js";
 import type { ClientAction, Plan, Setting, Step, WorldAction } from "./plan.js";
 
@@ -83,7 +84,8 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
     steps.push({ atMs, who: "world", action });
   }
   const rooms = makeRoomSteps(seed, faultsMs);
-  steps.push(...rooms);
+  const mixed = isHunt ? [] : makeMixedSteps(seed, faultsMs);
+  steps.push(...rooms, ...mixed);
   if (disks !== "healthy") steps.push(...makeDiskSteps(diskRandom, faultsMs));
   if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
   if (!isHunt && disks !== "alone") steps.push(...makeRefusalSteps(seed, faultsMs));
@@ -92,6 +94,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
+    ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009 } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };
   return { seed, setting: { ...setting, ...extras }, faultsMs, steps };

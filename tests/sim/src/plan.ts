@@ -1,3 +1,5 @@
+import type { MixedAction } from "./mixed-plan.js";
+
 /** One thing that a client does. Members and keys are picks: numbers that are taken modulo what there is when it happens. */
 export type ClientAction = Readonly<
   | { kind: "put"; key: number; bytes: number; lease: number | undefined }
@@ -76,6 +78,7 @@ export type Step = Readonly<
   { atMs: number } & (
     | { who: "client"; at: number; action: ClientAction }
     | { who: "rooms"; at: number; action: RoomAction }
+    | { who: "mixed"; at: number; action: MixedAction }
     | { who: "world"; action: WorldAction }
   )
 >;
@@ -94,6 +97,8 @@ export type Setting = Readonly<{
   delayMsMax: number;
   /** How long a sync takes at most, in milliseconds. */
   syncMs: number;
+  /** Draws the memory limits of each process. Absent: all have the defaults. */
+  limitsSeed?: number | undefined;
   /** Clients have to say who they are, and guests lose their rights. */
   hasGuests?: boolean | undefined;
   /** Changes that may wait for the database before apply waits, in bytes. */

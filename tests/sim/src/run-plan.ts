@@ -2,8 +2,10 @@ import { checkHistory } from "@quorate/testkit";
 import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
 import { LeaseBook } from "./lease-book.js";
+import { MixedWork } from "./mixed-work.js";
 import { Nemesis } from "./nemesis.js";
 import { OperationLog } from "./operation-log.js";
+import { PastStates } from "./past-states.js";
 import type { Plan } from "./plan.js";
 import { ProgressCheck } from "./progress-check.js";
 import { SimFailure } from "./sim-failure.js";
@@ -29,6 +31,9 @@ export type RunCounts = Readonly<{
   /** What guests were told, and how often they were sent away. */
   guestsHeard: number;
   guestsDenied: number;
+  /** Requests about the mixed keys whose response was compared, and those that a limit refused. */
+  exactResponses: number;
+  refusals: number;
 }>;
 
 export type RunResult = Readonly<{
@@ -59,6 +64,7 @@ class Run {
   readonly #log: OperationLog;
   readonly #work: ClientWork;
   readonly #rooms: RoomWork;
+  readonly #mixed: MixedWork;
   readonly #watchers: WatchClient[];
   readonly #nemesis: Nemesis;
   #rejected: unknown;
@@ -73,11 +79,18 @@ class Run {
     this.#log = new OperationLog(() => world.place());
     this.#work = new ClientWork(world, this.#log, this.#leases);
     this.#rooms = new RoomWork(world, this.#work);
+    this.#mixed = new MixedWork(world, this.#log);
     this.#nemesis = new Nemesis(world);
     this.#watchers = Array.from({ length: setting.watchers }, (_, at) => {
       const range = at === 0 ? { key: "a", end: "z" } : { key: keyName(at), end: keyName(at + 3) };
       return new WatchClient({ world, log: this.#log, range });
     });
+    if (setting.limitsSeed !== undefined) {
+      const varied = { compactionAsked: () => this.#work.compactionAsked };
+      for (const key of ["m", "m08"]) {
+        this.#watchers.push(new WatchClient({ world, log: this.#log, range: { key, end: "n" }, varied }));
+      }
+    }
   }
 
   async live(): Promise<RunResult> {
@@ -114,6 +127,7 @@ class Run {
       await this.#advance(Math.max(0, beganMs + step.atMs - this.#world.nowMs()));
       if (step.who === "world") this.#nemesis.run(step.action);
       else if (step.who === "rooms") this.#rooms.run(this.#world.pick(step.at), step.action);
+      else if (step.who === "mixed") this.#mixed.run(this.#world.pick(step.at), step.action);
       else this.#work.run(this.#world.pick(step.at), step.action);
     }
     await this.#advance(Math.max(0, beganMs + this.#plan.faultsMs - cluster.clock.monotonicMs()));
@@ -206,7 +220,9 @@ class Run {
   #checkEnd(): void {
     this.#log.close();
     const { revisions } = this.#world.truth;
-    for (const watcher of this.#watchers) watcher.check(revisions);
+    const past = new PastStates(revisions);
+    for (const watcher of this.#watchers) watcher.check(revisions, past);
+    this.#mixed.check(past);
     const { operations, sightings } = this.#log;
     const [fault] = checkHistory({ operations, revisions, sightings });
     if (fault !== undefined) {
@@ -252,6 +268,7 @@ class Run {
       expirations: this.#leases.expirations,
       guestsHeard: this.#rooms.counts.heard,
       guestsDenied: this.#rooms.counts.denied,
+      ...this.#mixed.counts,
     };
   }
 }

@@ -23,6 +23,8 @@ const none: SearchCounts = {
   expirations: 0,
   guestsHeard: 0,
   guestsDenied: 0,
+  exactResponses: 0,
+  refusals: 0,
 };
 
 /**

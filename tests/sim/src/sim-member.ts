@@ -10,7 +10,7 @@ import {
   silentObserver,
 } from "@quorate/server";
 import type { MemberWorld, SimulatedProcess } from "@quorate/testkit";
-import { GrpcServices, type StreamHandler, type UnaryHandler } from "@quorate/transport";
+import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
 import type { SimStream, SimUnary } from "./call.js";
 import type { Setting } from "./plan.js";
 import type { Trace } from "./trace.js";
@@ -32,11 +32,13 @@ export type MemberWitness = Readonly<{
 export class SimMember implements SimulatedProcess {
   readonly member: Member;
   readonly #services = new GrpcServices();
-  readonly #calls = new Set<SimUnary | SimStream>();
+  /** Those that are open, or whose client has not read everything yet. */
+  readonly #calls: Set<SimUnary | SimStream>;
 
   readonly #isDatabaseFull: () => boolean;
 
-  private constructor(member: Member, isDatabaseFull: () => boolean) {
+  private constructor(member: Member, calls: Set<SimUnary | SimStream>, isDatabaseFull: () => boolean) {
+    this.#calls = calls;
     this.#isDatabaseFull = isDatabaseFull;
     this.member = member;
     member.register(this.#services);
@@ -52,6 +54,7 @@ export class SimMember implements SimulatedProcess {
     const changed = (committed: Committed): void =>
       truth.changed(id, committed, { atMs: nowMs(), isExpiry: field === EntryField.leaseWork });
     let hasWriteFailed = false;
+    const calls = new Set<SimUnary | SimStream>();
     const isRemoved = (other: MemberId): boolean => member?.state.membership.isGone(other) === true;
     if (!world.disk.exists("/wal")) world.disk.makeDirectory("/wal");
     member = await openMember(
@@ -68,6 +71,11 @@ export class SimMember implements SimulatedProcess {
             hasWriteFailed = true;
             fail(error);
           });
+        },
+        memoryGauge: {
+          pressure: () => "none",
+          unsentBytes: () => [...calls].reduce((sum, { queuedBytes }) => sum + queuedBytes, 0),
+          allocated: () => {},
         },
         passwords: plainPasswords,
         logger: silentLogger,
@@ -92,7 +100,7 @@ export class SimMember implements SimulatedProcess {
       },
     );
     void member.core.cluster.removed.then(() => witness.removed(id));
-    return new SimMember(member, () => hasWriteFailed);
+    return new SimMember(member, calls, () => hasWriteFailed);
   }
 
   databaseMark(): { flushed: number; durable: number } {
@@ -122,15 +130,17 @@ export class SimMember implements SimulatedProcess {
     this.#remember(call);
   }
 
-  /** Opens a stream. */
-  stream(call: SimStream): void {
-    (this.#handlerOf(call.path) as StreamHandler)(call);
+  /** Opens a stream. @param request the only one of a server stream. */
+  stream(call: SimStream, request: Uint8Array | undefined): void {
+    const handler = this.#handlerOf(call.path);
+    if (request === undefined) (handler as StreamHandler)(call);
+    else (handler as ServerStreamHandler)(call, request);
     this.#remember(call);
   }
 
   #remember(call: SimUnary | SimStream): void {
-    for (const known of this.#calls) if (known.isOver) this.#calls.delete(known);
-    if (!call.isOver) this.#calls.add(call);
+    for (const known of this.#calls) if (known.isOver && known.queuedBytes === 0) this.#calls.delete(known);
+    this.#calls.add(call);
   }
 
   #handlerOf(path: string): unknown {

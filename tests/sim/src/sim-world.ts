@@ -1,10 +1,12 @@
 import type { MemberId } from "@quorate/common";
-import { calmNetwork, type NetworkFaults, SimulatedCluster, type SimulatedRandom } from "@quorate/testkit";
-import type { MemberRecord } from "@quorate/server";
+import { calmNetwork, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
+import type { MemberOptions, MemberRecord } from "@quorate/server";
 import type { Status } from "@quorate/transport";
-import { type Caller, type Ending, root, SimStream, SimUnary } from "./call.js";
+import { type Caller, type Client, type Ending, root, SimStream, SimUnary } from "./call.js";
+import { drawLimits } from "./drawn-limits.js";
 import type { Setting } from "./plan.js";
 import { memberOptions, SimMember } from "./sim-member.js";
+import { type Pace, SlowReader } from "./slow-reader.js";
 import type { Trace } from "./trace.js";
 import { type LeaseJudge, Truth } from "./truth.js";
 
@@ -15,6 +17,10 @@ export type CallEnd = Ending | Readonly<{ silence: "lost" | "timeout" | "unsent"
 export type StreamClient = Readonly<{
   message: (message: Uint8Array) => void;
   ended: (status: Status | undefined) => void;
+  /** The only request of a server stream. */
+  request?: Uint8Array;
+  /** Absent: it reads everything at once. */
+  pace?: Pace | undefined;
 }>;
 
 /** The world of one run: a cluster, its clients' connections, and who watches. */
@@ -31,6 +37,8 @@ export class SimWorld {
   onFatal: (member: MemberId, error: Error) => boolean = () => false;
   readonly #open = new Map<MemberId, Set<() => void>>();
   readonly #joiners = new Map<MemberId, readonly MemberRecord[]>();
+  /** Each process of a member has limits of its own, which do not depend on what other members do. */
+  readonly #limitRandoms = new Map<MemberId, SimulatedRandom>();
   #founders: readonly MemberId[] = [];
   #places = 0;
 
@@ -55,7 +63,7 @@ export class SimWorld {
         const known = this.#joiners.get(world.member);
         const options = memberOptions(this.setting, world.member, this.#founders);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
-        return SimMember.open(world, { ...options, ...joining }, witness);
+        return SimMember.open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness);
       },
       onDark: (member) => {
         this.connectionsLost(member);
@@ -161,7 +169,7 @@ export class SimWorld {
     path: string,
     message: Uint8Array,
     ended: (end: CallEnd) => void,
-    { timeoutMs = 5000, caller = root }: { timeoutMs?: number; caller?: Caller } = {},
+    { timeoutMs = 5000, caller = root, pace }: { timeoutMs?: number; caller?: Caller; pace?: Pace | undefined } = {},
   ): void {
     const { clock } = this.cluster;
     let isOver = false;
@@ -172,7 +180,11 @@ export class SimWorld {
       this.#open.get(at)?.delete(lose);
       ended(end);
     };
-    const call = new SimUnary(path, (ending) => void clock.after(0.1, () => finish(ending)), caller);
+    const call = new SimUnary(
+      path,
+      (ending) => void clock.after(0.1, () => finish(ending)),
+      this.#client(at, caller, pace),
+    );
     const lose = (): void => finish({ silence: "lost" });
     const timer = clock.after(timeoutMs, () => {
       this.cluster.enter(at, () => call.cancel());
@@ -208,8 +220,8 @@ export class SimWorld {
       },
       ended: (status: Status) => void this.cluster.clock.after(0.1, () => finish(status)),
     };
-    const call = new SimStream(path, listener, caller);
-    if (this.cluster.enter(at, (process) => process.stream(call))) this.#remember(at, lose);
+    const call = new SimStream(path, listener, this.#client(at, caller, client.pace));
+    if (this.cluster.enter(at, (process) => process.stream(call, client.request))) this.#remember(at, lose);
     else this.cluster.clock.after(1, lose);
     return {
       write: (message) => void this.cluster.enter(at, () => call.write(message)),
@@ -218,6 +230,25 @@ export class SimWorld {
         this.#open.get(at)?.delete(lose);
         this.cluster.enter(at, () => call.cancel());
       },
+    };
+  }
+
+  #nextLimits(member: MemberId): Partial<MemberOptions> {
+    const { limitsSeed } = this.setting;
+    if (limitsSeed === undefined) return {};
+    const random = this.#limitRandoms.get(member) ?? new SimulatedRandom(limitsSeed + 1009 * Number(member % 65_536n));
+    this.#limitRandoms.set(member, random);
+    const limits = drawLimits(random, this.setting);
+    this.note(`${member} starts with ${JSON.stringify(limits.memory)}`);
+    return limits;
+  }
+
+  #client(at: MemberId, caller: Caller, pace: Pace | undefined): Client {
+    if (pace === undefined) return { caller };
+    const after = (ms: number, run: () => void): void => void this.cluster.clock.after(ms, run);
+    return {
+      caller,
+      slowReader: (drained) => new SlowReader(pace, { after, drained: () => this.cluster.enter(at, drained) }),
     };
   }
 

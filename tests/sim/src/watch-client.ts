@@ -1,20 +1,33 @@
-import type { MemberId } from "@quorate/common";
-import { WatchRequest, WatchResponse } from "@quorate/proto";
+import { equalBytes, type MemberId } from "@quorate/common";
+import { Event, KeyValue, WatchRequest, WatchResponse } from "@quorate/proto";
 import type { HistoryRevision, KeyEvent } from "@quorate/testkit";
+import { keyValueOf } from "./expected-response.js";
+import { drawPace } from "./make-mixed-steps.js";
 import type { OperationLog } from "./operation-log.js";
+import type { PastStates } from "./past-states.js";
 import { SimFailure } from "./sim-failure.js";
 import type { SimWorld } from "./sim-world.js";
 import { latin1 } from "./truth.js";
-import { bytesOf } from "./wire.js";
+import { bytesOf, showMessage } from "./wire.js";
 
 const silenceMs = 1500;
+
+/** Makes a client draw `prev_kv`, `fragment` and its pace for each stream. */
+type Varied = Readonly<{ compactionAsked: () => number }>;
+
+/** `previous` says whether the event has to have `prev_kv`. A compaction may have removed it. */
+type Seen = Readonly<{ revision: number; event: KeyEvent; sent: Event; previous: "yes" | "no" | "maybe" }>;
 
 /** A client that watches for ever: when its stream ends, falls silent or is closed for fun it goes on at another member, after the last event it has. */
 export class WatchClient {
   readonly #world: SimWorld;
   readonly #log: OperationLog;
   readonly #range: Readonly<{ key: string; end: string }>;
-  readonly #seen: { revision: number; event: KeyEvent }[] = [];
+  readonly #varied: Varied | undefined;
+  #options = { prevKv: false, fragment: false };
+  /** The events of a response whose last fragment has yet to come. */
+  #fragments: Event[] = [];
+  readonly #seen: Seen[] = [];
   readonly #gaps: { from: number; to: number }[] = [];
   #next = 2;
   /** The server has promised that nothing at or below comes any more. */
@@ -25,7 +38,8 @@ export class WatchClient {
   #life = 0;
   reconnects = 0;
 
-  constructor(parts: { world: SimWorld; log: OperationLog; range: { key: string; end: string } }) {
+  constructor(parts: { world: SimWorld; log: OperationLog; range: { key: string; end: string }; varied?: Varied }) {
+    this.#varied = parts.varied;
     this.#world = parts.world;
     this.#log = parts.log;
     this.#range = parts.range;
@@ -51,7 +65,7 @@ export class WatchClient {
   }
 
   /** @throws SimFailure unless the events are those of the history, each once and in order. */
-  check(revisions: readonly HistoryRevision[]): void {
+  check(revisions: readonly HistoryRevision[], past: PastStates): void {
     const expected: string[] = [];
     for (const { revision, events } of revisions) {
       if (revision > this.reached || this.#gaps.some(({ from, to }) => revision >= from && revision <= to)) continue;
@@ -63,6 +77,7 @@ export class WatchClient {
       const text = `event ${at} is ${seen[at] ?? "missing"}, the history has ${expected[at] ?? "nothing"}`;
       throw new SimFailure("gapless watches", text);
     }
+    for (const one of this.#seen) checkContents(one, past);
   }
 
   #covers(key: string): boolean {
@@ -74,7 +89,11 @@ export class WatchClient {
     const life = ++this.#life;
     const at = world.pick(world.random.integer(0, 59)) as MemberId;
     const isPresent = (): boolean => life === this.#life;
-    this.#heardMs = world.nowMs();
+    const isVaried = this.#varied !== undefined;
+    const pace = isVaried ? drawPace(world.random) : undefined;
+    if (isVaried) this.#options = { prevKv: world.random.chance(0.7), fragment: world.random.chance(0.5) };
+    this.#fragments = [];
+    this.#heardMs = world.nowMs() + (pace?.pauseMs ?? 0);
     this.#stream = world.stream(at, "/etcdserverpb.Watch/Watch", {
       message: (message) => {
         if (isPresent()) this.#heard(WatchResponse.decode(message));
@@ -82,6 +101,7 @@ export class WatchClient {
       ended: () => {
         if (isPresent()) this.#again(world.random.integer(1, 300));
       },
+      pace,
     });
     this.#stream.write(
       WatchRequest.encode({
@@ -93,9 +113,8 @@ export class WatchClient {
             startRevision: BigInt(this.reached + 1),
             progressNotify: false,
             filters: [],
-            prevKv: false,
             watchId: 0n,
-            fragment: false,
+            ...this.#options,
           },
         },
       }),
@@ -135,11 +154,17 @@ export class WatchClient {
       return this.#again(50);
     }
     this.#log.saw(revision);
+    if (response.fragment) {
+      if (!this.#options.fragment) throw new SimFailure("exact events", "a fragment was not asked for");
+      this.#fragments.push(...response.events);
+      return;
+    }
     if (response.events.length === 0) {
       if (!response.created && revision > this.#promised) this.#promised = revision;
       return;
     }
-    for (const { type, kv } of response.events) {
+    for (const sent of [...this.#fragments.splice(0), ...response.events]) {
+      const { type, kv } = sent;
       const key = latin1(kv?.key ?? new Uint8Array(0));
       const at = Number(kv?.modRevision ?? 0n);
       if (at < this.#next || at <= this.#promised) {
@@ -151,10 +176,24 @@ export class WatchClient {
       const isDelete = Number(type) === 1;
       const value = latin1(kv?.value ?? new Uint8Array(0));
       const event: KeyEvent = isDelete ? { kind: "delete", key } : { kind: "put", key, value, lease: kv?.lease ?? 0n };
-      this.#seen.push({ revision: at, event });
+      const mayBeCompacted = at <= (this.#varied?.compactionAsked() ?? 0);
+      const previous = !this.#options.prevKv ? "no" : mayBeCompacted ? "maybe" : "yes";
+      this.#seen.push({ revision: at, event, sent, previous });
     }
     this.#next = (this.#seen.at(-1)?.revision ?? 0) + 1;
   }
+}
+
+function checkContents({ revision, event, sent, previous }: Seen, past: PastStates): void {
+  const [before, after] = [past.at(revision - 1).get(event.key), past.at(revision).get(event.key)];
+  const hasPrevious = previous === "yes" || (previous === "maybe" && sent.prevKv !== undefined);
+  const expected = {
+    type: sent.type,
+    kv: after ? keyValueOf(after) : KeyValue.create({ key: bytesOf(event.key), modRevision: BigInt(revision) }),
+    prevKv: hasPrevious && before !== undefined ? keyValueOf(before) : undefined,
+  };
+  if (equalBytes(Event.encode(sent), Event.encode(expected))) return;
+  throw new SimFailure("exact events", `an event is ${showMessage(sent)}, not ${showMessage(expected)}`);
 }
 
 function show(revision: number, event: KeyEvent): string {

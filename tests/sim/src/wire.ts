@@ -116,3 +116,12 @@ export function resultOf(response: ResponseOp): KeyResult {
       throw new Error("an answer that nobody asked for");
   }
 }
+
+/** A message as text, with the padding of long keys and values replaced by its length. */
+export function showMessage(message: unknown): string {
+  const text = JSON.stringify(message, function (this: Record<string, unknown>, field, value: unknown) {
+    const original = this[field];
+    return original instanceof Uint8Array ? latin1(original) : typeof value === "bigint" ? String(value) : value;
+  });
+  return String(text).replaceAll(/[-.]{10,}/g, (padding) => `(+${padding.length})`);
+}

@@ -1,0 +1,42 @@
+import type { MemberOptions } from "@quorate/server";
+import type { SimulatedRandom } from "@quorate/testkit";
+import type { Setting } from "./plan.js";
+
+const mebibyte = 1024 * 1024;
+
+/** The memory shares of one process, each drawn by itself between 200 bytes and 200 kB. */
+export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<MemberOptions> {
+  const draw = (): number => Math.round(200 * 1024 ** random.fraction());
+  // These refuse writes before they are proposed, so small values in every run would leave little to test.
+  const drawSeldom = (): number => (random.chance(0.2) ? draw() : 16 * mebibyte);
+  const memory = {
+    blockCacheBytes: draw(),
+    blockIndexBytes: draw(),
+    recentKeysBytes: draw(),
+    writerPageCacheBytes: draw(),
+    readerPageCacheBytes: draw(),
+    writeBufferBytes: draw(),
+    checkpointBytes: draw(),
+    logTailBytes: draw(),
+    logBytes: draw(),
+    pinnedLogBytes: draw(),
+    rangeBytes: draw(),
+    responseBytes: draw(),
+    watchBytes: draw(),
+    txnBytes: 1e9,
+    deletionBytes: 1e9,
+    pieceBytes: draw(),
+    sortBytes: draw(),
+    transactionBytes: draw(),
+    watchRevisionBytes: draw(),
+    leaseKeysBytes: draw(),
+    uncommittedBytes: drawSeldom(),
+    requestBytes: drawSeldom(),
+    // Raft requires room for one message.
+    inflightBytes: Math.max(draw(), setting.messageBytesMax),
+    segmentBytes: 4096 + draw(),
+    workerYoungBytes: 4 * mebibyte,
+    blockFile: { directory: undefined, bytesMax: 0 },
+  };
+  return { memory, segmentBytesMax: memory.segmentBytes };
+}

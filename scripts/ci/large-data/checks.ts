@@ -89,8 +89,8 @@ function loadChecks(session: Session): Checks {
 function restartChecks(session: Session): Checks {
   return {
     "Watch of the whole history": () => watch(session, [{ from: 1, prevKv: true }]),
-    "restarts all members with their data": async () => {
-      await session.cluster.stop("SIGTERM");
+    "restarts with all data after all members were killed": async () => {
+      await session.cluster.stop("SIGKILL");
       await session.start();
       await session.send("other follower", all);
       await checkTimeToLive(session, "follower", leases.few, true);
@@ -196,7 +196,7 @@ function crashChecks(session: Session): Checks {
       await session.read(all);
       await session.send("follower", { ...all, revision: before });
     },
-    "restarts after all members were killed, with equal hashes": async () => {
+    "restarts after the deletion, with equal hashes": async () => {
       await session.cluster.stop("SIGKILL");
       await session.start();
       await compareHashes(session);

@@ -11,13 +11,15 @@ import { largeKeys, type Shape, smallKeys } from "./shapes.ts";
 
 const usage = `node scripts/ci/large-data/main.ts [OPTION...]
   --megabytes N        the size of each data set, from 8 to 1000 (default 56, above every memory share)
-  --full               1000 megabytes: two million small keys, then large keys and values
+  --keys N             the number of small keys, from 100 to 2,000 for each megabyte (default 250 for each)
+  --full               1000 megabytes, and two million small keys
   --shape small|large  only one of the two data sets
   --peer PATH          runs that etcd, without a memory limit, to check the suite's expectations`;
 
 const { values } = parseArgs({
   options: {
     megabytes: { type: "string", default: "56" },
+    keys: { type: "string" },
     full: { type: "boolean" },
     shape: { type: "string" },
     peer: { type: "string" },
@@ -25,10 +27,13 @@ const { values } = parseArgs({
   },
 });
 const megabytes = values.full ? 1000 : Number(values.megabytes);
+const keyCount = Number(values.keys ?? megabytes * (values.full ? 2000 : 250));
+const isWithin = (value: number, min: number, max: number) => Number.isInteger(value) && value >= min && value <= max;
+const isValid = isWithin(megabytes, 8, 1000) && isWithin(keyCount, 100 * megabytes, 2000 * megabytes);
 const shapes = Object.entries({ small: smallKeys, large: largeKeys }).filter(
   ([name]) => name === (values.shape ?? name),
 );
-if (values.help || shapes.length === 0 || !Number.isInteger(megabytes) || megabytes < 8 || megabytes > 1000) {
+if (values.help || !isValid || shapes.length === 0) {
   console.log(usage);
   process.exit(values.help ? 0 : 2);
 }
@@ -91,7 +96,7 @@ async function runShape(shape: Shape): Promise<void> {
   }
 }
 
-for (const [, shapeOf] of shapes) await runShape(shapeOf(megabytes));
+for (const [, shapeOf] of shapes) await runShape(shapeOf(megabytes, keyCount));
 console.log(`${counts.refused} requests were refused, as permitted`);
 console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
 process.exit(Math.min(counts.failed, 1));

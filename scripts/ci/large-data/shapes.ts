@@ -27,13 +27,14 @@ function mix(number: number): number {
 
 const between = (low: number, high: number, seed: number): number => low + (mix(seed) % (high - low + 1));
 
-/** 2,000 keys for each megabyte. */
-export function smallKeys(megabytes: number): Shape {
+/** Keys of 16 to 48 bytes, whose values make up the rest of the size. */
+export function smallKeys(megabytes: number, keyCount: number): Shape {
+  const valueBytesMax = Math.floor((2e6 * megabytes) / keyCount) - 70;
   return {
     name: "small keys",
-    keyCount: megabytes * 2000,
+    keyCount,
     keyBytes: (key) => between(16, 48, key),
-    valueBytes: (key) => between(valueBytesMin, 930, key + 1),
+    valueBytes: (key) => between(valueBytesMin, valueBytesMax, key + 1),
   };
 }
 

@@ -52,6 +52,8 @@ export async function load(session: Session, keys: Iterable<number>, optionsOf: 
       }
     }
   });
+  session.isLoading = true;
   await together(writers);
+  session.isLoading = false;
   await session.settle();
 }

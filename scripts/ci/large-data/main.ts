@@ -78,6 +78,7 @@ async function runShape(shape: Shape): Promise<void> {
       const hasPassed = await runCheck(session, ...next);
       counts[hasPassed ? "passed" : "failed"]++;
       if (hasPassed) continue;
+      assert.ok(!session.isLoading, "not all keys were written");
       // The other checks can still run if the members come back with the model's revision.
       // A killed member closes its connections a moment before its end is reported.
       await sleep(1000);

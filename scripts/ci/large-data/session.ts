@@ -33,6 +33,8 @@ export class Session {
   readonly model: Model;
   /** The refusals that were permitted. */
   readonly refusals: string[] = [];
+  /** A load has begun and not succeeded, so keys that later checks need may be missing. */
+  isLoading = false;
   /** Only a hang takes this long. */
   readonly #timeoutMs: number;
   readonly #clients: ReadonlyMap<Member, Client>;

@@ -23,8 +23,6 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     rangeBytes: draw(),
     responseBytes: draw(),
     watchBytes: draw(),
-    txnBytes: 1e9,
-    deletionBytes: 1e9,
     pieceBytes: draw(),
     sortBytes: draw(),
     transactionBytes: draw(),

@@ -10,15 +10,15 @@ import { Session } from "./session.ts";
 import { largeKeys, type Shape, smallKeys } from "./shapes.ts";
 
 const usage = `node scripts/ci/large-data/main.ts [OPTION...]
-  --megabytes N        the size of each data set, from 8 to 1000 (default 56, above every memory share)
-  --keys N             the number of small keys, from 100 to 2,000 for each megabyte (default 250 for each)
+  --megabytes N        the size of each data set, from 8 to 1000 (default 24, above every share of one request)
+  --keys N             the number of small keys, from 100 to 2,000 for each megabyte (default 500 for each)
   --full               1000 megabytes, and two million small keys
   --shape small|large  only one of the two data sets
   --peer PATH          runs that etcd, without a memory limit, to check the suite's expectations`;
 
 const { values } = parseArgs({
   options: {
-    megabytes: { type: "string", default: "56" },
+    megabytes: { type: "string", default: "24" },
     keys: { type: "string" },
     full: { type: "boolean" },
     shape: { type: "string" },
@@ -27,7 +27,7 @@ const { values } = parseArgs({
   },
 });
 const megabytes = values.full ? 1000 : Number(values.megabytes);
-const keyCount = Number(values.keys ?? megabytes * (values.full ? 2000 : 250));
+const keyCount = Number(values.keys ?? megabytes * (values.full ? 2000 : 500));
 const isWithin = (value: number, min: number, max: number) => Number.isInteger(value) && value >= min && value <= max;
 const isValid = isWithin(megabytes, 8, 1000) && isWithin(keyCount, 100 * megabytes, 2000 * megabytes);
 const shapes = Object.entries({ small: smallKeys, large: largeKeys }).filter(

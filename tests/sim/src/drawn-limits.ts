@@ -9,7 +9,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   const draw = (): number => Math.round(200 * 1024 ** random.fraction());
   // These refuse writes before they are proposed, so small values in every run would leave little to test.
   const drawSeldom = (): number => (random.chance(0.2) ? draw() : 16 * mebibyte);
-  const memory = {
+  const memory: MemberOptions["memory"] = {
     blockCacheBytes: draw(),
     blockIndexBytes: draw(),
     recentKeysBytes: draw(),
@@ -36,5 +36,6 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     workerYoungBytes: 4 * mebibyte,
     blockFile: { directory: undefined, bytesMax: 0 },
   };
-  return { memory, segmentBytesMax: memory.segmentBytes };
+  // A watch response is fragmented from 512 KiB above the largest request.
+  return { memory, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
 }

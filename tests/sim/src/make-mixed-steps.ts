@@ -36,7 +36,24 @@ export function makeMixedSteps(seed: number, faultsMs: number): Step[] {
     const action = makeAction(random, firstLease + Math.floor(atMs / leaseEveryMs));
     steps.push({ atMs, who: "mixed", at: at(), action: { ...action, pace: drawPace(random) } });
   }
+  if (random.chance(0.15)) steps.push(...makeBulk(random, random.integer(0, Math.floor(faultsMs / 2))));
   return steps;
+}
+
+/** Gives all keys large values and deletes them. With `prev_kv` that is enough events for fragments. */
+function makeBulk(random: SimulatedRandom, fromMs: number): Step[] {
+  const requests = Array.from(
+    { length: mixedKeyCount },
+    (_, key): MixedRequest => ({ kind: "put", key, bytes: 40_000, lease: undefined, prevKv: false }),
+  );
+  requests.push({ kind: "delete", key: 0, keys: mixedKeyCount, prevKv: true });
+  const at = random.integer(0, 59);
+  return requests.map((request, i) => ({
+    atMs: fromMs + i,
+    who: "mixed",
+    at,
+    action: { kind: "mixed-request", request },
+  }));
 }
 
 /** Half of the clients read at once. Of the others, some pause for seconds. */

@@ -94,6 +94,12 @@ export const plants: Readonly<Record<string, Plant>> = {
     to: "true",
     why: "a watcher goes on when its user may not read the keys any more",
   },
+  "sort-cut-short": {
+    file: "/packages/mvcc/dist/read/range-steps.js",
+    from: "emitted += reversed.length;",
+    to: "emitted = wanted;",
+    why: "a sorted range ends where its memory does, and is sent as if it were whole",
+  },
   "proposal-twice": {
     file: "/apps/server/dist/core/peers/peer-mail.js",
     from: ".window.take(head.life, head.number))",

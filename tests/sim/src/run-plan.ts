@@ -21,6 +21,7 @@ export type RunCounts = Readonly<{
   done: number;
   revisions: number;
   events: number;
+  fragments: number;
   elections: number;
   crashes: number;
   pauses: number;
@@ -261,6 +262,7 @@ class Run {
       done: this.#work.counts.done,
       revisions: truth.revision,
       events: this.#watchers.reduce((sum, { events }) => sum + events, 0),
+      fragments: this.#watchers.reduce((sum, { fragments }) => sum + fragments, 0),
       elections: truth.elections,
       ...this.#nemesis.counts,
       badDisks: this.#nemesis.disks.count,

@@ -14,6 +14,7 @@ const none: SearchCounts = {
   done: 0,
   revisions: 0,
   events: 0,
+  fragments: 0,
   elections: 0,
   crashes: 0,
   pauses: 0,

@@ -37,6 +37,7 @@ export class WatchClient {
   /** Counts the streams, so that a late word of an old one is not taken for one of the present one. */
   #life = 0;
   reconnects = 0;
+  fragments = 0;
 
   constructor(parts: { world: SimWorld; log: OperationLog; range: { key: string; end: string }; varied?: Varied }) {
     this.#varied = parts.varied;
@@ -156,6 +157,7 @@ export class WatchClient {
     this.#log.saw(revision);
     if (response.fragment) {
       if (!this.#options.fragment) throw new SimFailure("exact events", "a fragment was not asked for");
+      this.fragments += 1;
       this.#fragments.push(...response.events);
       return;
     }

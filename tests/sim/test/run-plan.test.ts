@@ -13,6 +13,8 @@ describe("runPlan", () => {
     expect(counts.done).toBeGreaterThan(40 * seeds);
     expect(counts.revisions).toBeGreaterThan(20 * seeds);
     expect(counts.events).toBeGreaterThan(20 * seeds);
+    expect(counts.exactResponses).toBeGreaterThan(5 * seeds);
+    expect(counts.refusals).toBeLessThan(counts.exactResponses / 4);
     expect(counts.elections).toBeGreaterThan(2 * seeds);
     expect(counts.crashes).toBeGreaterThan(seeds / 2);
     expect(counts.partitions).toBeGreaterThan(seeds / 2);
@@ -81,6 +83,8 @@ describe("makePlan", () => {
         "hunt-leaders",
         "keep-alive",
         "kill-leader",
+        "lease-keys",
+        "mixed-request",
         "move-leader",
         "network",
         "note-database",
@@ -89,6 +93,7 @@ describe("makePlan", () => {
         "promote",
         "put",
         "range",
+        "range-stream",
         "read-room",
         "reject",
         "remove-member",

@@ -68,7 +68,7 @@ async function runShape(shape: Shape): Promise<void> {
   const environment = { ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL: "200ms" };
   const cluster = await LimitedCluster.prepare({ peer: values.peer, environment });
   const interrupt = (): void => void cluster.destroy().finally(() => process.exit(1));
-  process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
   const session = new Session(cluster, shape, 60_000 + megabytes * 1000);
   const left = Object.entries(checksOf(session));
   console.log(`${shape.name}: ${shape.keyCount} keys, ${megabytes} MB`);

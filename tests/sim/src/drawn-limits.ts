@@ -10,6 +10,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   // These refuse writes before they are proposed, so small values in every run would leave little to test.
   const drawSeldom = (): number => (random.chance(0.2) ? draw() : 16 * mebibyte);
   const memory: MemberOptions["memory"] = {
+    limitBytes: draw(),
     blockCacheBytes: draw(),
     blockIndexBytes: draw(),
     recentKeysBytes: draw(),

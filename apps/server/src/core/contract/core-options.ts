@@ -97,7 +97,6 @@ export type Limits = Readonly<{
 /** A member's shares of its memory budget, in bytes. `config/memory-budget.ts` explains each. */
 export type MemoryOptions = Readonly<
   Record<
-    | "limitBytes"
     | "blockCacheBytes"
     | "blockIndexBytes"
     | "recentKeysBytes"
@@ -122,7 +121,7 @@ export type MemoryOptions = Readonly<
     | "watchBytes"
     | "workerYoungBytes",
     number
-  > & { blockFile: Readonly<{ directory: string | undefined; bytesMax: number }> }
+  > & { limitBytes?: number; blockFile: Readonly<{ directory: string | undefined; bytesMax: number }> }
 >;
 
 /** The shares that bound responses. */

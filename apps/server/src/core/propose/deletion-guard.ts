@@ -31,7 +31,7 @@ export class DeletionGuard {
   readonly #ports: Ports;
   readonly #formerKeysMax: number;
 
-  constructor(parts: Parts, options: { memory?: { limitBytes: number } | undefined }, ports: Ports) {
+  constructor(parts: Parts, options: { memory?: { limitBytes?: number } | undefined }, ports: Ports) {
     this.#parts = parts;
     this.#ports = ports;
     this.#formerKeysMax = (options.memory?.limitBytes ?? Number.POSITIVE_INFINITY) / formerLimitBytesPerKey;

@@ -11,8 +11,8 @@ The figures in this section come from separate runs, not from the stored results
   delays writes by up to 2 s. A normal priority for the store thread gained less than the noise. Checkpoints at 24 instead of 96 MiB lowered this load's p99 by a quarter, but not
   its p99.9, and raised the p99 of small puts by a quarter or more.
 - **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
-- **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease and
-  every key attached to one. The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
+- **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
+  The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
 - **Catch-up.** While a member catches up, p99 put latency at the leader is 3.6 times its usual value (\`node bench/catch-up.mjs\`, recorded in commit 1c6f62c).`;
 

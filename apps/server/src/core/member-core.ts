@@ -34,7 +34,7 @@ import { LeaveSlowDisk } from "./insight/leave-slow-disk.js";
 import { MemberConditions } from "./insight/member-condition.js";
 import { RequestTraces } from "./insight/request-traces.js";
 import { TraceAnswers } from "./insight/trace-answers.js";
-import { DeletionGuard } from "./propose/deletion-guard.js";
+import { DeletionGuard } from "./members/deletion-guard.js";
 import { LeaseExpiry } from "./lease/lease-expiry.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseRequests } from "./lease/lease-requests.js";

@@ -146,7 +146,8 @@ describe("a member that was away too long", () => {
   it("ends a long read of what was there before, and says why", async () => {
     const harness = await start();
     await harness.must(1n as MemberId, "KV/Put", { key: "k", value: "v" });
-    for (let i = 0; i < 1500; i++) harness.begin(1n as MemberId, "KV/Put", { key: `r${i}`, value: "x".repeat(100) });
+    // More than a stream reads ahead.
+    for (let i = 0; i < 1500; i++) harness.begin(1n as MemberId, "KV/Put", { key: `r${i}`, value: "x".repeat(1000) });
     await harness.cluster.advance(500);
     await harness.level();
     const request = { key: "r", rangeEnd: "s" };

@@ -14,3 +14,4 @@ export {
   BackupRequest,
   BackupResponse,
 } from "@quorate/proto";
+export { tooManyMessages } from "@quorate/proto";

@@ -33,6 +33,7 @@ const noTotals: RangeTotals = { count: 0, more: false };
  */
 export class RangeStream implements PacedJob, RequestOwner {
   readonly isRefusable = true;
+  readonly isCostly: boolean;
   readonly #parts: ResponseParts;
   readonly #call: StreamedRange;
   readonly #steps: Steps<RangeTotals>;
@@ -46,6 +47,7 @@ export class RangeStream implements PacedJob, RequestOwner {
   constructor(parts: ResponseParts, call: StreamedRange) {
     this.#parts = parts;
     this.#call = call;
+    this.isCostly = call.query.sort !== undefined && call.query.sort.target !== "key";
     this.#steps = this.#read();
   }
 
@@ -56,7 +58,7 @@ export class RangeStream implements PacedJob, RequestOwner {
   start(): void {
     const { requests, memory, pacer } = this.#parts;
     requests.enter(this.#call.serial, this);
-    if (memory.isFull) pacer.schedule(this, { sends: true });
+    if (memory.isFull || !pacer.mayGoOn(this)) pacer.schedule(this, { sends: true });
     else pacer.run(this);
   }
 

@@ -37,6 +37,7 @@ function build(options: AutoCompactionOptions, more: { isLeader?: () => boolean;
           const { revision } = CompactionRequest.decode(body);
           log.push(`${Math.round(clock.monotonicMs() / minuteMs)}: ${revision}`);
           if (more.isLost?.() !== true) compacted = Number(revision);
+          return { proposer: 1, serial: log.length };
         },
       },
     },

@@ -26,6 +26,7 @@ import type { LeaderLease } from "./lead/leader-lease.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { VoteDelay } from "./peers/vote-delay.js";
 import type { Milestones } from "./milestones.js";
+import { DeferredProposals } from "./propose/deferred-proposals.js";
 import type { Peers } from "./peers/peers.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
@@ -96,6 +97,7 @@ export class Driver {
   readonly #observe: Pick<CoreObserver, "committed">;
   readonly #encoder = new EntryEncoder();
   readonly #commitRecord: CommitRecord;
+  readonly #deferred = new DeferredProposals();
   #isStopped = false;
   #isWatchingReads = false;
   /** Write completions that arrived while a snapshot is being installed; they run afterwards. */
@@ -128,6 +130,9 @@ export class Driver {
     if (inputs.length > 0) this.#parts.stages.turn();
     const { spans, voteDelay, failover } = this.#parts;
     spans.stepping(inputs);
+    if (!this.#deferred.isEmpty && (this.#parts.progress.backlog === 0 || !this.#parts.logCompaction.isFull)) {
+      for (const input of this.#deferred.take(this.#raft.term, this.#clock.monotonicMs())) this.#step(input);
+    }
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
@@ -145,13 +150,16 @@ export class Driver {
   /**
    * Entries stay in memory until they are applied. A member whose apply is too far behind drops
    * further ones, as the network may. The leader sends appends again, or a snapshot; a forwarded
-   * proposal times out. Nothing is dropped unless apply has work, or the log could never drain.
+   * proposal is deferred. Nothing is dropped unless apply has work, or the log could never drain.
    */
   #isOverflowing(input: RaftInput): boolean {
     const { stall, progress, logCompaction } = this.#parts;
     if (input.kind !== "message" || (progress.backlog === 0 && stall.cause !== "database")) return false;
     const { message } = input;
-    if (message.kind === "propose") return logCompaction.isFull;
+    if (message.kind === "propose") {
+      if (logCompaction.isFull) this.#deferred.add(input, message.entries, this.#raft.term, this.#clock.monotonicMs());
+      return logCompaction.isFull;
+    }
     return message.kind === "append" && message.entries.length > 0 && logCompaction.isOverLimit;
   }
 

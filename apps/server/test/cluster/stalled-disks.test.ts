@@ -82,6 +82,20 @@ describe.each(["stalled database", "full database"] as const)("an election besid
   });
 });
 
+it("defers forwarded proposals at a leader whose apply is far behind, and loses none", async () => {
+  const { harness, leader, follower } = await withLease(200n, { options: { catchUpBytes: 10_000 } });
+  await breakDisk(harness, leader, "stalled database", follower);
+  const puts = [];
+  for (let i = 0; i < 30; i++) {
+    puts.push(harness.begin(follower, "KV/Put", { key: "a", value: "x".repeat(10_000) }));
+    await harness.cluster.advance(5);
+  }
+  expect(puts.filter(({ isOver }) => !isOver).length).toBeGreaterThan(15);
+  repair(harness, leader);
+  await harness.cluster.advance(2000);
+  expect(puts.map(({ status }) => status?.code)).toEqual(puts.map(() => 0));
+});
+
 describe.each(faults)("a leader with a %s", (fault) => {
   it("does not renew or report a lease whose revocation another member has acknowledged", async () => {
     const { harness, leader, follower } = await withLease(200n);

@@ -1,0 +1,37 @@
+import type { Term } from "@quorate/common";
+import type { RaftInput } from "@quorate/raft";
+
+/** Beyond this they are dropped, as the network may do. It is what four members admit at 256 MiB each. */
+const bytesMax = 16 * 1024 * 1024;
+const messageOverheadBytes = 256;
+/** By then its client has stopped waiting, or is about to. */
+const ageMsMax = 5000;
+
+type Deferred = Readonly<{ input: RaftInput; bytes: number; term: Term; sinceMs: number }>;
+
+/**
+ * Proposals of other members that wait at a leader whose apply is far behind. Their clients are slowed
+ * to the leader's pace, where a dropped proposal would cost them a timeout with an unknown outcome.
+ */
+export class DeferredProposals {
+  readonly #queue: Deferred[] = [];
+  #bytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#queue.length === 0;
+  }
+
+  add(input: RaftInput, entries: readonly Readonly<{ data: Uint8Array }>[], term: Term, nowMs: number): void {
+    const bytes = entries.reduce((sum, { data }) => sum + data.length, messageOverheadBytes);
+    if (this.#bytes + bytes > bytesMax) return;
+    this.#bytes += bytes;
+    this.#queue.push({ input, bytes, term, sinceMs: nowMs });
+  }
+
+  /** Removes all of them. @returns those that came in this term and are still awaited. */
+  take(term: Term, nowMs: number): RaftInput[] {
+    this.#bytes = 0;
+    const current = this.#queue.splice(0).filter((one) => one.term === term && nowMs - one.sinceMs < ageMsMax);
+    return current.map(({ input }) => input);
+  }
+}

@@ -167,7 +167,9 @@ export interface Snapshot {
    */
   put(put: KeyPut): void;
   deleteRange(range: KeyRange): void;
-  /** Takes back `put` and `deleteRange`. */
+  /** In place of all `put` and `deleteRange` calls of a transaction that has been committed: reads the next revision. */
+  skipWrites(): void;
+  /** Takes back `put`, `deleteRange` and `skipWrites`. */
   forgetWrites(): void;
   close(): void;
 }

@@ -34,6 +34,8 @@ export class StoreSnapshot implements Snapshot {
   readonly #base: RangeSource;
   readonly #release: () => void;
   #draft: DraftSource | undefined;
+  /** The base, the draft, or the next revision. */
+  #source: RangeSource;
 
   /** @param pin `oldest` is kept from physical compaction until `release` is called. */
   constructor(
@@ -49,6 +51,7 @@ export class StoreSnapshot implements Snapshot {
     this.#release = pin.release;
     this.#pace = new ReadPace(memory);
     this.#base = this.#sourceAt(bounds.current);
+    this.#source = this.#base;
   }
 
   isStepOver(): boolean {
@@ -56,11 +59,11 @@ export class StoreSnapshot implements Snapshot {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return (this.#draft ?? this.#base).get(key);
+    return this.#source.get(key);
   }
 
   getMeta(key: Uint8Array): KeyMeta | undefined {
-    if (this.#draft === undefined && this.#host.readAt(this.revision) === undefined) {
+    if (this.#source === this.#base && this.#host.readAt(this.revision) === undefined) {
       this.#pace.spend(1, 0);
       const found = this.#host.view.find(key);
       return found === undefined ? undefined : metaOf(found);
@@ -70,7 +73,7 @@ export class StoreSnapshot implements Snapshot {
   }
 
   *scan(range: KeyRange, { keysOnly }: { keysOnly: boolean }, take: TakeRecords): Steps<void> {
-    yield* (this.#draft ?? this.#base).scan(textSpanOf(range), { keysOnly, limit: Number.POSITIVE_INFINITY }, take);
+    yield* this.#source.scan(textSpanOf(range), { keysOnly, limit: Number.POSITIVE_INFINITY }, take);
   }
 
   range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals> {
@@ -83,7 +86,7 @@ export class StoreSnapshot implements Snapshot {
       return this.#host.traced({ revision: query.revision ?? this.revision, read }, query, parent);
     }
     const { revision } = query;
-    if (revision === undefined) return readInSteps(this.#draft ?? this.#base, query, emit);
+    if (revision === undefined) return readInSteps(this.#source, query, emit);
     checkReadable(revision, { current: this.revision, compacted: this.compactedRevision });
     assert(revision >= this.oldestRevision, "a snapshot is read at the revisions that it was opened for");
     return readInSteps(this.#sourceAt(revision), query, emit);
@@ -97,7 +100,12 @@ export class StoreSnapshot implements Snapshot {
     this.#drafted().delete(textSpanOf(range));
   }
 
+  skipWrites(): void {
+    this.#source = this.#sourceAt((this.revision + 1) as Revision);
+  }
+
   forgetWrites(): void {
+    this.#source = this.#base;
     this.#draft = undefined;
   }
 
@@ -107,6 +115,7 @@ export class StoreSnapshot implements Snapshot {
 
   #drafted(): DraftSource {
     this.#draft ??= new DraftSource(this.#base, (this.revision + 1) as Revision);
+    this.#source = this.#draft;
     return this.#draft;
   }
 

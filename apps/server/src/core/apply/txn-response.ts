@@ -10,6 +10,8 @@ import { planTxn, revisionInside, sizeOfTxn, type TxnPlan } from "./txn-plan.js"
 const responseField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 const succeededField = 2;
 const responsesField = 3;
+const kvsField = 2;
+const countField = 4;
 const emptyHeader = new Uint8Array([10, 0]);
 
 /** A transaction that has been carried out. */
@@ -101,8 +103,10 @@ class TxnResponseWriter {
       if (nested !== undefined) {
         out.open(responseField.txn).raw(emptyHeader);
         yield* this.write(nested);
-      } else if (request?.kind === "requestRange") yield* this.#range(request.value);
-      else if (request?.kind === "requestDeleteRange") yield* this.#delete(request.value);
+      } else if (request?.kind === "requestRange") {
+        if (this.#txn.trace === undefined && isPlainGet(request.value)) this.#get(request.value.key);
+        else yield* this.#range(request.value);
+      } else if (request?.kind === "requestDeleteRange") yield* this.#delete(request.value);
       out.close().close();
     }
   }
@@ -110,6 +114,15 @@ class TxnResponseWriter {
   #range(request: RangeRequest): Steps<undefined> {
     this.#out.open(responseField.range).raw(innerHeader(this.#revision));
     return writeRange(this.#out, this.#upToDate(), rangeQueryFromWire(request), this.#txn.trace);
+  }
+
+  /** The usual range of a transaction takes no steps. */
+  #get(key: Uint8Array): void {
+    const out = this.#out.open(responseField.range).raw(innerHeader(this.#revision));
+    const record = this.#upToDate().get(key);
+    if (record === undefined) return;
+    out.records(kvsField, [record]);
+    out.number(countField, 1);
   }
 
   #put(request: PutRequest): void {
@@ -138,7 +151,13 @@ class TxnResponseWriter {
 
   /** The snapshot, with all writes so far. */
   #upToDate(): Snapshot {
-    const { snapshot } = this.#txn;
+    const { snapshot, counts } = this.#txn;
+    if (this.#untold.length === 0) return snapshot;
+    // After the last write, the store itself has the state, and has it in its caches.
+    if (this.#writes === counts.length && this.#hasChanged) {
+      this.#untold = [];
+      snapshot.skipWrites();
+    }
     for (const request of this.#untold) {
       if ("rangeEnd" in request) snapshot.deleteRange(keyRangeFromWire(request.key, request.rangeEnd));
       else snapshot.put(putFromWire(request));
@@ -150,6 +169,17 @@ class TxnResponseWriter {
   get #revision(): Revision {
     return revisionInside(this.#txn.snapshot.revision, this.#hasChanged);
   }
+}
+
+/** True for the present record of one key, whole. A limit or a sort order changes nothing about it. */
+function isPlainGet(request: RangeRequest): boolean {
+  const { rangeEnd, revision, keysOnly, countOnly } = request;
+  const isFiltered =
+    request.minModRevision !== 0n ||
+    request.maxModRevision !== 0n ||
+    request.minCreateRevision !== 0n ||
+    request.maxCreateRevision !== 0n;
+  return rangeEnd.length === 0 && revision === 0n && !keysOnly && !countOnly && !isFiltered;
 }
 
 function fieldBytes(length: number): number {

@@ -1,11 +1,10 @@
-import { type Clock, RefusalLog, type Steps, type Timer } from "@quorate/common";
+import { type Clock, RefusalLog, type Timer } from "@quorate/common";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
 import type { Access } from "../access/access.js";
-import { openTxnSnapshot, planTxn, type TxnPlan } from "../apply/txn-plan.js";
-import { writeTxnResponse } from "../apply/txn-response.js";
-import { findPlanFault } from "../apply/txn-validate.js";
+import { openTxnSnapshot } from "../apply/txn-plan.js";
+import { ReadTxnBody } from "./read-txn-body.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -210,20 +209,15 @@ export class Reads {
     const snapshot = openTxnSnapshot(state.mvcc, request, responses.memory.forReads);
     const header = headers.now();
     const { revision } = access;
-    let plan: TxnPlan | undefined;
-    let trace = span?.trace;
-    function* write(out: ResponseWriter): Steps<Fault | undefined> {
-      plan ??= yield* planTxn(request, snapshot);
-      const fault = findPlanFault(state, snapshot, plan);
-      return fault ?? (yield* writeTxnResponse(out.raw(header), { plan, snapshot, counts: [], trace }));
-    }
+    const body = new ReadTxnBody(state, request, snapshot, header);
+    body.trace = span?.trace;
     const read = (failure: Fault | undefined): Fault | undefined => {
-      trace = undefined;
+      body.trace = undefined;
       const fault = failure ?? this.#findLateRefusal(revision);
       span?.end(fault);
       return fault;
     };
-    respond(responses, { serial, body: { snapshot, write }, isApplied: false, read });
+    respond(responses, { serial, body, isApplied: false, read });
   }
 
   #openSnapshot({ revision }: RangeQuery): Snapshot {

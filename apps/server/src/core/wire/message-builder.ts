@@ -92,6 +92,17 @@ export class MessageBuilder {
     return this;
   }
 
+  /** Makes the bytes from `at` on a nested message. Field numbers are below 16. */
+  enclose(at: number, field: number): void {
+    const length = this.#length - at;
+    const prefixBytes = 1 + varintLength(length);
+    this.#reserve(prefixBytes);
+    this.#bytes.copyWithin(at + prefixBytes, at, this.#length);
+    this.#bytes[at] = field * 8 + 2;
+    writeVarint(this.#bytes, at + 1, length);
+    this.#length += prefixBytes;
+  }
+
   #reserve(more: number): void {
     const needed = this.#length + more;
     if (needed <= this.#bytes.length) return;

@@ -19,8 +19,11 @@ const joinedRecordBytesMax = 16_384;
 const builder = new MessageBuilder();
 const placeholder = new Uint8Array(0);
 
-/** A nested message that has begun: its place among all of them and among the parts, and the bytes before it. */
-type Opened = Readonly<{ field: number; number: number; part: number; start: number }>;
+/**
+ * A nested message that has begun: its place among all of them, and the bytes before it. It begins `at`
+ * an offset of the builder until that is emptied. From then on `part` keeps a place for its length.
+ */
+type Opened = Readonly<{ field: number; number: number; start: number; at: number }> & { part: number | undefined };
 
 /**
  * Writes a response whose size is not known in advance. A nested message begins with its length, so a
@@ -69,7 +72,11 @@ export class ResponseWriter {
       this.length += 1 + varintLength(record.length) + record.length;
       if (this.#parts === undefined) free(record);
       else if (record.length <= joinedRecordBytesMax) builder.bytes(field, record);
-      else this.#parts.push(builder.prefix(field, record.length).take(), record);
+      else {
+        builder.prefix(field, record.length);
+        this.endStep();
+        this.#parts.push(record);
+      }
     }
   }
 
@@ -84,27 +91,39 @@ export class ResponseWriter {
   open(field: number): this {
     const number = this.#openedCount++;
     if (this.#isMeasured) return this.prefix(field, this.#lengths[number] as number);
-    this.endStep();
     this.#lengths.push(0);
-    const part = (this.#parts?.push(placeholder) ?? 0) - 1;
-    this.#opened.push({ field, number, part, start: this.length });
+    this.#opened.push({ field, number, start: this.length, at: builder.length, part: undefined });
     return this;
   }
 
   close(): this {
     if (this.#isMeasured) return this;
-    const { field, number, part, start } = this.#opened.pop() as Opened;
+    const { field, number, part, start, at } = this.#opened.pop() as Opened;
     const length = this.length - start;
     this.#lengths[number] = length;
     this.length += 1 + varintLength(length);
-    this.endStep();
-    if (this.#parts !== undefined) this.#parts[part] = builder.prefix(field, length).take();
+    if (this.#parts === undefined) return this;
+    if (part === undefined) builder.enclose(at, field);
+    else {
+      this.endStep();
+      this.#parts[part] = builder.prefix(field, length).take();
+    }
     return this;
   }
 
   /** To be called before any other response is written to. */
   endStep(): void {
-    if (builder.length > 0) this.#parts?.push(builder.take());
+    const parts = this.#parts;
+    if (parts === undefined) return;
+    const bytes = builder.length > 0 ? builder.take() : placeholder;
+    let from = 0;
+    for (const opened of this.#opened) {
+      if (opened.part !== undefined) continue;
+      if (opened.at > from) parts.push(bytes.subarray(from, opened.at));
+      opened.part = parts.push(placeholder) - 1;
+      from = opened.at;
+    }
+    if (bytes.length > from) parts.push(from === 0 ? bytes : bytes.subarray(from));
   }
 
   /** What has been written since the last call. */

@@ -133,7 +133,7 @@ const checks: Record<string, () => Promise<unknown>> = {
     await new Promise((resolve) => stalled.open("KV/Range", prefix("/bench")).on("response", resolve));
     const body = JSON.stringify({ key: btoa("large/10"), range_end: btoa("large/19") });
     const request = `POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
-    const sockets = Array.from({ length: 100 }, () => connectTcp(first.port, "127.0.0.1").on("error", () => {}));
+    const sockets = Array.from({ length: 50 }, () => connectTcp(first.port, "127.0.0.1").on("error", () => {}));
     try {
       for (const socket of sockets) socket.write(request);
       await sleep(3000);

@@ -130,21 +130,36 @@ export class Driver {
     if (inputs.length > 0) this.#parts.stages.turn();
     const { spans, voteDelay, failover } = this.#parts;
     spans.stepping(inputs);
-    if (!this.#deferred.isEmpty && (this.#parts.progress.backlog === 0 || !this.#parts.logCompaction.isFull)) {
-      for (const input of this.#deferred.take(this.#raft.term, this.#clock.monotonicMs())) this.#step(input);
-    }
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
       else if (voteDelay.delays(input) || failover.drops(input) || this.#isOverflowing(input)) continue;
       else this.#step(input);
     }
+    if (!this.#deferred.isEmpty && inputs.some(({ kind }) => kind === "applied" || kind === "tick"))
+      this.#stepDeferred();
   }
 
-  #step(input: RaftInput): void {
+  #stepDeferred(): void {
+    if (this.#parts.progress.backlog > 0 && this.#parts.logCompaction.isFull) return;
+    for (const { input, sinceMs } of this.#deferred.take(this.#raft.term, this.#clock.monotonicMs())) {
+      this.#step(input, sinceMs);
+    }
+  }
+
+  /** @param sinceMs when a deferred proposal arrived. */
+  #step(input: RaftInput, sinceMs?: number): void {
     const fault = this.#raft.step(input);
     if (fault === undefined) this.#parts.forwarded.stepped(input);
     else if (isRetryable(fault)) this.#parts.proposals.hold([input as HeldInput]);
+    else if (fault.code === "raft/proposal-dropped" && fault.reason === "uncommitted-limit")
+      this.#defer(input, sinceMs);
+  }
+
+  /** Keeps the proposal of another member, which has no other way to learn that it was refused. */
+  #defer(input: RaftInput, sinceMs = this.#clock.monotonicMs()): void {
+    if (input.kind !== "message" || input.message.kind !== "propose" || input.from === this.#raft.id) return;
+    this.#deferred.add(input, input.message.entries, this.#raft.term, sinceMs);
   }
 
   /**
@@ -157,7 +172,7 @@ export class Driver {
     if (input.kind !== "message" || (progress.backlog === 0 && stall.cause !== "database")) return false;
     const { message } = input;
     if (message.kind === "propose") {
-      if (logCompaction.isFull) this.#deferred.add(input, message.entries, this.#raft.term, this.#clock.monotonicMs());
+      if (logCompaction.isFull) this.#defer(input);
       return logCompaction.isFull;
     }
     return message.kind === "append" && message.entries.length > 0 && logCompaction.isOverLimit;

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { viewMember } from "../../src/http/show-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
+import { memoryWith } from "../support/drawn-limits.js";
 import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 
@@ -82,8 +83,11 @@ describe.each(["stalled database", "full database"] as const)("an election besid
   });
 });
 
-it("defers forwarded proposals at a leader whose apply is far behind, and loses none", async () => {
-  const { harness, leader, follower } = await withLease(200n, { options: { catchUpBytes: 10_000 } });
+it.each([
+  ["log in memory", { catchUpBytes: 10_000 }],
+  ["uncommitted entries", { memory: memoryWith({ uncommittedBytes: 50_000, writeBufferBytes: headBytesMax }) }],
+])("defers forwarded proposals at a leader whose apply is far behind, at the limit of its %s", async (_, options) => {
+  const { harness, leader, follower } = await withLease(200n, { options });
   await breakDisk(harness, leader, "stalled database", follower);
   const puts = [];
   for (let i = 0; i < 30; i++) {

@@ -21,17 +21,16 @@ export class DeferredProposals {
     return this.#queue.length === 0;
   }
 
-  add(input: RaftInput, entries: readonly Readonly<{ data: Uint8Array }>[], term: Term, nowMs: number): void {
+  add(input: RaftInput, entries: readonly Readonly<{ data: Uint8Array }>[], term: Term, sinceMs: number): void {
     const bytes = entries.reduce((sum, { data }) => sum + data.length, messageOverheadBytes);
     if (this.#bytes + bytes > bytesMax) return;
     this.#bytes += bytes;
-    this.#queue.push({ input, bytes, term, sinceMs: nowMs });
+    this.#queue.push({ input, bytes, term, sinceMs });
   }
 
   /** Removes all of them. @returns those that came in this term and are still awaited. */
-  take(term: Term, nowMs: number): RaftInput[] {
+  take(term: Term, nowMs: number): Deferred[] {
     this.#bytes = 0;
-    const current = this.#queue.splice(0).filter((one) => one.term === term && nowMs - one.sinceMs < ageMsMax);
-    return current.map(({ input }) => input);
+    return this.#queue.splice(0).filter((one) => one.term === term && nowMs - one.sinceMs < ageMsMax);
   }
 }

@@ -1,4 +1,6 @@
 // Writes many keys, in transactions that go to all members.
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Client, Refusal } from "./client.ts";
 import { type Outline, revisionOf } from "./outline.ts";
 import { encodeRequest, type Put, type Txn } from "./requests.ts";
 import { assertMatches, roles, type Session, together } from "./session.ts";
@@ -36,6 +38,18 @@ export function* scatteredKeys({ shape: { keyCount } }: Session, step = 1): Gene
   }
 }
 
+/** Repeats a write that an overloaded member refuses. One that had an effect would leave a gap in the model's revisions. */
+async function sendWithBackoff(client: Client, method: string, message: Uint8Array): Promise<Outline> {
+  for (let left = 300; ; left--) {
+    try {
+      return await client.unary(method, message);
+    } catch (error) {
+      if (left === 0 || !(error instanceof Refusal) || !error.message.includes("too many requests")) throw error;
+      await sleep(200);
+    }
+  }
+}
+
 /** Puts keys concurrently. The model executes the transactions in the order of their revisions. */
 export async function load(session: Session, keys: Iterable<number>, optionsOf: PutOptions): Promise<void> {
   const { model, shape } = session;
@@ -44,7 +58,7 @@ export async function load(session: Session, keys: Iterable<number>, optionsOf: 
   const writers = [...roles, ...roles].map(async (role) => {
     for (const txn of batches) {
       const { method, message } = encodeRequest(shape, txn);
-      const response = await session.client(role).unary(method, message);
+      const response = await sendWithBackoff(session.client(role), method, message);
       early.set(revisionOf(response), { txn, response });
       for (let next = early.get(model.revision + 1); next !== undefined; next = early.get(model.revision + 1)) {
         early.delete(model.revision + 1);

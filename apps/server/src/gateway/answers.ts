@@ -22,7 +22,7 @@ export type Recipient = Readonly<{
   /** Headers that are to be on every answer. */
   common: HeaderPairs;
   turn: Turn;
-  /** Tells the method that the client has room again. */
+  /** Tells the method that the send buffer has drained. */
   resume(): void;
 }>;
 

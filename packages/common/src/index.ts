@@ -5,6 +5,7 @@ export type { Brand, ClusterId, LeaseId, LogIndex, MemberId, Revision, Term } fr
 export { compareBytes, equalBytes, prefixEnd } from "./bytes.js";
 export type { Clock, Random, Timer } from "./clock.js";
 export { CodedError, type CodedFault, describeFault } from "./coded-error.js";
+export { collectGarbage } from "./collect-garbage.js";
 export type { Disk, DiskFile } from "./disk.js";
 export { RealRandom } from "./real-random.js";
 export { withDefaultPorts } from "./default-ports.js";

@@ -45,6 +45,11 @@ export class BatchBuffer {
     return this.#used === batchRecordBytes;
   }
 
+  /** Whether `reset` would give up its memory. */
+  get isOversized(): boolean {
+    return this.#bytes.length > keptBytesMax;
+  }
+
   /** Adds a reset, entries and a state. @throws WalError "wal/too-much-pending"; nothing was added then. */
   add(batch: WalBatch): void {
     const { reset } = batch;
@@ -78,7 +83,7 @@ export class BatchBuffer {
   reset(): void {
     this.#used = batchRecordBytes;
     this.#entries = 0;
-    if (this.#bytes.length > keptBytesMax) this.#bytes = this.#allocate(batchBufferBytes);
+    if (this.isOversized) this.#bytes = this.#allocate(batchBufferBytes);
   }
 
   #reserve(needed: number): void {

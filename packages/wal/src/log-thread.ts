@@ -6,7 +6,7 @@ import { segmentName } from "./format.js";
 import { identifyFile, RealDisk } from "./real-disk.js";
 import { type Segment, SegmentLog, type SegmentLogPorts } from "./segment-log.js";
 import { SharedReportsWriter } from "./shared-reports.js";
-import { SharedBatchesTaker, type TakenBatch } from "./shared-batches.js";
+import { SharedBatchesTaker } from "./shared-batches.js";
 import type { FromLogThread, LogThreadData, ToLogThread } from "./threaded-wal.js";
 import { ioError, removedError } from "./wal-error.js";
 
@@ -78,9 +78,8 @@ class LogThread {
         this.#retryAfterPause(log, this.#retry);
         continue;
       }
-      const batch = this.#batches.take(receive);
-      if (batch !== undefined) {
-        this.#write(log, batch);
+      this.#batches.freeReplacedMemory();
+      if (this.#writeNext(log, receive)) {
         hasSpaceToPrepare = true;
         patienceMs = quietMs;
         if (!log.isDiskFull && log.isSpaceShort) log.prepareSpace();
@@ -118,7 +117,10 @@ class LogThread {
     }
   }
 
-  #write(log: SegmentLog, batch: TakenBatch): void {
+  /** @returns false when no batch was waiting. */
+  #writeNext(log: SegmentLog, receive: () => void): boolean {
+    const batch = this.#batches.take(receive);
+    if (batch === undefined) return false;
     const { appends, used, mustSync } = batch;
     const written = (bytes: number, writeMs: number, syncMs: number | undefined): void => {
       const { segmentCount: segments, offset: segmentBytes } = log;
@@ -128,6 +130,7 @@ class LogThread {
     if (used > 0) log.write(batch, mustSync, ({ bytes, writeMs, syncMs }) => written(bytes, writeMs, syncMs), ready);
     else if (mustSync) log.sync(() => written(0, 0, undefined));
     else written(0, 0, undefined);
+    return true;
   }
 
   #finish(log: SegmentLog): void {

@@ -1,3 +1,4 @@
+import { collectGarbage } from "@quorate/common";
 import { BatchBuffer } from "./batch-buffer.js";
 import type { WalBatch, WalSnapshot } from "./wal.js";
 
@@ -6,6 +7,7 @@ const Word = { signal: 0, lock: 1, filling: 2, takes: 3, waiting: 4, slots: 8 } 
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;
 const Lock = { free: 0, owner: 1, thread: 2 } as const;
 const controlBytes = 128;
+const replacedBytesMax = 4 << 20;
 
 /** Memory of a slot, sent when it is new. Whoever takes a slot of a generation has to have received it. */
 export type SlotMemory = Readonly<{ kind: "memory"; slot: number; generation: number; memory: SharedArrayBuffer }>;
@@ -63,6 +65,11 @@ export class SharedBatchesOwner {
   /** Adds the record of a snapshot. The thread has to be woken for it. */
   addSnapshot(snapshot: WalSnapshot): void {
     this.#fill((buffer) => buffer.addSnapshot(snapshot), true);
+  }
+
+  /** Gives up the memory of a burst, which would otherwise stay until further appends. Call it only when all are written. */
+  shrink(): void {
+    for (const buffer of this.#slots) if (buffer.isOversized) buffer.reset();
   }
 
   /** Wakes the thread only when `run` has returned: what is added meanwhile is one batch. */
@@ -137,6 +144,7 @@ export type TakenBatch = { bytes: Uint8Array; used: number; appends: number; mus
 export class SharedBatchesTaker {
   readonly #words: Int32Array;
   readonly #memory: { generation: number; bytes: Uint8Array }[] = [];
+  #replacedBytes = 0;
 
   constructor(control: SharedArrayBuffer) {
     this.#words = new Int32Array(control);
@@ -152,7 +160,15 @@ export class SharedBatchesTaker {
     return Atomics.wait(this.#words, Word.signal, signal, timeoutMs) !== "timed-out";
   }
 
+  /** V8 does not count shared memory, and this thread allocates too little to be collected otherwise. */
+  freeReplacedMemory(): void {
+    if (this.#replacedBytes < replacedBytesMax) return;
+    this.#replacedBytes = 0;
+    collectGarbage("all");
+  }
+
   setMemory(message: SlotMemory): void {
+    this.#replacedBytes += this.#memory[message.slot]?.bytes.length ?? 0;
     this.#memory[message.slot] = { generation: message.generation, bytes: new Uint8Array(message.memory) };
   }
 

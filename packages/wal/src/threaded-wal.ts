@@ -163,6 +163,7 @@ export class ThreadedWal implements Wal {
     if (report.syncMs !== undefined) this.#shortWait.noteSync(report.syncMs);
     // Those who hear of one batch often append to the next: let all of them, so that they share a sync.
     this.#batches.gather(() => this.#pending.complete(report.appends, report));
+    if (this.#pending.count === 0) this.#batches.shrink();
   }
 
   #receive(message: FromLogThread): void {

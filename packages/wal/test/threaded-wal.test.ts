@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { LogIndex } from "@quorate/common";
+import { collectGarbage, type LogIndex } from "@quorate/common";
 import type { WalError } from "../src/index.js";
 import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text } from "./fixtures.js";
 
@@ -108,6 +108,19 @@ describe("the log thread", () => {
     expect([entries, pendingAppends]).toEqual([5000, 0]);
     expect(syncs).toBe(batches);
     expect(batches).toBeLessThan(2500);
+  });
+
+  it("frees the buffers of large batches without further appends", async () => {
+    const { wal } = await mustOpen({ directory: `${temporaryDirectory()}/wal`, thread: true });
+    const data = new Uint8Array(12 << 20);
+    const bufferBytes = () => {
+      collectGarbage("all");
+      return process.memoryUsage().arrayBuffers;
+    };
+    const before = bufferBytes();
+    for (let index = 1; index <= 4; index++) await append(wal, [{ ...buildEntry(index), data }]);
+    await expect.poll(() => bufferBytes() - before, { timeout: 10_000 }).toBeLessThan(data.length);
+    await wal.close();
   });
 
   it("is over when the log is closed, also when nothing was ever appended, and closing twice is no harm", async () => {

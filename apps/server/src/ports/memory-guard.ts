@@ -9,6 +9,8 @@ export type GuardedMemory = Readonly<{
   usedBytes(): number;
   /** Collects garbage and returns free memory to the system. */
   reclaim(): void;
+  /** A slower `reclaim` that also returns what the runtime keeps for reuse. */
+  shrink(): void;
   /** Empties the caches. */
   evict(): void;
 }>;
@@ -25,6 +27,8 @@ const intervalMsMax = 1000;
 /** Reclaiming is repeated after this much growth, as a fraction of the limit, or under pressure after this time. */
 const regrowth = { none: 0.05, high: 0.025, critical: 0.025 } as const;
 const repeatMs = 2000;
+/** Shrinking is repeated after `repeatMs`, and takes at most this fraction of the time. */
+const shrinkShareMax = 0.05;
 /** Reported allocations of this fraction of the limit cause a check. */
 const checkAfter = 0.01;
 const warnEveryMs = 10_000;
@@ -43,6 +47,7 @@ export class MemoryGuard {
   readonly #ports: { clock: Clock; logger: Logger };
   #timer: Timer | undefined;
   #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
+  #shrinkFromMs = Number.NEGATIVE_INFINITY;
   #allocatedBytes = 0;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -81,6 +86,7 @@ export class MemoryGuard {
       if (this.pressure !== "none") this.#memory.evict();
       this.#memory.reclaim();
       used = this.#memory.usedBytes();
+      if (used >= limit * highFrom && clock.monotonicMs() >= this.#shrinkFromMs) used = this.#shrink();
       this.reclaims++;
       this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
       this.pressure = used >= limit * criticalFrom ? "critical" : used >= limit * highFrom ? "high" : "none";
@@ -88,6 +94,15 @@ export class MemoryGuard {
     }
     const delayMs = (limit * reclaimFrom - used) / growthBytesPerMs;
     this.#timer = clock.after(Math.min(Math.max(delayMs, intervalMsMin), intervalMsMax), () => this.#check());
+  }
+
+  /** @returns the bytes in use afterwards. */
+  #shrink(): number {
+    const { clock } = this.#ports;
+    const startMs = clock.monotonicMs();
+    this.#memory.shrink();
+    this.#shrinkFromMs = startMs + Math.max(repeatMs, (clock.monotonicMs() - startMs) / shrinkShareMax);
+    return this.#memory.usedBytes();
   }
 
   #warn(usedBytes: number): void {

@@ -1,10 +1,7 @@
 import { readFileSync } from "node:fs";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { readMemoryUsage } from "@quorate/telemetry";
 import { loadSystemCalls, type SystemCall } from "./system-calls.js";
 
-let collect: ((options?: { type: "minor" }) => void) | undefined;
 let trim: SystemCall | undefined;
 
 /** Anonymous memory of this process, swapped pages included. Without /proc, its resident size. */
@@ -18,19 +15,6 @@ export function anonymousBytes(): number {
     // Not Linux, or no file descriptor is left.
   }
   return readMemoryUsage().rss;
-}
-
-/** Runs a full collection of this thread's heap, which stops it for about a millisecond per megabyte in use. */
-export function collectGarbage(): void {
-  if (collect === undefined) {
-    // Contexts that are made after the flag was set have the function.
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("globalThis.gc") as typeof collect;
-    setFlagsFromString("--no-expose-gc");
-  }
-  collect?.();
-  // Another thread frees the dead buffers. The next collection waits for it.
-  collect?.({ type: "minor" });
 }
 
 /** Has the C library return its free memory to the system. */

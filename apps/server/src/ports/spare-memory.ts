@@ -1,8 +1,7 @@
 import { getHeapSpaceStatistics } from "node:v8";
-import type { Clock, Timer } from "@quorate/common";
+import { type Clock, collectGarbage, type Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
 import { loadSystemCalls } from "./system-calls.js";
-import { collectGarbage } from "./process-memory.js";
 
 const everyMs = 5000;
 /** So often memory is given back after it has grown: V8 keeps some of it until eight seconds after its last collection. */
@@ -115,5 +114,5 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
 
 function collectSmallHeap(): void {
   const old = getHeapSpaceStatistics().find((space) => space.space_name === "old_space");
-  if (old !== undefined && old.space_used_size <= oldBytesMax) collectGarbage();
+  if (old !== undefined && old.space_used_size <= oldBytesMax) collectGarbage("all");
 }

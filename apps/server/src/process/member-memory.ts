@@ -1,12 +1,12 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
-import type { Clock, Logger } from "@quorate/common";
+import { type Clock, collectGarbage, type Logger } from "@quorate/common";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
 import { reasonOf } from "../failure/system-error.js";
 import type { Member } from "../member/member.js";
 import { MemoryGuard } from "../ports/memory-guard.js";
-import { anonymousBytes, collectGarbage, trimAllocator } from "../ports/process-memory.js";
+import { anonymousBytes, trimAllocator } from "../ports/process-memory.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
@@ -31,12 +31,13 @@ export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: 
 
 /** Starts the guard of a member that has its process to itself. */
 export function guardMemory(config: Config, member: Member, ports: { clock: Clock; logger: Logger }): MemoryGuard {
-  const reclaim = (): void => {
-    collectGarbage();
+  const free = (scope: "all" | "all-and-shrink") => (): void => {
+    collectGarbage(scope);
     trimAllocator();
   };
   const evict = (): void => member.state.mvcc.evictCaches();
-  return new MemoryGuard(config.memory.limitBytes, { usedBytes: anonymousBytes, reclaim, evict }, ports);
+  const memory = { usedBytes: anonymousBytes, reclaim: free("all"), shrink: free("all-and-shrink"), evict };
+  return new MemoryGuard(config.memory.limitBytes, memory, ports);
 }
 
 function isInMemory(directory: string): boolean {

@@ -3,8 +3,9 @@ import { expect, it } from "vitest";
 import { MemoryGuard } from "../../src/ports/memory-guard.js";
 
 it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => {
-  const memory = { live: 300, garbage: 0, cached: 50 };
+  const memory = { live: 300, garbage: 0, cached: 50, pooled: 0 };
   let nowMs = 0;
+  let shrinkMs = 0;
   let next = (): void => {};
   const after = (_: number, run: () => void) => {
     next = run;
@@ -13,8 +14,12 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   const guard = new MemoryGuard(
     1000,
     {
-      usedBytes: () => memory.live + memory.garbage + memory.cached,
+      usedBytes: () => memory.live + memory.garbage + memory.cached + memory.pooled,
       reclaim: () => Object.assign(memory, { garbage: 0 }),
+      shrink: () => {
+        memory.pooled = 0;
+        nowMs += shrinkMs;
+      },
       evict: () => Object.assign(memory, { cached: 0 }),
     },
     { clock: { monotonicMs: () => nowMs, wallMs: () => nowMs, after }, logger: silentLogger },
@@ -35,4 +40,10 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   memory.garbage = 600;
   guard.allocated(600);
   expect([guard.reclaims, memory.garbage]).toEqual([6, 0]);
+
+  // Pages that the runtime keeps after a peak cause no pressure, unless returning them would take too much of the time.
+  shrinkMs = 500;
+  expect(step({ pooled: 550 }, 2000)).toEqual(["none", 7, 0]);
+  expect(step({ pooled: 550 }, 2000)).toEqual(["critical", 8, 0]);
+  expect(step({}, 7500)).toEqual(["none", 9, 0]);
 });

@@ -1,25 +1,26 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
+import { collectGarbage } from "@quorate/common";
 
 const collectEveryBytes = 4 * 1024 * 1024;
 
 let unreportedBytes = 0;
-let collect: ((options: { type: "minor" }) => void) | undefined;
+/** The least memory that this thread's buffers have taken since its last full collection. */
+let liveBytes = Number.POSITIVE_INFINITY;
 
-/**
- * Counts buffers that a worker thread reads once and drops, and collects them every few megabytes.
- * They lie outside the heap, so V8 would let 64 MB or more of them pile up in each thread.
- */
+/** Counts buffers that a worker thread reads once and drops, and collects them every few megabytes. */
 export function noteGarbage(bytes: number): void {
   unreportedBytes += bytes;
   if (unreportedBytes < collectEveryBytes || isMainThread) return;
   unreportedBytes = 0;
-  if (collect === undefined) {
-    // Another thread may reset the flag in between; then the next call tries again.
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("globalThis.gc") as typeof collect;
-    setFlagsFromString("--no-expose-gc");
-  }
-  collect?.({ type: "minor" });
+  collectGarbage("young");
+}
+
+/** Collects the buffers that a worker thread's jobs have left behind, once they exceed `bytesMax`. */
+export function boundGarbage(bytesMax: number): void {
+  const bytes = getHeapStatistics().external_memory;
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes - liveBytes < bytesMax) return;
+  collectGarbage("all");
+  liveBytes = getHeapStatistics().external_memory;
 }

@@ -1,9 +1,10 @@
-import { parentPort, workerData } from "node:worker_threads";
+import { parentPort, resourceLimits, workerData } from "node:worker_threads";
 import { assert } from "@quorate/common";
 import { BodyExecutor } from "./executor.js";
 import { failureKindOf, withSystemCause } from "./failures.js";
 import { checkIdentities } from "./file-identity.js";
 import { replaceFile } from "./files.js";
+import { boundGarbage } from "./garbage.js";
 import type { WriterSettings } from "./schema.js";
 import type { FromThread, SentError, ThreadStart, ToThread } from "./thread-body.js";
 import { lowerThreadPriority } from "./thread-priority.js";
@@ -17,6 +18,9 @@ assert(parentPort !== null, "the store thread is started as a worker");
 lowerThreadPriority();
 const port = parentPort;
 const executor = open(workerData as ThreadStart);
+/** The buffers of finished jobs may take as much as the young generation. */
+const garbageBytesMax = (resourceLimits.maxYoungGenerationSizeMb ?? 0) * 2 ** 20;
+boundGarbage(garbageBytesMax);
 
 const idleCheck = setInterval(() => {
   try {
@@ -39,6 +43,7 @@ port.on("message", (message: ToThread) => {
   } catch (error) {
     answer({ kind: "failed", error: toSend(error) });
   }
+  boundGarbage(garbageBytesMax);
 });
 
 function open(start: ThreadStart): BodyExecutor {

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Body, BodyJob, BodyResult } from "../../src/body/jobs.js";
@@ -40,6 +41,20 @@ describe("openThreadBody", () => {
     expect(await run(body, { kind: "release-pages" })).toMatchObject({ isAtOnce: false });
     await body.close();
     expect(failures).toEqual([]);
+  });
+
+  it("keeps few of the buffers that its jobs have dropped", async () => {
+    const started = once(process, "worker");
+    const mvcc = mustOpen({ storeThread: true, threadYoungBytes: 4 << 20 }, buildPorts({ clock: realClock }));
+    let peakBytes = 0;
+    for (let round = 0; round < 12; round++) {
+      for (let i = 0; i < 8; i++) put(mvcc, `${round}/${i}`.padEnd(300_000), "");
+      await mvcc.flush();
+      const [worker] = await started;
+      peakBytes = Math.max(peakBytes, (await worker.getHeapStatistics()).external_memory);
+    }
+    await mvcc.close();
+    expect(peakBytes).toBeLessThan(20 << 20);
   });
 
   it("can be closed while its thread starts", async () => {

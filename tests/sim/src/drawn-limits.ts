@@ -30,6 +30,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     watchRevisionBytes: draw(),
     leaseKeysBytes: draw(),
     uncommittedBytes: drawSeldom(),
+    deferredBytes: drawSeldom(),
     requestBytes: drawSeldom(),
     // Raft requires room for one message.
     inflightBytes: Math.max(draw(), setting.messageBytesMax),

@@ -49,6 +49,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     /** Committed entries that this member has not applied yet. */
     pinnedLogBytes: share(8, 1024),
     uncommittedBytes: share(8, 256),
+    /** Forwarded proposals that wait at a leader: as much as four other members admit. */
+    deferredBytes: share(16, 64),
     /** Entries on their way to one follower. */
     inflightBytes: share(32, 64),
     /** A restart reads whole segments into memory. */

@@ -26,7 +26,7 @@ import type { LeaderLease } from "./lead/leader-lease.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { VoteDelay } from "./peers/vote-delay.js";
 import type { Milestones } from "./milestones.js";
-import { DeferredProposals } from "./propose/deferred-proposals.js";
+import type { DeferredProposals } from "./propose/deferred-proposals.js";
 import type { Peers } from "./peers/peers.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
@@ -75,6 +75,7 @@ type DriverParts = Readonly<{
   voteDelay: VoteDelay;
   failover: Failover;
   forwarded: ForwardedProposals;
+  deferred: DeferredProposals;
   stall: DiskStall;
   proposals: Proposals;
   peers: Peers;
@@ -97,7 +98,6 @@ export class Driver {
   readonly #observe: Pick<CoreObserver, "committed">;
   readonly #encoder = new EntryEncoder();
   readonly #commitRecord: CommitRecord;
-  readonly #deferred = new DeferredProposals();
   #isStopped = false;
   #isWatchingReads = false;
   /** Write completions that arrived while a snapshot is being installed; they run afterwards. */
@@ -136,13 +136,13 @@ export class Driver {
       else if (voteDelay.delays(input) || failover.drops(input) || this.#isOverflowing(input)) continue;
       else this.#step(input);
     }
-    if (!this.#deferred.isEmpty && inputs.some(({ kind }) => kind === "applied" || kind === "tick"))
+    if (!this.#parts.deferred.isEmpty && inputs.some(({ kind }) => kind === "applied" || kind === "tick"))
       this.#stepDeferred();
   }
 
   #stepDeferred(): void {
     if (this.#parts.progress.backlog > 0 && this.#parts.logCompaction.isFull) return;
-    for (const { input, sinceMs } of this.#deferred.take(this.#raft.term, this.#clock.monotonicMs())) {
+    for (const { input, sinceMs } of this.#parts.deferred.take(this.#raft.term, this.#clock.monotonicMs())) {
       this.#step(input, sinceMs);
     }
   }
@@ -159,7 +159,7 @@ export class Driver {
   /** Keeps the proposal of another member, which has no other way to learn that it was refused. */
   #defer(input: RaftInput, sinceMs = this.#clock.monotonicMs()): void {
     if (input.kind !== "message" || input.message.kind !== "propose" || input.from === this.#raft.id) return;
-    this.#deferred.add(input, input.message.entries, this.#raft.term, sinceMs);
+    this.#parts.deferred.add(input, input.message.entries, this.#raft.term, sinceMs);
   }
 
   /**

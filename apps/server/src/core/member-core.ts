@@ -54,6 +54,7 @@ import { Milestones } from "./milestones.js";
 import { OtherMembers } from "./peers/other-members.js";
 import { PeerQuestions } from "./peers/peer-questions.js";
 import { Peers } from "./peers/peers.js";
+import { DeferredProposals } from "./propose/deferred-proposals.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { Logins } from "./propose/logins.js";
 import { Proposals } from "./propose/proposals.js";
@@ -400,6 +401,7 @@ export class MemberCore implements CoreLink {
         voteDelay,
         failover,
         forwarded,
+        deferred: new DeferredProposals(options.memory?.deferredBytes),
         stall,
         proposals,
         peers,

@@ -16,11 +16,19 @@ const small = { responseBytes: 400_000, rangeBytes: 100_000, pieceBytes: 20_000,
 /** A member with 2 MB of values, whose clients' unread bytes count against its memory. */
 async function begin(shares: Partial<MemoryOptions> = {}) {
   const calls: (FakeUnary | FakeStream)[] = [];
-  const world = { pressure: "none" as MemoryPressure, turnMs: 0, unsentBytes: 0 };
+  const world = { pressure: "none" as MemoryPressure, turnMs: 0, unsentBytes: 0, mayDrop: false };
   const unsentBytes = () => calls.reduce((sum, call) => sum + (call.isOver ? 0 : call.queuedBytes), world.unsentBytes);
+  const stalled: number[] = [];
+  /** As a listener does when `world.mayDrop`: the client with unread bytes is gone. */
+  const dropStalled = (stalledMs: number) => {
+    if (!world.mayDrop) return false;
+    stalled.push(stalledMs);
+    world.unsentBytes = 0;
+    return true;
+  };
   const harness = await mustStart({
     options: { memory: memoryWith({ ...small, ...shares }), heapShareBytes: 10_000 },
-    memoryGauge: { pressure: () => world.pressure, unsentBytes, allocated() {} },
+    memoryGauge: { pressure: () => world.pressure, unsentBytes, allocated() {}, dropStalled },
     turnMs: () => world.turnMs,
   });
   for (let i = 0; i < 200; i++) await harness.must("KV/Put", { key: keyOf(i), value });
@@ -37,7 +45,7 @@ async function begin(shares: Partial<MemoryOptions> = {}) {
     return stream;
   };
   const heldBytes = () => unsentBytes() + harness.member.core.memoryUse().rangeBytes;
-  return { harness, world, paused, watch, heldBytes };
+  return { harness, world, paused, watch, heldBytes, stalled };
 }
 
 const lengthOf = (list: unknown): number => (list as unknown[]).length;
@@ -173,6 +181,16 @@ describe("clients that have stopped reading", () => {
       error: { message: expect.stringMatching(/too many requests/) },
     });
     expect(await harness.must("KV/Range", { key: keyOf(0) })).toMatchObject({ count: 1n });
+  });
+
+  it("lose their connections under critical pressure, and others are served then", async () => {
+    const { harness, world, stalled } = await begin();
+    Object.assign(world, { unsentBytes: 2 * small.responseBytes, mayDrop: true });
+    expect(await harness.must("KV/Range", everything)).toMatchObject({ count: 200n });
+    expect(stalled).toEqual([]);
+    world.pressure = "critical";
+    expect(await harness.must("KV/Range", everything)).toMatchObject({ count: 200n });
+    expect(stalled).toEqual([5000]);
   });
 });
 

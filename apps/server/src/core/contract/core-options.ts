@@ -108,6 +108,7 @@ export type MemoryOptions = Readonly<
     | "logBytes"
     | "pinnedLogBytes"
     | "uncommittedBytes"
+    | "deferredBytes"
     | "inflightBytes"
     | "segmentBytes"
     | "requestBytes"

@@ -1,8 +1,7 @@
 import type { Term } from "@quorate/common";
 import type { RaftInput } from "@quorate/raft";
 
-/** Beyond this they are dropped, as the network may do. It is what four members admit at 256 MiB each. */
-const bytesMax = 16 * 1024 * 1024;
+const bytesMaxDefault = 16 * 1024 * 1024;
 const messageOverheadBytes = 256;
 /** By then its client has stopped waiting, or is about to. */
 const ageMsMax = 5000;
@@ -15,7 +14,13 @@ type Deferred = Readonly<{ input: RaftInput; bytes: number; term: Term; sinceMs:
  */
 export class DeferredProposals {
   readonly #queue: Deferred[] = [];
+  readonly #bytesMax: number;
   #bytes = 0;
+
+  /** @param bytesMax beyond this they are dropped, as the network may do. */
+  constructor(bytesMax = bytesMaxDefault) {
+    this.#bytesMax = bytesMax;
+  }
 
   get isEmpty(): boolean {
     return this.#queue.length === 0;
@@ -23,7 +28,7 @@ export class DeferredProposals {
 
   add(input: RaftInput, entries: readonly Readonly<{ data: Uint8Array }>[], term: Term, sinceMs: number): void {
     const bytes = entries.reduce((sum, { data }) => sum + data.length, messageOverheadBytes);
-    if (this.#bytes + bytes > bytesMax) return;
+    if (this.#bytes + bytes > this.#bytesMax) return;
     this.#bytes += bytes;
     this.#queue.push({ input, bytes, term, sinceMs });
   }

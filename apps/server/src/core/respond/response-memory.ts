@@ -6,7 +6,7 @@ const smallBytesMax = 16_384;
 /** A response of up to this many pieces leaves whole while memory is plentiful. */
 const wholePieces = 4;
 /** A read is refused when its sorted result is this many times the memory for sorts: each pass scans the range again. */
-const sortPassesMax = 16;
+const sortPassesMax = 8;
 
 /**
  * The memory of responses that are being read or wait for their clients. It decides only how a

@@ -36,6 +36,9 @@ export function findBackupProblem(settings: Settings): string | undefined {
   if (settings["backup-max-lag"] < 100) return "--backup-max-lag must be at least 100ms";
   if (settings["backup-base-interval"] < 1000) return "--backup-base-interval must be at least 1s";
   if (settings["backup-retention-age"] < 0) return "--backup-retention-age must not be negative";
+  if (settings["backup-retention-age"] > 0 && settings["backup-retention-age"] < 1000) {
+    return "--backup-retention-age must be at least 1s, or 0 for no limit";
+  }
   if (["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) return undefined;
   return "--backup-s3-addressing must be auto, path or virtual";
 }

@@ -116,6 +116,20 @@ export function duration(fallbackMs: number, help: string, common: Common = {}):
   return { default: fallbackMs, help, isBoolean: false, parse, file: { type: "time.Duration", read }, ...common };
 }
 
+/**
+ * A time that is no setting of etcd. In a file, a number without a unit is nanoseconds here too, but
+ * one of less than a minute was surely meant as hours, seconds or milliseconds.
+ */
+export function durationWithUnit(name: string, fallbackMs: number, help: string): Setting<number> {
+  const plain = duration(fallbackMs, help);
+  const read = (json: unknown): Parsed<number> | undefined => {
+    const number = typeof json === "string" && /^\d+$/.test(json) ? Number(json) : json;
+    if (typeof number !== "number" || number <= 0 || number >= 60e9) return plain.file.read(json);
+    return invalid(`${name}: ${number} needs a unit, as in ${number}h or ${number}s`);
+  };
+  return { ...plain, file: { ...plain.file, read } };
+}
+
 type WordsOptions = Common &
   Readonly<{
     /** A file has them between commas, too. */

@@ -1,5 +1,16 @@
 import { featureGates } from "./feature-gates.js";
-import { choice, duration, flag, integer, origins, type Setting, text, urls, words } from "./setting.js";
+import {
+  choice,
+  duration,
+  durationWithUnit,
+  flag,
+  integer,
+  origins,
+  type Setting,
+  text,
+  urls,
+  words,
+} from "./setting.js";
 import { byteSize } from "./byte-size.js";
 
 const peerUrl = "http://localhost:2380";
@@ -293,8 +304,16 @@ const backup = {
     "Back up continuously to s3://bucket/prefix or file:///path. Give all members the same target.",
   ),
   "backup-max-lag": duration(5 * second, "Time within which an acknowledged write reaches a healthy backup target."),
-  "backup-base-interval": duration(360 * minute, "Time between base snapshots while the data changes."),
-  "backup-retention-age": duration(72 * 60 * minute, "How far back the archive can be restored (0 is unlimited)."),
+  "backup-base-interval": durationWithUnit(
+    "backup-base-interval",
+    360 * minute,
+    "Time between base snapshots while the data changes.",
+  ),
+  "backup-retention-age": durationWithUnit(
+    "backup-retention-age",
+    72 * 60 * minute,
+    "How far back the archive can be restored (0 is unlimited).",
+  ),
   "backup-retention-count": integer(0, "uint", "Maximum number of base snapshots to retain (0 is unlimited)."),
   "backup-key-file": text("", "Path to a file with a 256-bit key that encrypts the archive."),
   "backup-s3-endpoint": text("", "URL of an S3-compatible server. Default: AWS_ENDPOINT_URL, or else AWS."),

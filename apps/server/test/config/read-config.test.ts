@@ -32,6 +32,20 @@ function errorsOf(argv: readonly string[]): readonly string[] {
 }
 
 describe("readConfig", () => {
+  it("refuses a retention age whose unit was forgotten", () => {
+    const withAge = (age: string) => ({
+      readFile: () => Buffer.from(`backup-url: s3://b\nbackup-retention-age: ${age}`),
+    });
+    for (const age of ["168", '"168"', "2592000000"]) {
+      expect(JSON.stringify(read(["--config-file=f"], withAge(age)))).toMatch(/backup-retention-age: \d+ needs a unit/);
+    }
+    const ageOf = (age: string) => configOf(["--config-file=f"], withAge(age)).backup?.retention.ageMs;
+    expect(["168h", "604800000000000", "0"].map(ageOf)).toEqual([604_800_000, 604_800_000, 0]);
+    expect(errorsOf(["--backup-url=s3://b", "--backup-retention-age=168ms"])).toEqual([
+      expect.stringContaining("at least 1s"),
+    ]);
+  });
+
   it("has etcd's defaults", () => {
     const config = configOf([]);
     expect(config).toMatchObject({

@@ -56,6 +56,12 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
+  async has(name: string, signal?: AbortSignal): Promise<boolean> {
+    const path = join(this.#root, name);
+    const looking = this.#caller("read", path, signal)(() => stat(path).catch(unlessMissing));
+    return (await untilAborted(looking, signal)) !== undefined;
+  }
+
   list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
     return this.#walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix, signal);
   }

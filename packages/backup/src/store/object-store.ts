@@ -15,6 +15,8 @@ export interface ObjectStore {
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
   /** @throws StoreError "store/not-found", when iterated. */
   get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Whether the object exists. Without this method, a listing tells. */
+  has?(name: string, signal?: AbortSignal): Promise<boolean>;
   /** The objects whose names begin with `prefix`, in any order. */
   list(prefix: string, signal?: AbortSignal): AsyncIterable<ObjectInfo>;
   /** Succeeds also if there is no such object. */

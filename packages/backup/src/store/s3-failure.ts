@@ -17,16 +17,43 @@ const hints: Readonly<Record<string, string>> = {
 const word = (text: unknown): string | undefined =>
   typeof text === "string" && /^[A-Z](?:[a-z][A-Za-z]{1,48}|[A-Z_]{2,48})$/.test(text) ? text : undefined;
 
+const messageLengthMax = 300;
+
 /**
- * Describes an error of the SDK by its codes. Its message is left out: servers quote access keys
- * and signed requests there, and credential helpers their output.
+ * Describes an error of the SDK. Of its messages only a server's are kept, without what servers quote
+ * of credentials and signatures: credential helpers quote their output.
  */
-export function describeS3Failure(error: unknown): string {
-  const { name, code, $metadata, errors } = error as SdkError;
-  if (errors?.[0] !== undefined) return describeS3Failure(errors[0]);
+export async function describeS3Failure(
+  error: unknown,
+  secrets: () => Promise<readonly (string | undefined)[]>,
+): Promise<string> {
+  const { name, code, message, $metadata, errors } = error as SdkError;
+  if (errors?.[0] !== undefined) return describeS3Failure(errors[0], secrets);
   const status = $metadata?.httpStatusCode;
   const kind = word(name) ?? "Error";
-  if (status !== undefined) return `${kind} (HTTP ${status})${hints[kind] === undefined ? "" : `: ${hints[kind]}`}`;
-  if (word(code) !== undefined) return `the connection to the S3 endpoint failed: ${code}`;
+  if (status !== undefined) {
+    // Without credentials it was their source that has responded, and there is nothing to hide.
+    const said = withoutSecrets(message, await secrets().catch(() => []));
+    const parts = [hints[kind], said === "" || said === "UnknownError" ? undefined : `the server says: ${said}`];
+    const details = parts.filter((part) => part !== undefined).join("; ");
+    return `${kind} (HTTP ${status})${details === "" ? "" : `: ${details}`}`;
+  }
+  if (code === "EPROXY" || message === "no connection in time")
+    return `the connection to the S3 endpoint failed: ${message}`;
+  if (word(code) !== undefined) {
+    const advice = /CERT|VERIFY|ISSUER/.test(String(code))
+      ? "; AWS_CA_BUNDLE or SSL_CERT_FILE can name its authority"
+      : "";
+    return `the connection to the S3 endpoint failed: ${code}${advice}`;
+  }
   return hints[kind] ?? `the request failed with ${kind}; check the endpoint, region and credentials`;
+}
+
+function withoutSecrets(message: string, secrets: readonly (string | undefined)[]): string {
+  let text = message.replaceAll(/(Credential|Signature|Security-Token)([=:]\s*)[^\s,&]+/gi, "$1$2***");
+  for (const secret of secrets) if (secret) text = text.replaceAll(secret, "***");
+  return text
+    .replaceAll(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .slice(0, messageLengthMax);
 }

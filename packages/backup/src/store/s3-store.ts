@@ -1,7 +1,9 @@
-import { subtle } from "node:crypto";
+import { createHash, subtle } from "node:crypto";
 import type { Readable } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
+import { s3Agents } from "./s3-agents.js";
 import { describeS3Failure } from "./s3-failure.js";
 import { StoreError } from "./store-error.js";
 import { untilAborted } from "./until-aborted.js";
@@ -22,6 +24,7 @@ export type S3Options = Readonly<{
 
 /** With S3's limit of 10,000 parts, an object can have 78 GiB. */
 const partBytes = 8_388_608;
+const hashedBytes = 1_048_576;
 const connectTimeoutMs = 5000;
 const idleTimeoutDefaultMs = 30_000;
 const abortTimeoutMs = 5000;
@@ -45,7 +48,10 @@ export class S3Store implements ObjectStore {
   async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     const place = this.#place(name);
     const send = <T>(request: Request<T>): Promise<T> => this.#send("write", name, request, signal);
-    const putWhole = (Body: Uint8Array) => send((s3, options) => s3.putObject({ ...place, Body }, options));
+    const putWhole = async (Body: Uint8Array) => {
+      const object = { ...place, Body, ContentMD5: await md5Of(Body) };
+      return send((s3, options) => s3.putObject(object, options));
+    };
     if (body instanceof Uint8Array) return void (await putWhole(body));
     let UploadId: string | undefined;
     const Parts: CompletedPart[] = [];
@@ -54,7 +60,8 @@ export class S3Store implements ObjectStore {
         if (isLast && UploadId === undefined) return void (await putWhole(Body));
         UploadId ??= (await send((s3, options) => s3.createMultipartUpload(place, options))).UploadId;
         const PartNumber = Parts.length + 1;
-        const { ETag } = await send((s3, options) => s3.uploadPart({ ...place, UploadId, PartNumber, Body }, options));
+        const part = { ...place, UploadId, PartNumber, Body, ContentMD5: await md5Of(Body) };
+        const { ETag } = await send((s3, options) => s3.uploadPart(part, options));
         Parts.push({ ETag, PartNumber });
       }
       const upload = { ...place, UploadId, MultipartUpload: { Parts } };
@@ -83,10 +90,23 @@ export class S3Store implements ObjectStore {
         yield value as Uint8Array;
       }
     } catch (error) {
-      throw this.#failure("read", name, error, signal);
+      throw await this.#failure("read", name, error, signal);
     } finally {
       stream.destroy();
     }
+  }
+
+  async has(name: string, signal?: AbortSignal): Promise<boolean> {
+    const head: Request<number | undefined> = (s3, options) =>
+      s3.headObject(this.#place(name), options).then(
+        () => 200,
+        (error: { $metadata?: { httpStatusCode?: number } }) =>
+          error.$metadata?.httpStatusCode ?? Promise.reject(error),
+      );
+    if ((await this.#send("read", name, head, signal)) === 200) return true;
+    // The response to HEAD has no body. A listing tells a missing object from a missing bucket or a refusal.
+    for await (const found of this.list(name, signal)) if (found.name === name) return true;
+    return false;
   }
 
   async *list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
@@ -125,44 +145,61 @@ export class S3Store implements ObjectStore {
   async #send<T>(operation: Operation, name: string, request: Request<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();
     this.#client ??= connect(this.#options);
-    const s3 = await this.#client;
+    const s3 = await this.#client.catch((error: unknown) => {
+      this.#client = undefined; // a file that is missing now may be there at the next attempt
+      throw error;
+    });
     try {
       return await untilAborted(request(s3, signal === undefined ? {} : { abortSignal: signal }), signal);
     } catch (error) {
-      throw this.#failure(operation, name, error, signal);
+      throw await this.#failure(operation, name, error, signal);
     }
   }
 
-  #failure(operation: Operation, name: string, error: unknown, signal: AbortSignal | undefined): unknown {
+  async #failure(operation: Operation, name: string, error: unknown, signal?: AbortSignal): Promise<unknown> {
     if (signal?.aborted === true) return signal.reason;
     if (operation === "read" && (error as Error).name === "NoSuchKey") {
       return new StoreError({ code: "store/not-found", name });
     }
     const url = `s3://${this.#bucket}/${this.#prefix}${name}`;
-    return new StoreError({ code: "store/failed", operation, name: url, reason: describeS3Failure(error) });
+    const secrets = async (): Promise<readonly (string | undefined)[]> => {
+      const found = await (await this.#client)?.config.credentials();
+      return [found?.accessKeyId, found?.secretAccessKey, found?.sessionToken];
+    };
+    const reason = await untilAborted(describeS3Failure(error, secrets), signal);
+    return new StoreError({ code: "store/failed", operation, name: url, reason });
   }
 }
 
 async function connect(options: S3Options): Promise<S3> {
   const { S3 } = await import("@aws-sdk/client-s3");
   const { endpoint, credentials, idleTimeoutMs = idleTimeoutDefaultMs } = options;
-  const isCustom = Boolean(endpoint ?? (process.env.AWS_ENDPOINT_URL_S3 || process.env.AWS_ENDPOINT_URL));
   const quiet = (): void => {};
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
-  const configured = (): Promise<string> => new S3({ logger }).config.region();
+  // The SDK does not know this variable of the AWS CLI.
+  const profile = process.env.AWS_PROFILE || process.env.AWS_ACCESS_KEY_ID ? "" : process.env.AWS_DEFAULT_PROFILE;
+  const common = { logger, ...(profile ? { profile } : {}) };
+  const configured = new S3(common).config;
+  const isCustom = (endpoint ?? (await configured.serviceConfiguredEndpoint?.())) !== undefined;
   const s3 = new S3({
+    ...common,
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(credentials === undefined ? {} : { credentials: { ...credentials } }),
     region:
       options.region ??
-      (process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || (await configured().catch(() => "us-east-1"))),
+      (process.env.AWS_REGION ||
+        process.env.AWS_DEFAULT_REGION ||
+        (await configured.region().catch(() => "us-east-1"))),
     followRegionRedirects: true,
     forcePathStyle: options.usesPathStyle ?? isCustom,
     // Many other servers reject the SDK's newer checksums. Requests are signed with a SHA-256 of their body.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
-    requestHandler: { connectionTimeout: connectTimeoutMs, socketTimeout: idleTimeoutMs },
-    logger,
+    requestHandler: {
+      connectionTimeout: connectTimeoutMs,
+      socketTimeout: idleTimeoutMs,
+      ...s3Agents(connectTimeoutMs),
+    },
   });
   // The signer would hash a part on the calling thread, for tens of milliseconds. It takes this header instead.
   s3.middlewareStack.add(
@@ -177,6 +214,16 @@ async function connect(options: S3Options): Promise<S3> {
     { step: "build" },
   );
   return s3;
+}
+
+/** A bucket with Object Lock requires a checksum of each upload, and every server knows this one. */
+async function md5Of(bytes: Uint8Array): Promise<string> {
+  const hash = createHash("md5");
+  for (let at = 0; at < bytes.length; at += hashedBytes) {
+    if (at > 0) await setImmediate();
+    hash.update(bytes.subarray(at, at + hashedBytes));
+  }
+  return hash.digest("base64");
 }
 
 /** Cuts a stream into parts. They share one buffer: a part is valid until the next is requested. */

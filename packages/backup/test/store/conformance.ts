@@ -44,6 +44,16 @@ export function objectStoreConformance(open: () => ObjectStore): void {
     });
   }
 
+  it("tells whether it has an object", async () => {
+    const store = open();
+    await store.put("a/bc", text("x"));
+    expect([await store.has?.("a/bc"), await store.has?.("a/b"), await store.has?.("c/d")]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
   it("names a missing object", async () => {
     await expect(read(open(), "a/b")).rejects.toMatchObject({ fault: { code: "store/not-found", name: "a/b" } });
   });

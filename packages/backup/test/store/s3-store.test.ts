@@ -1,10 +1,14 @@
+import { createHash } from "node:crypto";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer as createSecureServer } from "node:https";
+import { type AddressInfo, connect } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ObjectStore, openObjectStore, parseStoreUrl, type S3Options } from "../../src/index.js";
-import { read } from "./conformance.js";
+import { pieces, read } from "./conformance.js";
 import { s3Environment } from "./seaweedfs.js";
 
 const credentials = { accessKeyId: "VISIBLEKEYID", secretAccessKey: "visible-secret" };
@@ -55,7 +59,56 @@ describe("S3Store", () => {
     });
     const error = inspect(await store.put("a", Buffer.from("x")).catch((error: unknown) => error), { depth: 9 });
     expect(error).toContain("InvalidAccessKeyId (HTTP 403): the server does not know the access key");
-    expect(error).not.toMatch(/visible/i);
+    expect(error).toContain("the server says: AWS4-HMAC-SHA256 Credential=***");
+    expect(error).not.toMatch(/visible|Signature=\w/i);
+  });
+
+  it("sends the checksum that Object Lock requires with each object and part", async () => {
+    const matches: boolean[] = [];
+    const store = await storeAt(async (request, response) => {
+      const digest = createHash("md5")
+        .update(await buffer(request))
+        .digest("base64");
+      if (request.method === "PUT") matches.push(request.headers["content-md5"] === digest);
+      response.writeHead(200, { etag: "1" }).end(request.method === "POST" ? "<R><UploadId>1</UploadId></R>" : "");
+    });
+    await store.put("a", Buffer.from("x"));
+    await store.put("b", pieces(Buffer.alloc(9 << 20, "y")));
+    expect(matches).toEqual([true, true, true]);
+  });
+
+  it("goes through the proxy of the environment", async () => {
+    const asked: string[] = [];
+    const proxy = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
+    await once(proxy, "listening");
+    const { port } = proxy.address() as AddressInfo;
+    proxy.on("connect", ({ url = "" }, socket) => {
+      asked.push(url);
+      socket.write("HTTP/1.1 200 OK\r\n\r\n");
+      socket.pipe(connect(port, "127.0.0.1")).pipe(socket);
+    });
+    onTestFinished(() => void proxy.close().closeAllConnections());
+    const store = await storeAt(() => {}, { endpoint: "http://s3.invalid:9000" });
+    vi.stubEnv("HTTP_PROXY", `http://127.0.0.1:${port}`).stubEnv("NO_PROXY", "none.invalid");
+    await store.put("a", Buffer.from("x"));
+    expect(asked).toEqual(["s3.invalid:9000"]);
+  });
+
+  it("trusts the authority of AWS_CA_BUNDLE, and no unknown one", async () => {
+    const fixture = (name: string) => `${import.meta.dirname}/../../../transport/test/fixtures/${name}`;
+    const identity = { cert: readFileSync(fixture("server.crt")), key: readFileSync(fixture("server.key")) };
+    const server = createSecureServer(identity, (_, response) => response.end()).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    onTestFinished(() => void server.close().closeAllConnections());
+    const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const putWith = async (bundle: string) => {
+      const store = await storeAt(() => {}, { endpoint });
+      vi.stubEnv("AWS_CA_BUNDLE", bundle);
+      return store.put("a", Buffer.from("x"));
+    };
+    await putWith(fixture("ca.crt"));
+    await expect(putWith("")).rejects.toThrow("AWS_CA_BUNDLE or SSL_CERT_FILE can name its authority");
+    await expect(putWith(fixture("none"))).rejects.toThrow(/cannot read AWS_CA_BUNDLE .*none: ENOENT/);
   });
 });
 

@@ -1,6 +1,8 @@
 export { type RestoreRange, readCatalog, type Timeline } from "./archive/catalog.js";
-export { type Archive, readHead } from "./archive/objects.js";
-export type { Retention } from "./archive/retention.js";
+export type { Written } from "./archive/find-position.js";
+export type { BatchMark } from "./archive/mark-times.js";
+export { type Archive, hasObject, probeWrite, readHead } from "./archive/objects.js";
+export { deleteTimeline, type Retention } from "./archive/retention.js";
 export {
   ArchiveWriter,
   type BaseCopy,
@@ -8,13 +10,12 @@ export {
   restoredFromKey,
   type WriterCheckpoint,
   type WriterOptions,
-  type Written,
 } from "./archive/writer.js";
 export { ArchiveError, type ArchiveFault } from "./archive-error.js";
 export type { RecordedHash } from "./format/content.js";
 export { type ArchiveKey, parseKey } from "./format/key.js";
 export type { Mark } from "./format/names.js";
-export { describeMark, type Plan, selectTimelines, type Target } from "./restore/choose-point.js";
+export { defaultTimeline, describeMark, type Plan, selectTimelines, type Target } from "./restore/choose-point.js";
 export type { ReplayPorts, ReplayProgress } from "./restore/replay.js";
 export type { OpenReplica, Replica } from "./restore/replica.js";
 export { describeProblem, type Problem, planRestore, restorePoint } from "./restore/restore-point.js";

@@ -119,7 +119,7 @@ describe("the log thread", () => {
     };
     const before = bufferBytes();
     for (let index = 1; index <= 4; index++) await append(wal, [{ ...buildEntry(index), data }]);
-    await expect.poll(() => bufferBytes() - before, { timeout: 10_000 }).toBeLessThan(data.length);
+    await expect.poll(() => bufferBytes() - before).toBeLessThan(data.length);
     await wal.close();
   });
 

@@ -99,6 +99,9 @@ function factsOf(name: string, backup: BackupCondition): [string, string][] {
     ["Lag", `${spanOf(backup.lagUs)} (limit ${spanOf(backup.maxLagUs)})`],
     ["Base", `${baseRevision === 0n ? "none" : base}${backup.basePending ? "; a new one is pending" : ""}`],
   ];
+  if (backup.oldestRevision !== 0n) {
+    facts.push(["Oldest", `revision ${backup.oldestRevision} at ${timeOf(backup.oldestTimeUs)}`]);
+  }
   const end = gapBeforeRevision === 0n ? "the next base" : `revision ${gapBeforeRevision}`;
   if (gapAfterRevision !== 0n) facts.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
   return facts;

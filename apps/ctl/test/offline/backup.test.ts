@@ -132,6 +132,21 @@ describe("backup list and verify", { timeout: 60_000 }, () => {
   });
 });
 
+describe("backup delete", { timeout: 60_000 }, () => {
+  it("needs a timeline, and --force for the default one", async () => {
+    const copy = fresh();
+    cpSync(join(fixture, "plain"), copy, { recursive: true });
+    const backup = (command: string, ...words: string[]) => runOffline("backup", command, `file://${copy}`, ...words);
+    const timeline = `--timeline=${JSON.parse((await backup("list", "-w", "json")).stdout).timelines[0].id}`;
+    expect((await backup("delete")).stderr).toContain("--timeline is required");
+    expect((await backup("delete", "--timeline=1")).stderr).toContain("the archive has no timeline 1");
+    expect((await backup("delete", timeline)).stderr).toContain("restored by default; --force");
+    expect((await backup("verify")).exitCode).toBe(0);
+    expect((await backup("delete", timeline, "--force")).stdout).toContain("Deleted timeline");
+    expect((await backup("list")).stderr).toContain("there is no backup at this URL");
+  });
+});
+
 describe("parseTime", () => {
   it("reads offsets and fractions, and refuses what is no time", () => {
     const same = ["2031-03-09T14:03:00.25Z", "2031-03-09t09:03:00.250999999-05:00", "2031-03-09 14:03:00,25+00:00"];

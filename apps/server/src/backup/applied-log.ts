@@ -2,6 +2,7 @@ import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import type { ScanPlace } from "@quorate/wal";
 import { readWal } from "../core/snapshot/read-wal.js";
+import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
 
 export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[] }>;
@@ -48,11 +49,11 @@ export class AppliedLog {
       recent.push(entry);
     }
     const oldest = recent.at(-1);
-    if (oldest?.index === index + 1) return { entries: recent.reverse(), marks };
+    if (oldest?.index === index + 1) return batchOf(recent.reverse(), marks);
     // The newest entries may be applied before this member's WAL has them.
     const until = oldest ?? end;
     const older = await this.#readWal(index + 1, until.index, until, signal);
-    return older && { entries: older.concat(recent.reverse().slice(1)), marks };
+    return older && batchOf(older.concat(recent.reverse().slice(1)), marks);
   }
 
   /** The last entries, back to one with data, by which the next uploader recognizes this history. */
@@ -79,4 +80,15 @@ export class AppliedLog {
     if (found !== undefined) this.#cursor = { index: end.index, place: found.place };
     return found?.entries;
   }
+}
+
+/** An unknown time matters only for entries that change something. */
+function batchOf(entries: readonly Entry[], points: readonly Point[]): EntryBatch {
+  const first = entries[0]?.index ?? 0;
+  const marks = points.map((point, n) => {
+    const from = (points[n - 1]?.index ?? first - 1) + 1 - first;
+    if (!point.isUntimed || entries.slice(from, point.index + 1 - first).some(isChange)) return point;
+    return { ...point, isUntimed: false };
+  });
+  return { entries, marks };
 }

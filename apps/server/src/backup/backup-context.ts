@@ -58,9 +58,3 @@ export function reporter({ ports, options, totals }: BackupContext, step: string
     if (!isRepeated) ports.logger.warn("backup failed; retrying", { step, url: options.url, error });
   };
 }
-
-/** Whether the target has an object. It transfers no content. */
-export async function hasObject(store: ObjectStore, name: string, signal: AbortSignal): Promise<boolean> {
-  for await (const found of store.list(name, signal)) if (found.name === name) return true;
-  return false;
-}

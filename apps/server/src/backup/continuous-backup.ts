@@ -1,23 +1,21 @@
-import type { WriterCheckpoint } from "@quorate/backup";
+import { hasObject, probeWrite, readHead, type WriterCheckpoint } from "@quorate/backup";
 import type { Timer } from "@quorate/common";
 import { BackupCondition } from "@quorate/proto";
 import { type BackupSource, backupStopMsMax, type MemberBackup } from "../core/contract/backup-port.js";
 import { AppliedLog } from "./applied-log.js";
-import {
-  type BackupContext,
-  type BackupOptions,
-  type BackupPorts,
-  hasObject,
-  learn,
-  reporter,
-} from "./backup-context.js";
+import { type BackupContext, type BackupOptions, type BackupPorts, learn, reporter } from "./backup-context.js";
 import { Journal } from "./journal.js";
 import { RetriedJob } from "./retried-job.js";
 import { Uploader } from "./uploader.js";
 
 /** The first byte of a question to the leader. */
 const Question = { checkpoint: 0, base: 1 } as const;
-type Answer = Readonly<{ isUploader: boolean; checkpoint?: WriterCheckpoint | undefined }>;
+type Answer = Readonly<{
+  isUploader: boolean;
+  checkpoint?: WriterCheckpoint | undefined;
+  /** The last entry that the member has applied. */
+  applied?: number;
+}>;
 
 const tickMsMax = 100;
 const askEveryMs = 1000;
@@ -37,6 +35,8 @@ export class ContinuousBackup implements MemberBackup {
   #timer: Timer | undefined;
   #askDueMs = 0;
   #probeDueMs = 0;
+  /** The base with which the key and the permissions were last tried. */
+  #probedBase: string | undefined;
   #isStopping = false;
 
   constructor(source: BackupSource, options: BackupOptions, ports: BackupPorts) {
@@ -74,11 +74,12 @@ export class ContinuousBackup implements MemberBackup {
 
   answer(question: Uint8Array): Uint8Array {
     if (question[0] === Question.base) this.#uploader?.requestBase();
-    const { known, ports } = this.#context;
+    const { known, ports, journal } = this.#context;
     const isCurrent = ports.clock.monotonicMs() - known.checkpointMs < askEveryMs;
     const answer: Answer = {
       isUploader: this.#uploader !== undefined,
       checkpoint: isCurrent ? known.checkpoint : undefined,
+      applied: journal.last.index,
     };
     return Buffer.from(JSON.stringify(answer));
   }
@@ -149,24 +150,32 @@ export class ContinuousBackup implements MemberBackup {
     this.#askDueMs = nowMs + askEveryMs;
     void this.#askLeader(Question.checkpoint).then((answer) => {
       if (this.#uploader !== undefined) return;
+      if (answer?.isUploader && answer.applied !== undefined) this.#context.journal.heard(answer.applied, nowMs);
       if (answer?.checkpoint !== undefined) learn(this.#context, answer.checkpoint, nowMs);
       if (nowMs < this.#probeDueMs && this.#probeJob.error === undefined) return;
       this.#probeJob.attempt((signal) => this.#probe(signal));
     });
   }
 
-  /** Finds out, before this member has to take over, whether it reaches the leader's archive. */
+  /** Finds out, before this member has to take over, whether it can read and write the leader's archive. */
   async #probe(signal: AbortSignal): Promise<void> {
     const { ports, options } = this.#context;
     const baseOfLeader = async () => (await this.#askLeader(Question.checkpoint))?.checkpoint?.base?.name;
     const base = await baseOfLeader();
     // Retention deletes a base only after the leader has moved on to a newer one.
     if (base === undefined) return;
-    if (!(await hasObject(ports.store, base, signal)) && base === (await baseOfLeader())) {
+    const archive = { store: ports.store, key: options.key, signal };
+    if (!(await hasObject(archive, base))) {
+      if (base !== (await baseOfLeader())) return;
       const remedy = options.url.startsWith("file:")
         ? "a directory that all members share"
         : "the same for all members";
       throw new Error(`the leader's archive is not at ${options.url} on this member: --backup-url must be ${remedy}`);
+    }
+    if (base !== this.#probedBase) {
+      await readHead(archive, base);
+      await probeWrite(archive);
+      this.#probedBase = base;
     }
     this.#probeDueMs = ports.clock.monotonicMs() + probeEveryMs;
   }

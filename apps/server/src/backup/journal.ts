@@ -13,6 +13,8 @@ export type Point = Mark &
     /** The last entry up to here that is worth an upload, or may be. */
     changed: number;
     monotonicMs: number;
+    /** The entries since the point before may have been acknowledged much earlier than `timeMs`. */
+    isUntimed: boolean;
   }>;
 
 /** What an entry takes in memory besides its data. */
@@ -21,6 +23,10 @@ export const entryOverheadBytes = 160;
 const pointsMax = 16_384;
 /** Thinning keeps a point after this many bytes, because a segment can end only at a point. */
 const pointEveryBytes = 1_048_576;
+/** A point's time is trusted if it is known to be late by no more than this. */
+const lateMsMax = 2500;
+/** A larger difference between the two clocks, from one point to the next, is a jump of the wall clock. */
+const jumpMsMin = 1000;
 
 /**
  * Records the revision and time of what a member applies. Every member does so, to be able to take
@@ -29,17 +35,19 @@ const pointEveryBytes = 1_048_576;
 export class Journal {
   /** Entries up to here are known to need no upload, although `changed` may say so. */
   quietThrough = 0;
-  readonly #source: Pick<BackupSource, "state" | "log">;
+  readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
   readonly #clock: Clock;
   #points: Point[];
+  /** The last two positions of the leader that this member has heard of. */
+  #heard: Readonly<{ index: number; monotonicMs: number }>[] = [];
   #held: Entry[] = [];
   #heldBytes = 0;
   #heldBytesMax = 0;
 
-  constructor(source: Pick<BackupSource, "state" | "log">, ports: { clock: Clock }) {
+  constructor(source: Pick<BackupSource, "state" | "log" | "leadership">, ports: { clock: Clock }) {
     this.#source = source;
     this.#clock = ports.clock;
-    this.#points = [this.#pointNow(0, source.state.mvcc.applied.index)];
+    this.#points = [this.#pointNow(0, source.state.mvcc.applied.index, true)];
   }
 
   get last(): Point {
@@ -65,12 +73,19 @@ export class Journal {
       for (let at = first; at <= index; at++) this.#held.push(log.at(at as LogIndex) as Entry);
       this.#heldBytes += bytes;
     }
-    const point = this.#pointNow(last.bytes + bytes, changed);
+    const isTimed = first === last.index + 1 && this.#isRecent(first);
+    const now = this.#pointNow(last.bytes + bytes, changed, !isTimed);
+    const hasJumped = Math.abs(now.timeMs - last.timeMs - (now.monotonicMs - last.monotonicMs)) > jumpMsMin;
     const before = this.#points.at(-2);
-    const isSameMs =
-      before !== undefined && point.timeMs === last.timeMs && point.bytes - before.bytes < pointEveryBytes;
+    const isSameMs = before !== undefined && now.timeMs === last.timeMs && now.bytes - before.bytes < pointEveryBytes;
     if (isSameMs) this.#points.pop();
+    const point = hasJumped || (isSameMs && last.isUntimed) ? { ...now, isUntimed: true } : now;
     if (this.#points.push(point) >= pointsMax) this.#thin();
+  }
+
+  /** The leader had applied no entry after `index` at that time on the monotonic clock. */
+  heard(index: number, monotonicMs: number): void {
+    this.#heard = [...this.#heard.slice(-1), { index, monotonicMs }];
   }
 
   /** Holds entries from now on, up to this size. With 0 it drops them. */
@@ -88,6 +103,7 @@ export class Journal {
   /** Drops the points before entry `index`, which can be restored from the archive. */
   forget(index: number): void {
     this.#points.splice(0, Math.max(0, this.#search((point) => point.index > index) - 1));
+    this.#points[0] = { ...(this.#points[0] as Point), isUntimed: true };
   }
 
   /** An applied entry, if it is in memory. */
@@ -123,10 +139,18 @@ export class Journal {
     return this.#points[this.#search(({ changed }) => changed > after)];
   }
 
-  #pointNow(bytes: number, changed: number): Point {
+  /** False for an entry that is replayed after a restart, or that comes late to a member that was behind. */
+  #isRecent(index: number): boolean {
+    const { log, leadership } = this.#source;
+    if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return true;
+    const nowMs = this.#clock.monotonicMs();
+    return this.#heard.some((heard) => heard.index < index && nowMs - heard.monotonicMs <= lateMsMax);
+  }
+
+  #pointNow(bytes: number, changed: number, isUntimed: boolean): Point {
     const { applied, revision } = this.#source.state.mvcc;
     const [timeMs, monotonicMs] = [Math.floor(this.#clock.wallMs()), this.#clock.monotonicMs()];
-    return { index: applied.index, term: applied.term, revision, timeMs, monotonicMs, bytes, changed };
+    return { index: applied.index, term: applied.term, revision, timeMs, monotonicMs, bytes, changed, isUntimed };
   }
 
   /** The position of the first point that passes a test which all later ones pass, too. */
@@ -145,10 +169,17 @@ export class Journal {
     // Keeps about a thousand points evenly over the time, and those that bound a segment's size.
     const everyMs = ((older.at(-1) as Point).monotonicMs - (older[0] as Point).monotonicMs) / 1024;
     const kept = older.slice(0, 1);
-    for (const point of older) {
+    let isUntimed = false;
+    for (const [n, point] of older.entries()) {
       const { bytes, monotonicMs } = kept.at(-1) as Point;
-      if (point.bytes - bytes >= pointEveryBytes || point.monotonicMs - monotonicMs > everyMs) kept.push(point);
+      isUntimed ||= n > 0 && point.isUntimed;
+      const isLast = n === older.length - 1;
+      if (!isLast && point.bytes - bytes < pointEveryBytes && point.monotonicMs - monotonicMs <= everyMs) continue;
+      const hasAbsorbed = (older[n - 1]?.monotonicMs ?? 0) > monotonicMs;
+      kept.push({ ...point, isUntimed: isUntimed || (hasAbsorbed && point.monotonicMs - monotonicMs > lateMsMax) });
+      isUntimed = false;
     }
-    this.#points = [...kept.slice(-pointsMax / 4), ...this.#points.slice(pointsMax / 2)];
+    const [oldest, ...rest] = kept.slice(-pointsMax / 4);
+    this.#points = [{ ...(oldest as Point), isUntimed: true }, ...rest, ...this.#points.slice(pointsMax / 2)];
   }
 }

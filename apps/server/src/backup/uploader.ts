@@ -1,7 +1,8 @@
-import { ArchiveWriter, type RecordedHash, restoredFromKey } from "@quorate/backup";
+import { ArchiveWriter, hasObject, type RecordedHash, restoredFromKey } from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
 import type { EntryBatch } from "./applied-log.js";
-import { type BackupContext, hasObject, learn, reporter } from "./backup-context.js";
+import { ArchiveCheck } from "./archive-check.js";
+import { type BackupContext, learn, reporter } from "./backup-context.js";
 import { isChange } from "./is-change.js";
 import { RetriedJob } from "./retried-job.js";
 
@@ -12,7 +13,7 @@ const flushBytes = 2_097_152;
 const chunkBytes = 1_048_576;
 /** An older checkpoint may be far behind the archive, so the archive is listed instead. */
 const checkpointAgeMaxMs = 30_000;
-const checkEveryMs = 30_000;
+const firstPruneMs = 5000;
 const pruneEveryMs = 3_600_000;
 /** A stop records a hash of a database up to this size, which takes a fraction of a second. */
 const quickHashBytesMax = 33_554_432;
@@ -23,10 +24,10 @@ export class Uploader {
   readonly #logJob: RetriedJob;
   readonly #baseJob: RetriedJob;
   readonly #pruneJob: RetriedJob;
+  readonly #check: ArchiveCheck;
   #writer: ArchiveWriter | undefined;
   #basesRequested = 0;
   #basesServed = 0;
-  #checkDueMs = 0;
   #pruneDueMs = 0;
   /** During a stop: the last entry to upload. Later ones are the next leader's. */
   #drainIndex: number | undefined;
@@ -39,6 +40,7 @@ export class Uploader {
     this.#logJob = job("log", 30_000, [100, 2000]);
     this.#baseJob = job("base", 120_000, [2000, 300_000]);
     this.#pruneJob = job("retention", 1_800_000, [5000, 300_000]);
+    this.#check = new ArchiveCheck(context);
     journal.hold(options.heldBytesMax);
   }
 
@@ -46,14 +48,16 @@ export class Uploader {
   tick(): void {
     const writer = this.#writer;
     if (writer === undefined) return void this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
+    if (this.#check.isLost) return this.#leave();
     this.#remember(writer);
+    if (!this.#isDraining && !writer.needsBase) this.#check.tick(writer);
     if (this.#isLogDue(writer)) this.#uploadLog(writer);
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
     if (this.#isBaseDue(writer))
       this.#baseJob.attempt((signal, progressed) => this.#writeBase(writer, signal, progressed));
-    else if (!this.#isDraining && this.#nowMs() >= this.#checkDueMs) {
-      this.#pruneJob.attempt((signal) => this.#maintain(writer, signal));
+    else if (!this.#isDraining && (this.#nowMs() >= this.#pruneDueMs || this.#pruneJob.error !== undefined)) {
+      this.#pruneJob.attempt((signal) => this.#prune(writer, signal));
     }
   }
 
@@ -67,11 +71,12 @@ export class Uploader {
     const { journal, known } = this.#context;
     const writer = this.#writer;
     const { last, base } = writer ?? {};
+    const oldest = writer?.restorable?.[0]?.from;
     const waiting = journal.firstChangeAfter(known.restorable);
     const us = (ms = 0): bigint => BigInt(Math.round(ms * 1000));
     return {
       uploader: true,
-      error: this.#logJob.error ?? this.#baseJob.error ?? this.#pruneJob.error ?? "",
+      error: this.#logJob.error ?? this.#baseJob.error ?? this.#pruneJob.error ?? this.#check.error ?? "",
       timeline: writer?.timeline ?? "",
       lagUs: us(waiting && this.#nowMs() - waiting.monotonicMs),
       archivedRevision: BigInt(Math.max(last?.revision ?? 0, base?.revision ?? 0)),
@@ -79,6 +84,8 @@ export class Uploader {
       baseRevision: BigInt(base?.revision ?? 0),
       baseTimeUs: us(base?.timeMs),
       baseBytes: BigInt(base?.bytes ?? 0),
+      oldestRevision: BigInt(oldest?.revision ?? 0),
+      oldestTimeUs: us(oldest?.timeMs),
       basePending: writer === undefined || this.#isBaseDue(writer) || (base?.index ?? 0) > (last?.index ?? 0),
       gapAfterRevision: BigInt(known.gap?.afterRevision ?? 0),
       gapBeforeRevision: BigInt(known.gap?.beforeRevision ?? 0),
@@ -101,7 +108,7 @@ export class Uploader {
   }
 
   stop(): void {
-    for (const job of [this.#logJob, this.#baseJob, this.#pruneJob]) job.stop();
+    for (const job of [this.#logJob, this.#baseJob, this.#pruneJob, this.#check]) job.stop();
     this.#context.journal.hold(0);
   }
 
@@ -130,6 +137,7 @@ export class Uploader {
             put: store.put.bind(store),
             get: store.get.bind(store),
             delete: store.delete.bind(store),
+            has: (name, abort) => hasObject({ store, signal: abort }, name),
             // Listing a large archive takes longer than the job's time limit.
             async *list(prefix, abort) {
               let count = 0;
@@ -156,10 +164,12 @@ export class Uploader {
     if (!isFresh && !(await isCurrent())) throw new Error("the leader has no quorum");
     const writer = await open(known.startsTimeline);
     if (writer.isNew && !(await isCurrent())) throw new Error("the leader has no quorum");
-    if (writer.isNew) known.restorable = 0;
+    if (writer.isNew) known.gap = undefined;
+    known.restorable = writer.isNew ? 0 : Math.min(known.restorable, writer.last?.index ?? 0);
+    this.#check.restart();
     this.#writer = writer;
     this.#remember(writer);
-    this.#checkDueMs = this.#nowMs() + checkEveryMs;
+    this.#pruneDueMs = this.#nowMs() + firstPruneMs;
     journal.release(writer.last?.index ?? 0);
     ports.logger.info("uploading backups", {
       url: options.url,
@@ -185,6 +195,7 @@ export class Uploader {
   async #append(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
     const { journal, log, totals, known, source, ports } = this.#context;
     const { last } = writer;
+    await this.#check.requireEnd(writer, signal);
     const next = last && (await log.after(last.index, signal));
     if (next !== undefined && !isIncomplete(writer) && this.#isQuiet(next)) return;
     const batch = next ?? (await log.latest(signal));
@@ -224,12 +235,13 @@ export class Uploader {
     if (this.#basesRequested > this.#basesServed) return true;
     const { options, ports, journal } = this.#context;
     const hasChanged = Math.min(last?.index ?? 0, journal.last.changed) > base.index;
-    return hasChanged && ports.clock.wallMs() - base.timeMs >= options.baseEveryMs;
+    return hasChanged && Math.abs(ports.clock.wallMs() - base.timeMs) >= options.baseEveryMs;
   }
 
   async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void): Promise<void> {
     const { source, ports, totals, known } = this.#context;
     const requested = this.#basesRequested;
+    await this.#check.requireEnd(writer, signal);
     // Hashing and copying take as long as the database is large, and do not depend on the target.
     const stayAlive = (): void => {
       progressed();
@@ -260,26 +272,28 @@ export class Uploader {
       copy.close();
     }
     this.#basesServed = requested;
-    this.#checkDueMs = 0;
     this.#pruneDueMs = 0;
     this.#remember(writer);
   }
 
-  /** Applies the retention limits, and notices an archive that somebody has emptied. */
-  async #maintain(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+  /** Applies the retention limits. The listing also shows gaps that lost objects have left. */
+  async #prune(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
     const { ports, options, known } = this.#context;
-    const { base } = writer;
-    this.#checkDueMs = this.#nowMs() + checkEveryMs;
-    if (base !== undefined && !(await hasObject(ports.store, base.name, signal)) && base === writer.base) {
-      ports.logger.warn("the base snapshot has disappeared from the backup target", { object: base.name });
-      this.#writer = undefined;
-      known.checkpointMs = Number.NEGATIVE_INFINITY;
-      return;
-    }
-    if (this.#nowMs() < this.#pruneDueMs && this.#pruneJob.error === undefined) return;
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
+    await this.#check.requireEnd(writer, signal);
     const { removed } = await writer.prune(options.retention, signal);
     if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });
+    const [first, ...later] = writer.restorable ?? [];
+    if (writer !== this.#writer || first === undefined) return;
+    const beforeRevision = writer.needsBase ? 0 : later.at(-1)?.from.revision;
+    known.gap = beforeRevision === undefined ? undefined : { afterRevision: first.to.revision, beforeRevision };
+  }
+
+  /** The archive no longer has the writer's position. The next tick lists it. */
+  #leave(): void {
+    this.#writer = undefined;
+    this.#context.known.checkpointMs = Number.NEGATIVE_INFINITY;
+    this.#logJob.skipDelay();
   }
 
   async #hash(): Promise<RecordedHash | undefined> {

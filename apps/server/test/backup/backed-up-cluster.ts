@@ -68,15 +68,20 @@ export class FakeTarget implements ObjectStore {
 type Given = Omit<ClusterHarnessOptions, "backup"> &
   Readonly<{
     settings?: Partial<BackupOptions>;
+    settingsOf?: (member: MemberId) => Partial<BackupOptions>;
     targetOf?: (member: MemberId, shared: FakeTarget) => FakeTarget | undefined;
   }>;
 
+/** Clusters that share a target share the count. */
+const workAt = new WeakMap<FakeTarget, { count: number }>();
+
 /** An in-process cluster with continuous backup. Simulated time stands still while Node's thread pool compresses. */
 export async function backedUpCluster(
-  { settings, targetOf = (_, shared) => shared, ...given }: Given = {},
+  { settings, settingsOf, targetOf = (_, shared) => shared, ...given }: Given = {},
   target = new FakeTarget(),
 ) {
-  const working = countWork();
+  const working = workAt.get(target) ?? countWork();
+  workAt.set(target, working);
   const harness = new ClusterHarness({
     ...given,
     backup: ({ member, disk }) => {
@@ -88,7 +93,7 @@ export async function backedUpCluster(
         key: undefined,
         heldBytesMax: 1 << 20,
       };
-      const options = { ...usual, retention: { ageMs: 0, count: 0 }, ...settings };
+      const options = { ...usual, retention: { ageMs: 0, count: 0 }, ...settings, ...settingsOf?.(member) };
       return (
         store &&
         ((source, own, ports) => new ContinuousBackup(source, { ...own, ...options }, { ...ports, disk, store }))
@@ -155,14 +160,20 @@ function countWork(): { count: number } {
     });
   };
   for (const name of ["append", "writeBase", "prune"]) watch(ArchiveWriter.prototype as unknown as Methods, name);
-  // Reading the WAL waits for simulated timers, so it does not count.
+  // Reading the WAL and asking a quorum wait for simulated timers, so they do not count.
+  const uncounted =
+    (run: (index: number) => Promise<unknown>) =>
+    (index: number): Promise<unknown> => {
+      working.count--;
+      return run(index).finally(() => working.count++);
+    };
   watch(ArchiveWriter as unknown as Methods, "open", ([given, ...others]) => {
     const options = given as unknown as { entryAt(index: number): Promise<unknown> };
-    const entryAt = (index: number): Promise<unknown> => {
-      working.count--;
-      return options.entryAt(index).finally(() => working.count++);
-    };
-    return [{ ...options, entryAt } as never, ...others];
+    return [{ ...options, entryAt: uncounted(options.entryAt) } as never, ...others];
   });
+  watch(ArchiveWriter.prototype as unknown as Methods, "meetOthers", ([isCurrent, ...others]) => [
+    uncounted(isCurrent as never) as never,
+    ...others,
+  ]);
   return working;
 }

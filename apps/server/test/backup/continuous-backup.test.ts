@@ -1,4 +1,4 @@
-import { ArchiveWriter } from "@quorate/backup";
+import { ArchiveWriter, parseKey } from "@quorate/backup";
 import type { ClusterId, MemberId } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
 import { backedUpCluster, FakeTarget } from "./backed-up-cluster.js";
@@ -265,6 +265,54 @@ describe("continuous backup", () => {
     const follower = harness.founders.find((id) => id !== harness.leader);
     expect(condition(follower).error).toContain("must be a directory that all members share");
     expect(await findings()).toEqual(["backup-standby", "backup-standby"]);
+  });
+
+  it.each([
+    ["has another key", "wrong key"],
+    ["may not write", "disk full"],
+  ])("reports a follower that %s", async (problem, error) => {
+    const keyOf = (id: MemberId) => parseKey(Buffer.alloc(32, id === 3n && problem === "has another key" ? 1 : 2));
+    const readOnly = (shared: FakeTarget) =>
+      Object.assign(new FakeTarget(), { objects: shared.objects, fault: () => "fails" as const });
+    const { harness, pass, condition } = await backedUpCluster({
+      settingsOf: (id) => ({ key: keyOf(id) }),
+      targetOf: (id, shared) => (id === 3n && problem === "may not write" ? readOnly(shared) : shared),
+    });
+    expect(harness.leader).not.toBe(3n);
+    const errors = () => pass(500).then(() => harness.founders.map((id) => condition(id).error));
+    await expect.poll(errors).toEqual(["", "", expect.stringContaining(error)]);
+  });
+
+  it("fails while its volume is unmounted, writes nothing into the mount point, and catches up", async () => {
+    const { target, put, pass, condition } = await backedUpCluster({ members: 1 });
+    await pass(1000);
+    const volume = new Map(target.objects);
+    target.objects.clear();
+    const revision = await put();
+    await pass(3000);
+    expect([condition().error, target.objects.size]).toEqual([expect.stringContaining("has disappeared"), 0]);
+    for (const [name, bytes] of volume) target.objects.set(name, bytes);
+    await pass(6000);
+    expect([condition().error, await target.ranges()]).toEqual(["", [[[1, revision]]]]);
+  });
+
+  it("finds a segment that was lost earlier, reports the gap, and closes it with a base", async () => {
+    const settings = { retention: { ageMs: 80_000, count: 0 } };
+    const { target, put, pass, condition } = await backedUpCluster({ members: 1, settings });
+    for (let round = 0; round < 3; round++) await put().then(() => pass(2000));
+    target.objects.delete([...target.objects.keys()].find((name) => /log.*-r3-/.test(name)) as string);
+    await pass(22_000);
+    expect(condition()).toMatchObject({ oldestRevision: 1n, gapAfterRevision: 2n, gapBeforeRevision: 4n });
+  });
+
+  it("applies the age limit to a quiet cluster", async () => {
+    const settings = { baseEveryMs: 1000, retention: { ageMs: 10_000, count: 0 } };
+    const { target, put, pass } = await backedUpCluster({ members: 1, settings });
+    const revision = await put();
+    await pass(9000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+    await pass(7000);
+    expect(await target.ranges()).toEqual([[[revision, revision]]]);
   });
 
   it("reports a member without a backup URL", async () => {

@@ -1,5 +1,14 @@
-import type { BaseName, FloorName, Mark, SegmentName } from "../format/names.js";
-import { type Archive, type Listed, listObjects } from "./objects.js";
+import {
+  type BaseName,
+  type FloorName,
+  type Mark,
+  type NoteName,
+  parseName,
+  parseNote,
+  type SegmentName,
+} from "../format/names.js";
+import { type Lineage, lineageOf } from "./lineage.js";
+import type { Archive, Listed } from "./objects.js";
 
 /** A stretch of history without a gap: every point from `from` to `to` can be restored. */
 export type RestoreRange = Readonly<{
@@ -23,19 +32,28 @@ export type Timeline = Readonly<{
   /** The time of its newest object. */
   endMs: number;
   bytes: number;
-}>;
+}> &
+  Partial<Lineage>;
 
 /**
  * Lists an archive, from the names of its objects alone.
  * @returns the timelines, the most recently written last.
  * @throws ArchiveError "archive/newer-format"; the store's error.
  */
-export async function readCatalog(archive: Omit<Archive, "key">): Promise<Timeline[]> {
+export async function readCatalog({ store, signal }: Omit<Archive, "key">): Promise<Timeline[]> {
   const objects: Listed[] = [];
-  for await (const object of listObjects(archive, "")) objects.push(object);
-  return [...Map.groupBy(objects, ({ timeline }) => timeline).values()]
+  const notes: NoteName[] = [];
+  for await (const { name, bytes } of store.list("", signal)) {
+    const [object, note] = [parseName(name), parseNote(name)];
+    if (object !== undefined) objects.push({ ...object, bytes });
+    if (note !== undefined) notes.push(note);
+  }
+  const timelines = [...Map.groupBy(objects, ({ timeline }) => timeline).values()]
     .map(timelineOf)
-    .filter(({ ranges, unreachable }) => ranges.length + unreachable.length > 0)
+    .filter(({ ranges, unreachable }) => ranges.length + unreachable.length > 0);
+  const restorable = timelines.filter(({ ranges }) => ranges.length > 0).map(({ id }) => id);
+  return timelines
+    .map((timeline) => ({ ...timeline, ...lineageOf(timeline.id, restorable, notes) }))
     .sort((a, b) => a.endMs - b.endMs || a.id.localeCompare(b.id));
 }
 
@@ -45,6 +63,15 @@ export const isBelowFloor = ({ kind, at }: BaseName | SegmentName, floor: number
 
 function timelineOf(objects: readonly Listed[]): Timeline {
   const { timeline: id, cluster } = objects[0] as Listed;
+  const { ranges, unreachable, floor } = rangesOf(objects);
+  const end = ranges.at(-1)?.to;
+  const last = unreachable.at(-1)?.at;
+  const endMs = (last !== undefined && last.index > (end?.index ?? -1) ? last : end)?.timeMs ?? 0;
+  return { id, cluster, ranges, unreachable, floor, endMs, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
+}
+
+/** What the objects of one timeline can restore. */
+export function rangesOf(objects: readonly Listed[]): Pick<Timeline, "ranges" | "unreachable" | "floor"> {
   const floor = objects
     .filter((one) => one.kind === "floor")
     .sort((a, b) => a.index - b.index)
@@ -72,16 +99,10 @@ function timelineOf(objects: readonly Listed[]): Timeline {
       (segment.at.index > range.from.index ? range.segments : unreachable).push(segment);
       if (segment.at.index > range.to.index) range.to = segment.at;
     }
-    // A base is timed when its copy is complete, which may be after the last entry.
-    range.to = { ...range.to, timeMs: Math.max(range.to.timeMs, base.at.timeMs) };
   }
-  return {
-    id,
-    cluster,
-    ranges,
-    unreachable: unreachable.concat(segments.slice(next)),
-    floor,
-    endMs: kept.reduce((end, { at }) => Math.max(end, at.timeMs), 0),
-    bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0),
-  };
+  for (const range of ranges) {
+    // A base is timed when its copy is complete, which may be after the last entry.
+    range.to = { ...range.to, timeMs: Math.max(range.to.timeMs, range.bases.at(-1)?.at.timeMs ?? 0) };
+  }
+  return { ranges, unreachable: unreachable.concat(segments.slice(next)), floor };
 }

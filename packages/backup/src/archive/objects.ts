@@ -9,7 +9,7 @@ import {
 } from "../format/content.js";
 import { ChunkReader, frameBytes, unseal } from "../format/envelope.js";
 import type { ArchiveKey } from "../format/key.js";
-import { type ObjectName, parseName, type SegmentName } from "../format/names.js";
+import { type ObjectName, parseName, probeName, type SegmentName } from "../format/names.js";
 import type { ObjectStore } from "../store/object-store.js";
 import { StoreError } from "../store/store-error.js";
 
@@ -41,6 +41,29 @@ async function withContent<T>(archive: Archive, name: string, use: (content: Chu
 /** Reads only the beginning of an object. @throws ArchiveError. */
 export function readHead(archive: Archive, name: string): Promise<Metadata> {
   return withContent(archive, name, (content) => readMetadata(name, content));
+}
+
+/** @returns undefined if the object is damaged. Other errors, such as a wrong key, are thrown. */
+export async function unlessCorrupt<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof ArchiveError && error.fault.code === "archive/corrupt") return undefined;
+    throw error;
+  }
+}
+
+/** Whether an object exists. It transfers no content. */
+export async function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {
+  if (store.has !== undefined) return store.has(name, signal);
+  for await (const found of store.list(name, signal)) if (found.name === name) return true;
+  return false;
+}
+
+/** Writes an object and tries to delete it. @throws the store's error if the write fails. */
+export async function probeWrite({ store, signal }: Omit<Archive, "key">): Promise<void> {
+  await store.put(probeName, Buffer.from("probe"), signal);
+  await store.delete(probeName, signal).catch(() => {}); // only retention needs that permission
 }
 
 /** Streams a base's database to `write`. It is complete only if this resolves. @throws ArchiveError. */

@@ -1,8 +1,7 @@
-import { encodeMetadata } from "../format/content.js";
-import { seal } from "../format/envelope.js";
-import { type BaseName, floorName, folderOf, type TimelineName, wholeTimeline } from "../format/names.js";
-import { isBelowFloor } from "./catalog.js";
-import { type Archive, listObjects } from "./objects.js";
+import { type BaseName, floorName, folderOf, type Mark, type TimelineName, wholeTimeline } from "../format/names.js";
+import { isBelowFloor, type RestoreRange, rangesOf } from "./catalog.js";
+import { readNotes, writeEmpty } from "./lineage.js";
+import { type Archive, type Listed, listObjects, readHead, unlessCorrupt } from "./objects.js";
 
 /** Two limits, of which the stricter applies. Undefined or 0 switches one off. */
 export type Retention = Readonly<{
@@ -14,6 +13,15 @@ export type Retention = Readonly<{
 
 /** What is known of a timeline without listing its segments. */
 export type Outline = TimelineName & { bases: (BaseName & { bytes: number })[]; floor: number };
+
+type Ages = Readonly<{
+  nowMs: number;
+  /** For how long the caller has known of a base, by a clock that cannot jump. */
+  knownForMs(base: BaseName): number;
+}>;
+
+/** A pause between two objects may be a jump of the clock, so it counts as at most this share of the age limit. */
+const pauseShareMax = 1 / 12;
 
 /** Lists bases and floors. The bases are ascending, and those below the floor are left out. */
 export async function readOutlines(archive: Archive): Promise<Outline[]> {
@@ -36,66 +44,86 @@ export async function readOutlines(archive: Archive): Promise<Outline[]> {
 }
 
 /**
- * Deletes what no retained point needs. A floor is recorded before anything below it is deleted, so
- * an interrupted run leaves a valid archive, and the next run completes it.
- * @param own the uploader's timeline, which always keeps its newest base.
- * @returns the number of objects removed, and whether `own` has a base.
+ * Deletes what no retained point of the uploader's own timeline needs; its newest base always stays.
+ * Other timelines are left alone: each may be in use, or the last copy of a lost cluster.
+ * A floor is recorded before anything below it is deleted, so an interrupted run leaves a valid
+ * archive, and the next run completes it.
+ * @returns the number of objects removed, and what can be restored afterwards.
  */
 export async function prune(
   archive: Archive,
   own: TimelineName,
-  { ageMs = 0, count = 0, nowMs }: Retention & { nowMs: number },
-): Promise<{ removed: number; hasBase: boolean }> {
-  const outlines = await readOutlines(archive);
-  const ownBases = outlines.find(({ timeline }) => timeline === own.timeline)?.bases ?? [];
-  // Nothing is given up until something newer can be restored.
-  if (ownBases.length === 0) return { removed: 0, hasBase: false };
-  const cutoffMs = ageMs > 0 ? nowMs - ageMs : Number.NEGATIVE_INFINITY;
-  const ends = new Map<string, TimelineName & { endMs: number }>();
-  for (const prefix of ["v1/base/", "v1/log/"]) {
-    for await (const object of listObjects(archive, prefix)) {
-      const endMs = Math.max(ends.get(object.timeline)?.endMs ?? 0, object.kind === "floor" ? 0 : object.at.timeMs);
-      ends.set(object.timeline, { cluster: object.cluster, timeline: object.timeline, endMs });
-    }
-  }
-  // An earlier timeline may be the only copy of a lost cluster, so the count ends it only where
-  // there is no age limit.
-  const expiredBeforeMs = ageMs > 0 || count === 0 ? cutoffMs : (ownBases.at(-count)?.at.timeMs ?? cutoffMs);
-  for (const end of ends.values()) {
-    if (!outlines.some(({ timeline }) => timeline === end.timeline)) outlines.push({ ...end, bases: [], floor: -1 });
-  }
-  let removed = 0;
-  for (const outline of outlines) {
-    const { bases, timeline } = outline;
-    const isExpired = timeline !== own.timeline && (ends.get(timeline)?.endMs ?? 0) < expiredBeforeMs;
-    const oldest = Math.max(
-      bases.findLastIndex(({ at }) => at.timeMs <= cutoffMs),
-      count > 0 ? bases.length - count : 0,
-    );
-    const wanted = isExpired ? wholeTimeline : oldest > 0 ? (bases[oldest] as BaseName).at.index : -1;
-    if (wanted > outline.floor) await writeFloor(archive, outline, wanted);
-    const floor = Math.max(wanted, outline.floor);
-    if (floor >= 0) removed += await deleteBelow(archive, outline, floor);
-  }
-  return { removed, hasBase: true };
+  { ageMs = 0, count = 0, ...ages }: Retention & Ages,
+): Promise<{ removed: number; ranges: readonly RestoreRange[] }> {
+  const objects = await listTimeline(archive, own);
+  const { ranges, floor: recorded } = rangesOf(objects);
+  const bases = ranges.flatMap((range) => range.bases);
+  const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, ages) : 0, count > 0 ? bases.length - count : 0);
+  const before = recorded?.index ?? -1;
+  const floor = oldest > 0 ? (bases[oldest] as BaseName).at.index : before;
+  if (floor > before) await writeEmpty(archive, floorName(own, floor));
+  const removed = await deleteBelow(archive, objects, floor);
+  return {
+    removed,
+    ranges: rangesOf(objects.filter((one) => one.kind === "floor" || !isBelowFloor(one, floor))).ranges,
+  };
 }
 
-function writeFloor({ store, key, signal }: Archive, timeline: TimelineName, index: number): Promise<unknown> {
-  const name = floorName(timeline, index);
-  return store.put(name, seal(name, [encodeMetadata({ minLeaseTtlSeconds: 0, hashes: [] })], key), signal);
+/**
+ * Deletes a whole timeline, or what an interrupted deletion has left of it.
+ * @returns false if the archive has nothing of it.
+ * @throws ArchiveError for a wrong key; the store's error.
+ */
+export async function deleteTimeline(archive: Archive, id: string): Promise<boolean> {
+  const objects: Listed[] = [];
+  for await (const object of listObjects(archive, "")) if (object.timeline === id) objects.push(object);
+  const [sample] = objects;
+  if (sample === undefined) return false;
+  await unlessCorrupt(readHead(archive, sample.name));
+  const floor = floorName(sample, wholeTimeline);
+  await writeEmpty(archive, floor);
+  await deleteBelow(archive, objects, wholeTimeline);
+  for (const { name, timeline, other } of await readNotes(archive)) {
+    if (timeline === id || other === id) await archive.store.delete(name, archive.signal);
+  }
+  await archive.store.delete(floor, archive.signal);
+  return true;
 }
 
-async function deleteBelow(archive: Archive, timeline: TimelineName, floor: number): Promise<number> {
-  let removed = 0;
+async function listTimeline(archive: Archive, timeline: TimelineName): Promise<Listed[]> {
+  const objects: Listed[] = [];
   for (const kind of ["base", "log", "floor"] as const) {
-    for await (const object of listObjects(archive, folderOf(timeline, kind))) {
-      if (object.kind === "floor" ? object.index >= floor : !isBelowFloor(object, floor)) continue;
-      // The next uploader recognizes the timeline by its last segment, so one that ends at the floor stays.
-      if (object.kind === "log" && object.at.index === floor) continue;
-      await archive.store.delete(object.name, archive.signal);
-      removed++;
-    }
+    for await (const object of listObjects(archive, folderOf(timeline, kind))) objects.push(object);
   }
-  if (floor === wholeTimeline) await archive.store.delete(floorName(timeline, floor), archive.signal);
+  return objects;
+}
+
+/** @returns the position of the newest base that is surely older than `ageMs`, or -1. */
+function lastExpired(ranges: readonly RestoreRange[], ageMs: number, { nowMs, knownForMs }: Ages): number {
+  const bases = ranges.flatMap((range) => range.bases);
+  const marks = [...ranges.flatMap((range) => range.segments), ...bases].map(({ at }) => at);
+  const ageOf = new Map<Mark, number>();
+  let [laterMs, sumMs, longestMs] = [nowMs, 0, 0];
+  for (const mark of marks.sort((a, b) => a.index - b.index).reverse()) {
+    const pauseMs = Math.min(Math.max(laterMs - mark.timeMs, 0), ageMs * pauseShareMax);
+    sumMs += pauseMs;
+    longestMs = Math.max(longestMs, pauseMs);
+    laterMs = mark.timeMs;
+    ageOf.set(mark, sumMs - longestMs);
+  }
+  const expired = bases.map((base) => Math.max(knownForMs(base), ageOf.get(base.at) ?? 0) >= ageMs);
+  return bases.findLastIndex(({ at }, n) => expired[n] === true && at.timeMs <= nowMs - ageMs);
+}
+
+async function deleteBelow(archive: Archive, objects: readonly Listed[], floor: number): Promise<number> {
+  let removed = 0;
+  // Floors go last: they hide what is half deleted.
+  for (const object of objects.toSorted((a, b) => Number(a.kind === "floor") - Number(b.kind === "floor"))) {
+    if (object.kind === "floor" ? object.index >= floor : !isBelowFloor(object, floor)) continue;
+    // The next uploader recognizes the timeline by its last segment, so one that ends at the floor stays.
+    if (object.kind === "log" && object.at.index === floor) continue;
+    await archive.store.delete(object.name, archive.signal);
+    removed++;
+  }
   return removed;
 }

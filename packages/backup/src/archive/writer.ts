@@ -5,59 +5,45 @@ import { ArchiveError } from "../archive-error.js";
 import {
   encodeEntries,
   encodeMetadata,
-  type Link,
   linkAfter,
-  linkOf,
   type Metadata,
   type RecordedHash,
   segmentBytesMax,
 } from "../format/content.js";
 import { seal } from "../format/envelope.js";
 import type { ArchiveKey } from "../format/key.js";
-import {
-  baseName,
-  type Mark,
-  type SegmentName,
-  segmentName,
-  type TimelineName,
-  wholeTimeline,
-} from "../format/names.js";
+import { type BaseName, baseName, type Mark, segmentName, type TimelineName } from "../format/names.js";
 import type { ObjectStore } from "../store/object-store.js";
-import { type Archive, listObjects, readHead, readSegment } from "./objects.js";
-import { prune, readOutlines, type Retention } from "./retention.js";
+import type { RestoreRange } from "./catalog.js";
+import { findPosition, type OwnHistory, type Position, type Tail, type Written } from "./find-position.js";
+import { lineageOf, readNotes, writeNote } from "./lineage.js";
+import { type BatchMark, timeMarks } from "./mark-times.js";
+import { type Archive, hasObject, listObjects, readHead } from "./objects.js";
+import { prune, type Retention } from "./retention.js";
 
 /** In the side table "cluster" of a restored database: the ID, in hex, of the cluster that it was restored from. */
 export const restoredFromKey = "backupRestoredFrom";
 
-export type WriterOptions = Readonly<{
-  store: ObjectStore;
-  key: ArchiveKey | undefined;
-  cluster: bigint;
-  /** The value under `restoredFromKey`. It admits a restored cluster that has a new ID. */
-  restoredFrom?: Uint8Array | undefined;
-  minLeaseTtlSeconds: number;
-  /** An applied entry, or undefined if the log does not have it. */
-  entryAt(index: number): Promise<Entry | undefined> | Entry | undefined;
-  /** A timeline that this member's data has been written to. It is continued even if the log has lost its end. */
-  knownTimeline?: string | undefined;
-  /** Begins a timeline even if one could be continued. */
-  startsTimeline?: boolean | undefined;
-  /** The recent `checkpoint` of another writer of this history. If its objects exist, the archive is not listed. */
-  resume?: WriterCheckpoint | undefined;
-}>;
+export type WriterOptions = OwnHistory &
+  Readonly<{
+    store: ObjectStore;
+    key: ArchiveKey | undefined;
+    minLeaseTtlSeconds: number;
+    /** The recent `checkpoint` of another writer of this history. If its objects exist, the archive is not listed. */
+    resume?: WriterCheckpoint | undefined;
+  }>;
+
+/** Without `monotonicMs`, retention goes by the times in the archive alone, and keeps more of a quiet history. */
+type WriterClock = Pick<Clock, "wallMs"> & Partial<Pick<Clock, "monotonicMs">>;
 
 /** Consecutive applied entries. The marks are ascending, and the last is that of the last entry. */
 export type Batch = Readonly<{
   entries: readonly Entry[];
-  marks: readonly Mark[];
+  marks: readonly BatchMark[];
   hashes?: readonly RecordedHash[] | undefined;
 }>;
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
-export type Written = Readonly<{ name: string; bytes: number }>;
-
-type Tail = Readonly<{ name: string; at: Mark; link: Link | undefined }>;
-type Position = TimelineName & Readonly<{ tail?: Tail; base?: (Mark & Written) | undefined; logStart?: number }>;
 
 /** Where a writer stands, as plain JSON. */
 export type WriterCheckpoint = Position & Readonly<{ tail: Tail; needsBase: boolean }>;
@@ -67,21 +53,28 @@ export class ArchiveWriter {
   /** True when no timeline of the archive is this history. */
   readonly isNew: boolean;
   readonly #options: WriterOptions;
-  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #clock: WriterClock;
   readonly #name: TimelineName;
   #tail: Tail | undefined;
   #base: (Mark & Written) | undefined;
   /** The first entry after the latest gap. */
   #logStart: number;
+  /** Timelines that a new one has still to record as its predecessors. */
+  readonly #earlier: string[];
+  /** When this writer first knew of each base, on the monotonic clock. */
+  #basesKnownMs = new Map<string, number>();
+  #restorable: readonly Pick<RestoreRange, "from" | "to">[] | undefined;
 
-  private constructor(options: WriterOptions, clock: Pick<Clock, "wallMs">, found: Position | undefined) {
+  private constructor(options: WriterOptions, clock: WriterClock, found: Position | { earlier: string[] }) {
+    const position = "earlier" in found ? undefined : found;
     this.#options = options;
     this.#clock = clock;
-    this.isNew = found === undefined;
-    this.#name = found ?? newTimeline(options.cluster);
-    this.#tail = found?.tail;
-    this.#base = found?.base;
-    this.#logStart = found?.logStart ?? 0;
+    this.isNew = position === undefined;
+    this.#name = position ?? newTimeline(options.cluster);
+    this.#tail = position?.tail;
+    this.#base = position?.base;
+    this.#logStart = position?.logStart ?? 0;
+    this.#earlier = "earlier" in found ? found.earlier : [];
   }
 
   /**
@@ -90,7 +83,7 @@ export class ArchiveWriter {
    */
   static async open(
     options: WriterOptions,
-    ports: { clock: Pick<Clock, "wallMs"> },
+    ports: { clock: WriterClock },
     signal?: AbortSignal,
   ): Promise<ArchiveWriter> {
     const archive = { ...options, signal };
@@ -119,6 +112,11 @@ export class ArchiveWriter {
     return this.#base;
   }
 
+  /** The ranges of this timeline that the last `prune` has found in the archive. */
+  get restorable(): readonly Pick<RestoreRange, "from" | "to">[] | undefined {
+    return this.#restorable;
+  }
+
   /** True while no base leads to the end of the log. */
   get needsBase(): boolean {
     return this.#base === undefined || this.#base.index + 1 < this.#logStart;
@@ -136,21 +134,21 @@ export class ArchiveWriter {
       "a segment has consecutive entries",
     );
     assert(marks.at(-1)?.index === entries.at(-1)?.index, "the last entry of a segment has a mark");
-    // Times never decrease along a timeline, although clocks may and those of members differ.
-    let timeMs = tail?.at.timeMs ?? 0;
-    const timed = marks.map(({ index, revision, timeMs: own }) => {
-      timeMs = Math.max(timeMs, Math.floor(own));
-      return [index, revision, timeMs] as const;
-    });
-    const at = { index: first + entries.length - 1, revision: (marks.at(-1) as Mark).revision, timeMs };
+    const timed = timeMarks(marks, tail?.at.timeMs ?? 0);
+    const [index, revision, timeMs] = timed.marks.at(-1) as (typeof timed.marks)[number];
+    const at = { index, revision, timeMs };
     const link = first === (tail?.at.index ?? -1) + 1 ? tail?.link : undefined;
     const encoded = encodeEntries(entries);
     assert(encoded.length <= segmentBytesMax, "a segment fits into the memory of a reader");
     const name = segmentName(this.#name, at, first, uniqueText());
-    const content = [encodeMetadata({ ...this.#metadata(hashes), link, marks: timed }), encoded];
+    const content = [encodeMetadata({ ...this.#metadata(hashes), link, ...timed }), encoded];
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);
+    for (let other = this.#earlier.at(-1); other !== undefined; other = this.#earlier.at(-1)) {
+      await writeNote({ ...this.#options, signal }, this.#name, "after", other);
+      this.#earlier.pop();
+    }
     await this.#options.store.put(name, body, signal);
     if (tail === undefined || first > tail.at.index + 1) this.#logStart = first;
     this.#tail = { name, at, link: linkAfter(link, entries) };
@@ -179,14 +177,53 @@ export class ArchiveWriter {
     return { name, bytes };
   }
 
-  /** Applies the retention limits to the whole archive. Afterwards `needsBase` also reflects bases that others have deleted. */
+  /** The name of an object that the end of the timeline depends on and that the target does not have. */
+  async findMissing(signal?: AbortSignal): Promise<string | undefined> {
+    const [tail, base] = [this.#tail, this.#base];
+    // Retention may delete a segment that ends before the newest base.
+    const needed = [base, tail !== undefined && tail.at.index >= (base?.index ?? 0) ? tail : undefined];
+    const found = await Promise.all(needed.map((one) => !one || hasObject({ ...this.#options, signal }, one.name)));
+    return base === this.#base ? needed[found.indexOf(false)]?.name : undefined;
+  }
+
+  /**
+   * Records that this timeline is still in use, if others have appeared. That marks them as copies.
+   * @param isCurrent confirms that no other member has taken over.
+   * @returns the timeline of which this one is a copy.
+   */
+  async meetOthers(isCurrent: () => Promise<boolean>, signal?: AbortSignal): Promise<string | undefined> {
+    const archive = { ...this.#options, signal };
+    const timelines = new Set([this.timeline]);
+    for await (const { timeline } of listObjects(archive, "v1/base/")) timelines.add(timeline);
+    if (timelines.size === 1) return undefined;
+    const notes = await readNotes(archive);
+    for (const other of timelines) {
+      const isNoted = notes.some((note) => note.timeline === this.timeline && note.other === other);
+      if (other !== this.timeline && !isNoted && (await isCurrent()))
+        await writeNote(archive, this.#name, "beside", other);
+    }
+    return lineageOf(this.timeline, [...timelines], notes).copyOf;
+  }
+
+  /** Applies the retention limits to this timeline. Afterwards `needsBase` and `restorable` also reflect lost objects. */
   async prune(retention: Retention, signal?: AbortSignal): Promise<{ removed: number }> {
-    const base = this.#base;
-    const { removed, hasBase } = await prune({ ...this.#options, signal }, this.#name, {
-      ...retention,
-      nowMs: this.#clock.wallMs(),
-    });
-    if (!hasBase && this.#base === base) this.#base = undefined;
+    const [base, tail] = [this.#base, this.#tail];
+    const known = new Map<string, number>();
+    const knownForMs = ({ name }: BaseName): number => {
+      const nowMs = this.#clock.monotonicMs?.() ?? 0;
+      const sinceMs = this.#basesKnownMs.get(name) ?? nowMs;
+      known.set(name, sinceMs);
+      return nowMs - sinceMs;
+    };
+    const limits = { ...retention, nowMs: this.#clock.wallMs(), knownForMs };
+    const { removed, ranges } = await prune({ ...this.#options, signal }, this.#name, limits);
+    this.#basesKnownMs = known;
+    this.#restorable = ranges.map(({ from, to }) => ({ from, to }));
+    const end = ranges.at(-1)?.to;
+    if (this.#base !== base) return { removed };
+    if (end === undefined) this.#base = undefined;
+    else if (tail !== undefined && end.index < tail.at.index)
+      this.#logStart = Math.max(this.#logStart, tail.at.index + 1);
     return { removed };
   }
 
@@ -204,9 +241,6 @@ const newTimeline = (cluster: bigint): TimelineName => ({
   timeline: randomBytes(6).toString("hex"),
 });
 
-/** The end of a timeline's log, and the spans of entries that it has. */
-type LogOutline = { last: SegmentName; spans: [first: number, last: number][] };
-
 async function resumable(archive: Archive, checkpoint: WriterCheckpoint | undefined): Promise<Position | undefined> {
   if (checkpoint === undefined) return undefined;
   const { tail, base } = checkpoint;
@@ -218,70 +252,4 @@ async function resumable(archive: Archive, checkpoint: WriterCheckpoint | undefi
     if (error instanceof ArchiveError) return undefined;
     throw error;
   }
-}
-
-async function findPosition(archive: Archive, options: WriterOptions): Promise<Position | undefined> {
-  const cluster = options.cluster.toString(16);
-  const clusters = new Set<string>();
-  const logs = new Map<string, LogOutline>();
-  for await (const object of listObjects(archive, "")) {
-    clusters.add(object.cluster);
-    if (object.kind !== "log") continue;
-    const log = logs.get(object.timeline) ?? { last: object, spans: [] };
-    logs.set(object.timeline, log);
-    if (object.at.index > log.last.at.index) log.last = object;
-    const span = log.spans.at(-1);
-    if (span !== undefined && object.firstIndex >= span[0] && object.firstIndex <= span[1] + 1)
-      span[1] = Math.max(span[1], object.at.index);
-    else log.spans.push([object.firstIndex, object.at.index]);
-  }
-  const restoredFrom = Buffer.from(options.restoredFrom ?? []).toString();
-  if (clusters.size > 0 && !clusters.has(cluster) && !clusters.has(restoredFrom)) {
-    throw new ArchiveError({ code: "archive/other-cluster", cluster, found: [...clusters].join(", ") });
-  }
-  const outlines = await readOutlines(archive);
-  const newestFirst = [...logs.values()].sort((a, b) => b.last.at.timeMs - a.last.at.timeMs);
-  // Reading any object shows whether the archive has this key.
-  const sample = newestFirst[0]?.last ?? outlines.flatMap(({ bases }) => bases).at(-1);
-  if (sample !== undefined) await unlessCorrupt(readHead(archive, sample.name));
-  if (options.startsTimeline === true) return undefined;
-  const ownLogs = newestFirst.filter(({ last }) => last.cluster === cluster);
-  for (const { last, spans } of ownLogs) {
-    const outline = outlines.find(({ timeline }) => timeline === last.timeline);
-    if (outline?.floor === wholeTimeline) continue;
-    const segment = await unlessCorrupt(readSegment(archive, last));
-    if (segment === undefined) continue;
-    const link = linkAfter(segment.metadata.link, segment.entries);
-    const own = link === undefined ? undefined : await options.entryAt(link.index);
-    const isSame = own === undefined ? last.timeline === options.knownTimeline : linkOf(own).digest === link?.digest;
-    if (!isSame) continue;
-    const base = outline?.bases.at(-1);
-    return {
-      cluster,
-      timeline: last.timeline,
-      tail: { name: last.name, at: last.at, link },
-      base: base && { ...base.at, name: base.name, bytes: base.bytes },
-      logStart: startOfLastRun(spans),
-    };
-  }
-  return undefined;
-}
-
-/** A damaged object must not stop all further backups: its timeline is left, and a new one begins. */
-async function unlessCorrupt<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (error instanceof ArchiveError && error.fault.code === "archive/corrupt") return undefined;
-    throw error;
-  }
-}
-
-function startOfLastRun(spans: LogOutline["spans"]): number {
-  let [start, end] = [0, -2];
-  for (const [first, last] of spans.sort((a, b) => a[0] - b[0])) {
-    if (first > end + 1) start = first;
-    end = Math.max(end, last);
-  }
-  return start;
 }

@@ -28,6 +28,8 @@ export type SegmentMetadata = Metadata &
     /** The link before the first entry. Absent at the start of a timeline and after a gap. */
     link?: Link | undefined;
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
+    /** The indexes of marks whose changes were made at an unknown time since the mark before. */
+    untimed?: readonly number[] | undefined;
   }>;
 
 export type Segment = Readonly<{

@@ -20,6 +20,9 @@ export type SegmentName = Readonly<{
 export type FloorName = Readonly<{ kind: "floor"; name: string; timeline: string; cluster: string; index: number }>;
 export type ObjectName = BaseName | SegmentName | FloorName;
 
+/** `after`: the other timeline existed when this one began. `beside`: this one was in use when the other existed. */
+export type NoteName = Readonly<{ name: string; timeline: string; relation: "after" | "beside"; other: string }>;
+
 export type TimelineName = Readonly<{ cluster: string; timeline: string }>;
 
 /** The floor of a timeline that is given up as a whole. */
@@ -41,6 +44,20 @@ export const segmentName = (timeline: TimelineName, at: Mark, firstIndex: number
 export const floorName = (timeline: TimelineName, index: number): string =>
   `${folderOf(timeline, "floor")}${padded(index)}.qb`;
 
+export const notesFolder = `v${formatVersion}/note/`;
+
+export const noteName = ({ cluster, timeline }: TimelineName, relation: NoteName["relation"], other: string): string =>
+  `${notesFolder}${cluster}-${timeline}-${relation}-${other}.qb`;
+
+/** Members that do not upload write and delete it, to find out whether they could. */
+export const probeName = `v${formatVersion}/probe`;
+
+export function parseNote(name: string): NoteName | undefined {
+  const [, timeline = "", relation, other = ""] = notePattern.exec(name) ?? [];
+  return relation === "after" || relation === "beside" ? { name, timeline, relation, other } : undefined;
+}
+
+const notePattern = /^v1\/note\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-z]+)-([0-9a-f]{12})\.qb$/;
 const folderPattern = /^v1\/(base|log|floor)\/([0-9a-f]{1,16})-([0-9a-f]{12})\/([^/]+)\.qb$/;
 const markPattern = /^(\d{16})-r(\d{1,16})-t(\d{1,15})(?:-f(\d{1,16}))?-[0-9a-f]{8}$/;
 
@@ -49,7 +66,8 @@ const markPattern = /^(\d{16})-r(\d{1,16})-t(\d{1,15})(?:-f(\d{1,16}))?-[0-9a-f]
  * @throws ArchiveError "archive/newer-format".
  */
 export function parseName(name: string): ObjectName | undefined {
-  const version = Number(/^v(\d+)\/.*\.qb$/.exec(name)?.[1]);
+  // A second version in the path belongs to another archive, such as one at URL/v2.
+  const version = Number(/^v(\d+)\/(?!(?:.*\/)?v\d+\/).*\.qb$/.exec(name)?.[1]);
   if (version > formatVersion) throw new ArchiveError({ code: "archive/newer-format", object: name, version });
   const [, kind, cluster = "", timeline = "", file = ""] = folderPattern.exec(name) ?? [];
   const common = { name, cluster, timeline };

@@ -1,6 +1,7 @@
 import type { RestoreRange, Timeline } from "../archive/catalog.js";
 import { ArchiveError } from "../archive-error.js";
 import type { BaseName, Mark } from "../format/names.js";
+import { locateTime, type TimePlace } from "./locate-time.js";
 
 /** The point to restore. A revision means the moment at which it was written. */
 export type Target = Readonly<{ kind: "latest" } | { kind: keyof Mark; value: number }>;
@@ -11,6 +12,8 @@ export type Plan = Readonly<{
   /** The bases from which the target can be reached, the closest first. */
   bases: readonly BaseName[];
   target: Readonly<{ kind: keyof Mark; value: number }>;
+  /** For a target that is a time. */
+  place?: TimePlace | undefined;
 }>;
 
 export const describeMark = ({ revision, timeMs }: Mark): string =>
@@ -18,18 +21,35 @@ export const describeMark = ({ revision, timeMs }: Mark): string =>
 
 const refuse = (reason: string) => new ArchiveError({ code: "archive/no-such-point", reason });
 
+const describeChoice = ({ id }: Timeline, { from, to }: RestoreRange): string =>
+  `--timeline=${id} has ${describeMark(from)} to ${describeMark(to)}`;
+
+/** The timeline whose end is the latest point: the last one that is no copy. Undefined if none has a base. */
+export function defaultTimeline(catalog: readonly Timeline[]): Timeline | undefined {
+  const originals = catalog.filter(({ ranges, copyOf }) => ranges.length > 0 && copyOf === undefined);
+  return originals.findLast(({ replacedBy }) => replacedBy === undefined) ?? originals.at(-1);
+}
+
 /**
- * Finds the timeline and the bases for a target. The latest point is that of the most recently
- * written timeline. Any other must be in exactly one timeline, unless `timelineId` names one.
+ * Finds the timeline and the bases for a target. Unless `timelineId` names one, copies are left out,
+ * and any point but the latest must be in exactly one timeline.
  * @throws ArchiveError "archive/no-such-point", which names the nearest points.
  */
 export function choosePoint(catalog: readonly Timeline[], target: Target, timelineId?: string): Plan {
-  const timelines = selectTimelines(catalog, timelineId).filter(({ ranges }) => ranges.length > 0);
+  const timelines = selectTimelines(catalog, timelineId).filter(
+    ({ ranges, copyOf }) => ranges.length > 0 && (timelineId !== undefined || copyOf === undefined),
+  );
   const newest = timelines.at(-1);
   if (newest === undefined) throw refuse("there is no restore point: no base has been uploaded completely");
   if (target.kind === "latest") {
-    const range = newest.ranges.at(-1) as RestoreRange;
-    return planOf(newest, range, { kind: "index", value: range.to.index });
+    const lastRange = ({ ranges }: Timeline) => ranges.at(-1) as RestoreRange;
+    const chosen = defaultTimeline(timelines) ?? newest;
+    if (chosen === newest)
+      return planOf(newest, lastRange(newest), { kind: "index", value: lastRange(newest).to.index });
+    const choices = [newest, chosen].map((timeline) => describeChoice(timeline, lastRange(timeline))).join("; ");
+    throw refuse(
+      `timeline ${chosen.id} began after ${newest.id}, which has later times: a clock was wrong, or both are in use; choose one: ${choices}`,
+    );
   }
   const { kind, value } = target;
   const plans = timelines.flatMap((timeline) => {
@@ -38,9 +58,7 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
   });
   const wanted = kind === "timeMs" ? `time ${new Date(value).toISOString()}` : `${kind} ${value}`;
   if (plans.length > 1) {
-    const choices = plans.map(
-      ({ timeline, range }) => `--timeline=${timeline.id} has ${describeMark(range.from)} to ${describeMark(range.to)}`,
-    );
+    const choices = plans.map(({ timeline, range }) => describeChoice(timeline, range));
     throw refuse(
       `${wanted} is in ${plans.length} timelines, which are different histories; choose one: ${choices.join("; ")}`,
     );
@@ -69,9 +87,12 @@ export function selectTimelines(catalog: readonly Timeline[], timelineId: string
 
 function planOf(timeline: Timeline, range: RestoreRange, target: Plan["target"]): Plan {
   const { kind, value } = target;
-  // A base that has the revision already may also have later changes of users, leases or compaction.
-  const usable = range.bases.filter(
-    ({ at }, n) => n === 0 || (kind === "revision" ? at.revision < value : at[kind] <= value),
-  );
-  return { timeline, range, bases: usable.toReversed(), target };
+  const place = kind === "timeMs" ? locateTime(range, value) : undefined;
+  const isUsable = (at: Mark): boolean => {
+    if (place !== undefined) return at.index <= place.fromIndex || (at.index <= place.toIndex && at.timeMs <= value);
+    // A base that has the revision already may also have later changes of users, leases or compaction.
+    return kind === "revision" ? at.revision < value : at.index <= value;
+  };
+  const usable = range.bases.filter(({ at }, n) => n === 0 || isUsable(at));
+  return { timeline, range, bases: usable.toReversed(), target, place };
 }

@@ -26,6 +26,8 @@ export class Replay {
   readonly path: string;
   /** The last point that was reached without an error. */
   reached: Mark;
+  /** After an advance to a time: the next mark, if the changes up to it may have been made before that time. */
+  untimed: Mark | undefined;
   readonly #directory: string;
   readonly #archive: Archive;
   readonly #ports: ReplayPorts;
@@ -76,15 +78,19 @@ export class Replay {
   }
 
   /** Applies entries up to a target in the range. @throws ArchiveError. */
-  async advance({ kind, value }: Plan["target"], inspect?: Inspect): Promise<void> {
+  async advance({ target, place }: Pick<Plan, "target" | "place">, inspect?: Inspect): Promise<void> {
+    const { kind, value } = target;
     const { replica } = this;
     const isThere = (): boolean => kind !== "timeMs" && replica[kind] >= value;
     while (!isThere()) {
       const segment = await this.#readNext();
       if (segment === undefined) return;
-      const marks = segment.marks.filter(
-        ({ index, timeMs }) => index > replica.index && (kind !== "timeMs" || timeMs <= value),
+      const ahead = segment.marks.filter(({ index }) => index > replica.index);
+      const next = ahead.find(
+        ({ index, timeMs }) => kind === "timeMs" && index > (place?.fromIndex ?? 0) && timeMs > value,
       );
+      const marks = ahead.filter(({ index }) => next === undefined || index < next.index);
+      if (next !== undefined && segment.metadata.untimed?.includes(next.index) === true) this.untimed = next;
       const firstIndex = segment.entries[0]?.index ?? 0;
       for (const mark of marks) {
         while (replica.index < mark.index && !isThere()) {

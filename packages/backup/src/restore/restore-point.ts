@@ -30,7 +30,7 @@ export async function planRestore(
 ): Promise<Plan> {
   const timelines = selectTimelines(catalog, timelineId);
   if (target.kind === "latest") {
-    const newest = timelines.at(-1) as Timeline;
+    const newest = timelines.findLast(({ copyOf }) => copyOf === undefined) ?? (timelines.at(-1) as Timeline);
     const lost = await findLoss(archive, newest, newest.ranges.at(-1)?.to.index ?? -1);
     if (lost !== undefined) throw failure(lost);
   }
@@ -67,13 +67,14 @@ async function findLoss(archive: Archive, timeline: Timeline, after: number): Pr
 /**
  * Builds the database of a point inside `directory`, which the caller removes. A damaged base is
  * reported to `onSkipped` and replaced by an older one and more log.
+ * @returns with `warning`, why the point may not be the state at the requested time.
  * @throws ArchiveError, whose message names the last good point.
  */
 export async function restorePoint(
   archive: Archive,
   { plan, directory }: Readonly<{ plan: Plan; directory: string }>,
   ports: ReplayPorts & Readonly<{ onSkipped?: (error: ArchiveError) => void }>,
-): Promise<{ path: string; reached: Mark }> {
+): Promise<{ path: string; reached: Mark; warning?: string | undefined }> {
   const { range, timeline } = plan;
   let replay: Replay | undefined;
   try {
@@ -89,14 +90,24 @@ export async function restorePoint(
       }
     }
     const opened = replay as Replay;
-    await opened.advance(plan.target);
+    await opened.advance(plan);
     await opened.replica.settle();
     await opened.replica.close();
-    return { path: opened.path, reached: opened.reached };
+    return { path: opened.path, reached: opened.reached, warning: doubtOf(plan, opened) };
   } catch (error) {
     await replay?.discard();
     if (!(error instanceof ArchiveError)) throw error;
     const earlier = timeline.ranges[timeline.ranges.indexOf(range) - 1]?.to;
     throw failure({ error, timeline: timeline.id, lastGood: replay?.reached ?? earlier });
   }
+}
+
+function doubtOf({ place }: Plan, { reached, untimed }: Replay): string | undefined {
+  const advice = "check the data, or use --to-revision";
+  if (place?.setBack !== undefined) {
+    const [before, after] = place.setBack.map(describeMark);
+    return `the uploader's clock was set back between ${before} and ${after}, so this may not be the state at that time; ${advice}`;
+  }
+  if (untimed === undefined) return undefined;
+  return `the times of the changes between ${describeMark(reached)} and ${describeMark(untimed)} are not known, and none of them is restored; ${advice}`;
 }

@@ -110,7 +110,7 @@ class Verification {
   async #advance(index: number): Promise<void> {
     const replay = this.#replay;
     if (replay === undefined) return;
-    if (!(await this.#attempt(() => replay.advance({ kind: "index", value: index }, this.#inspect))))
+    if (!(await this.#attempt(() => replay.advance({ target: { kind: "index", value: index } }, this.#inspect))))
       await this.#finish();
   }
 

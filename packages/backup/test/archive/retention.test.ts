@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { readCatalog } from "../../src/index.js";
+import { deleteTimeline, parseKey, readCatalog } from "../../src/index.js";
 import { History, MemoryStore, restore, verify } from "./model.js";
 
 const step = fc.record({
@@ -60,20 +60,41 @@ describe("retention", () => {
     await fc.assert(property, { numRuns: 40 });
   });
 
-  it("removes an earlier timeline only when it is too old and a later one has a base", async () => {
+  it("gives up old points by the times in the archive, but not for one jump of the clock", async () => {
+    const store = new MemoryStore();
+    const history = new History(store);
+    const writer = await history.open();
+    for (let index = 1; index <= 40; index++) {
+      await history.append(writer, index, index);
+      if (index % 5 === 0) await history.base(writer, index);
+    }
+    for (const nowMs of [40_000, 1e12]) {
+      history.nowMs = nowMs;
+      await (await history.open()).prune({ ageMs: 24_000 });
+      expect((await pointsOf(store))[0]).toBe(15);
+    }
+  });
+
+  it("leaves other timelines to `deleteTimeline`, which can be interrupted", async () => {
     const store = new MemoryStore();
     const [earlier, later] = [new History(store), new History(store, "b", 100)];
     const first = await earlier.open();
-    await earlier.append(first, 1, 3);
-    await earlier.base(first, 3);
+    await earlier.append(first, 1, 5);
+    for (const index of [3, 5]) await earlier.base(first, index);
     const second = await later.open();
     await later.append(second, 1, 2);
-    later.nowMs = 200_000;
-    expect(await second.prune({ ageMs: 1000 })).toEqual({ removed: 0 });
     await later.base(second, 2);
-    expect(await second.prune({ ageMs: 500_000, count: 1 })).toEqual({ removed: 0 });
-    expect(await second.prune({ ageMs: 1000 })).toEqual({ removed: 2 });
-    expect([...store.objects.keys()].every((name) => name.includes(second.timeline))).toBe(true);
+    later.nowMs = 200_000;
+    expect(await second.prune({ ageMs: 1000, count: 1 })).toEqual({ removed: 0 });
+
+    await expect(deleteTimeline({ store, key: parseKey(Buffer.alloc(32)) }, first.timeline)).rejects.toThrow("key");
+    const archive = { store, key: undefined };
+    store.changesLeft = 2;
+    await expect(deleteTimeline(archive, first.timeline)).rejects.toThrow("interrupted");
+    expect((await readCatalog(archive)).map(({ id }) => id)).toEqual([second.timeline]);
+    store.changesLeft = Number.POSITIVE_INFINITY;
+    expect(await deleteTimeline(archive, first.timeline)).toBe(true);
+    expect([...store.objects.keys()].filter((name) => name.includes(first.timeline))).toEqual([]);
     expect(await restore(store)).toEqual(later.stateAt(2));
     await first.prune({});
     expect(first.needsBase).toBe(true);

@@ -73,6 +73,49 @@ describe("an archive", () => {
     expect((await history.open({ startsTimeline: true })).isNew).toBe(true);
   });
 
+  it("does not take a copy for the default once the original has seen it", async () => {
+    const { store, history, writer } = await started();
+    const begin = async (label: string, startSeconds: number) => {
+      const own = new History(store, label, startSeconds);
+      const uploader = await own.open();
+      await own.append(uploader, 1, 4);
+      await own.base(uploader, 4);
+      return { own, uploader };
+    };
+    const copy = await begin("b", 100);
+    await writer.meetOthers(async () => false);
+    expect(await copy.uploader.meetOthers(async () => true)).toBeUndefined();
+    expect(await writer.meetOthers(async () => true)).toBeUndefined();
+    expect(await copy.uploader.meetOthers(async () => true)).toBe(writer.timeline);
+    expect(await restore(store)).toEqual(history.stateAt(12));
+    expect(await restore(store, revision(4))).toEqual(history.stateAt(4));
+    expect(await restore(store, revision(4), copy.uploader.timeline)).toEqual(copy.own.stateAt(4));
+
+    // The original is lost and restored, while the copy runs on.
+    const successor = await begin("c", 50);
+    await copy.uploader.meetOthers(async () => true);
+    expect(await restore(store)).toEqual(successor.own.stateAt(4));
+    await begin("d", 20);
+    await expect(restore(store)).rejects.toThrow("which has later times: a clock was wrong, or both are in use");
+  });
+
+  it("is not continued in the timeline of a copy that has the same latest request", async () => {
+    const { history, writer } = await started();
+    const forced = await history.open({ startsTimeline: true });
+    const election = { ...history.entry(13), data: new Uint8Array() };
+    await forced.append({ entries: [history.entry(12), election], marks: [history.mark(13)] });
+    const original = await history.open({ entryAt: (index) => (index <= 12 ? history.entry(index) : undefined) });
+    expect(original.timeline).toBe(writer.timeline);
+  });
+
+  it("is not disturbed by another archive below its URL", async () => {
+    const { store, history } = await started();
+    for (const [name, bytes] of [...store.objects]) {
+      for (const folder of ["v1", "v2", "v2/eu", "other"]) store.objects.set(`${folder}/${name}`, bytes);
+    }
+    expect(await restore(store)).toEqual(history.stateAt(12));
+  });
+
   it("does not mix two histories that have both continued one timeline", async () => {
     const { store, history, writer } = await started();
     const clone = await history.open();

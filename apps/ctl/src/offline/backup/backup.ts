@@ -1,4 +1,5 @@
 import { defineCommand } from "../../frame/command.js";
+import { deleteCommand } from "./delete.js";
 import { list } from "./list.js";
 import { restore } from "./restore.js";
 import { verify } from "./verify.js";
@@ -6,5 +7,5 @@ import { verify } from "./verify.js";
 export const backup = defineCommand({
   name: "backup",
   short: "Lists, verifies and restores the archive of a continuous backup",
-  commands: [list, restore, verify],
+  commands: [deleteCommand, list, restore, verify],
 });

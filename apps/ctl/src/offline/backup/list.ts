@@ -1,4 +1,11 @@
-import { describeMark, readHead, type RestoreRange, selectTimelines, type Timeline } from "@quorate/backup";
+import {
+  defaultTimeline,
+  describeMark,
+  readHead,
+  type RestoreRange,
+  selectTimelines,
+  type Timeline,
+} from "@quorate/backup";
 import { formatGoBytes } from "@quorate/common";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, markJson, timeText, withArchive } from "./open-archive.js";
@@ -14,7 +21,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const timelines = selectTimelines(catalog, timelineId);
-      const latest = catalog.findLast(({ ranges }) => ranges.length > 0);
+      const latest = defaultTimeline(catalog);
       const sample = latest?.ranges.at(-1)?.bases.at(-1);
       if (archive.key !== undefined && sample !== undefined) await readHead(archive, sample.name);
       const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
@@ -27,6 +34,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
             id: timeline.id,
             cluster: timeline.cluster,
             latest: timeline === latest,
+            ...(timeline.copyOf === undefined ? {} : { copyOf: timeline.copyOf }),
             bytes: timeline.bytes,
             ranges: timeline.ranges.map(({ from, to, bases, segments }) => ({
               from: markJson(from),
@@ -61,10 +69,11 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
     }),
 });
 
-function linesOf({ id, cluster, ranges, unreachable, bytes }: Timeline, isLatest: boolean): string[] {
+function linesOf({ id, cluster, ranges, unreachable, bytes, copyOf }: Timeline, isLatest: boolean): string[] {
   const lines = [
     `timeline ${id} of cluster ${cluster}, ${formatGoBytes(bytes)}${isLatest ? " (latest: restored by default)" : ""}`,
   ];
+  if (copyOf !== undefined) lines.push(`  a copy: timeline ${copyOf} was still in use after this one began`);
   ranges.forEach(({ from, to, bases, segments }, n) => {
     if (n > 0) lines.push("  gap: nothing between these ranges can be restored");
     lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segments.length} segment(s)`);

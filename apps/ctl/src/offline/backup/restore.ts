@@ -1,4 +1,12 @@
-import { describeMark, type Mark, type Plan, planRestore, restoredFromKey, restorePoint } from "@quorate/backup";
+import {
+  describeMark,
+  type Mark,
+  type Plan,
+  planRestore,
+  restoredFromKey,
+  restorePoint,
+  type Timeline,
+} from "@quorate/backup";
 import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir";
 import { changeBuckets } from "@quorate/mvcc";
 import { badArguments } from "../../commands/message-forms.js";
@@ -51,12 +59,8 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
           `The archive has ${opened.catalog.length} timelines; restoring ${timeline.id}. See "backup list" and --timeline.`,
         );
       }
-      if (
-        target.kind === "latest" &&
-        opened.timelineId === undefined &&
-        opened.catalog.some(({ endMs }) => endMs > timeline.endMs)
-      ) {
-        context.warn("Warning: a later timeline has no complete base and cannot be restored.");
+      if (target.kind === "latest" && opened.timelineId === undefined) {
+        for (const doubt of doubtsAbout(plan, opened.catalog)) context.warn(`Warning: ${doubt}.`);
       }
       if (target.kind === "latest" && timeline.unreachable.some(({ at }) => at.index > range.to.index)) {
         context.warn(
@@ -67,6 +71,20 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
     });
   },
 });
+
+/** Reasons why the default timeline may not be the one that is wanted. */
+function doubtsAbout({ timeline, range }: Plan, catalog: readonly Timeline[]): string[] {
+  return catalog.flatMap(({ id, ranges, endMs, copyOf }) => {
+    const end = ranges.at(-1)?.to;
+    if (end === undefined)
+      return endMs > timeline.endMs ? "a later timeline has no complete base and cannot be restored" : [];
+    if (copyOf !== undefined) {
+      return endMs > timeline.endMs ? `timeline ${id} has later changes, but is a copy that ran beside ${copyOf}` : [];
+    }
+    if (end.revision <= range.to.revision) return [];
+    return `timeline ${id} reaches ${describeMark(end)}, and this one only revision ${range.to.revision}. If the cluster was started empty after a loss, restore --timeline=${id}`;
+  });
+}
 
 async function restorePlan(context: Context, { archive, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
   const { flags, world } = context;
@@ -86,6 +104,7 @@ async function restorePlan(context: Context, { archive, confirm }: OpenArchive, 
       },
     );
     reached = point.reached;
+    if (point.warning !== undefined) context.warn(`Warning: ${point.warning}.`);
     // This admits the new cluster to the same archive, whatever its ID.
     if (isMember)
       changeBuckets(point.path, [

@@ -43,6 +43,11 @@ function judge({ backup, memberId, memberName: member, leader, learner }: Member
   }
   if (gapAfterRevision === 0n) return [];
   const end = gapBeforeRevision === 0n ? "the next base snapshot" : `revision ${gapBeforeRevision}`;
-  const sentence = `The backup has a gap between revision ${gapAfterRevision} and ${end}: the target was unavailable for longer than the WAL reaches back.`;
-  return found(Severity.NOTE, "backup-gap", sentence, "Raise --max-wals to bridge longer outages.");
+  const sentence = `The backup has a gap between revision ${gapAfterRevision} and ${end}: the target was unavailable for longer than the WAL reaches back, or has lost objects.`;
+  return found(
+    Severity.NOTE,
+    "backup-gap",
+    sentence,
+    'Raise --max-wals to bridge longer outages. "backup verify" names lost objects.',
+  );
 }

@@ -1,0 +1,30 @@
+import { defaultTimeline, deleteTimeline, selectTimelines } from "@quorate/backup";
+import { badArguments } from "../../commands/message-forms.js";
+import { defineCommand } from "../../frame/command.js";
+import { archiveFlags, withArchive } from "./open-archive.js";
+
+export const deleteCommand = defineCommand({
+  name: "delete",
+  usage: "<url>",
+  short: "Deletes one timeline of an archive",
+  long: `Deletes the timeline that --timeline names. A cluster applies retention only to its own timeline, so those of lost, replaced and copied clusters
+stay until they are deleted with this command. After an interruption, run it again.`,
+  flags: {
+    ...archiveFlags,
+    timeline: { kind: "string", help: "the timeline to delete; see backup list" },
+    force: { kind: "bool", help: "delete it even if it is the timeline that is restored by default" },
+  },
+  run: (context) =>
+    withArchive(context, async ({ archive, catalog, timelineId }) => {
+      if (timelineId === undefined) throw badArguments('--timeline is required; see "backup list"');
+      if (defaultTimeline(catalog)?.id === timelineId && !context.flags.force) {
+        throw badArguments(`timeline ${timelineId} is the one that is restored by default; --force deletes it anyway`);
+      }
+      // If there was nothing to delete, this throws and names the timelines that exist.
+      if (!(await deleteTimeline(archive, timelineId))) selectTimelines(catalog, timelineId);
+      return {
+        simple: (page) => page.line(`Deleted timeline ${timelineId}`),
+        json: () => ({ timeline: timelineId }),
+      };
+    }),
+});

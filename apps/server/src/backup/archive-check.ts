@@ -1,0 +1,72 @@
+import type { ArchiveWriter } from "@quorate/backup";
+import { type BackupContext, reporter } from "./backup-context.js";
+import { RetriedJob } from "./retried-job.js";
+
+const checkEveryMs = 5000;
+/** A volume that is unmounted for less than this gets no new timeline in its mount point. */
+const missingMsMax = 10_000;
+
+/** Watches for what others do to the uploader's archive: objects that disappear, and other timelines. */
+export class ArchiveCheck {
+  readonly #context: BackupContext;
+  readonly #job: RetriedJob;
+  #dueMs = 0;
+  #missingSinceMs: number | undefined;
+  /** The timeline of which the uploader's is a copy. */
+  #original: string | undefined;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+    const report = reporter(context, "check");
+    this.#job = new RetriedJob({ timeoutMs: 30_000, retryMs: [500, checkEveryMs], report }, context.ports);
+  }
+
+  /** Why the archive is not what it should be. */
+  get error(): string | undefined {
+    return this.#job.error ?? (this.#original && copyMessage(this.#original));
+  }
+
+  /** True once objects have been missing for so long that the uploader should find its position again. */
+  get isLost(): boolean {
+    return this.#missingSinceMs !== undefined && this.#nowMs() - this.#missingSinceMs >= missingMsMax;
+  }
+
+  /** Starts a check if one is due. */
+  tick(writer: ArchiveWriter): void {
+    if (this.#nowMs() < this.#dueMs && this.#job.error === undefined) return;
+    this.#job.attempt(async (signal) => {
+      const { source, ports } = this.#context;
+      this.#dueMs = this.#nowMs() + checkEveryMs;
+      await this.requireEnd(writer, signal);
+      const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
+      const original = await writer.meetOthers(isCurrent, signal);
+      if (original !== undefined && original !== this.#original) ports.logger.warn(copyMessage(original));
+      this.#original = original;
+    });
+  }
+
+  /** @throws unless the target has the objects that the next segment would continue. */
+  async requireEnd(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+    const missing = await writer.findMissing(signal);
+    this.#missingSinceMs = missing === undefined ? undefined : (this.#missingSinceMs ?? this.#nowMs());
+    if (missing !== undefined) throw new Error(`object ${missing} has disappeared from the backup target`);
+  }
+
+  /** The uploader has found its position again. */
+  restart(): void {
+    this.#missingSinceMs = undefined;
+    this.#job.skipDelay();
+  }
+
+  stop(): void {
+    this.#job.stop();
+  }
+
+  #nowMs(): number {
+    return this.#context.ports.clock.monotonicMs();
+  }
+}
+
+const copyMessage = (original: string): string =>
+  `another cluster has gone on using this archive, and its timeline ${original} is the one that is restored by default: ` +
+  "give this cluster its own --backup-url, or delete that timeline if its cluster is gone";

@@ -1,0 +1,31 @@
+import type { SegmentMetadata } from "../format/content.js";
+import type { Mark } from "../format/names.js";
+
+/** `isUntimed`: the changes since the mark before were made at an unknown time before this one's. */
+export type BatchMark = Mark & Readonly<{ isUntimed?: boolean | undefined }>;
+
+/** The clocks of members differ by up to this much. A larger step back means that a clock was set. */
+export const clockSkewMsMax = 1000;
+
+/**
+ * The marks of a segment, with times that do not decrease within it. They begin before the end of the
+ * segment before only if the clock was set back, so that a wrong time does not stick to all later marks.
+ */
+export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick<SegmentMetadata, "marks" | "untimed"> {
+  let timeMs = previousMs;
+  const timed = marks.map((mark) => {
+    const ownMs = Math.floor(mark.timeMs);
+    const isSetBack = ownMs < timeMs - clockSkewMsMax;
+    timeMs = isSetBack ? ownMs : Math.max(timeMs, ownMs);
+    return { ...mark, timeMs, isUntimed: isSetBack || mark.isUntimed === true };
+  });
+  for (const mark of timed.toReversed()) {
+    if (mark.timeMs > timeMs) Object.assign(mark, { timeMs, isUntimed: true });
+    timeMs = mark.timeMs;
+  }
+  const untimed = timed.filter(({ isUntimed }) => isUntimed).map(({ index }) => index);
+  return {
+    marks: timed.map((mark) => [mark.index, mark.revision, mark.timeMs] as const),
+    untimed: untimed.length > 0 ? untimed : undefined,
+  };
+}

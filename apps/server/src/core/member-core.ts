@@ -295,7 +295,7 @@ export class MemberCore implements CoreLink {
       ports,
     );
     const leaseRequests = new LeaseRequests(
-      { state, progress, requests, headers, leaseForwarding, access, memory },
+      { state, progress, requests, headers, leaseForwarding, access, responses },
       ports,
     );
 

@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { HeldTxn } from "../../src/core/apply/held-txn.js";
 import type { MemoryOptions } from "../../src/core/contract/core-options.js";
 import type { MemoryPressure } from "../../src/ports/memory-guard.js";
 import { memoryWith } from "../support/drawn-limits.js";
@@ -48,6 +49,13 @@ async function begin(shares: Partial<MemoryOptions> = {}) {
   return { harness, world, paused, watch, heldBytes, stalled };
 }
 
+/** A transaction with `count` times forty gets, after an optional put. */
+function nestedGets(count: number, put?: PlainMessage): PlainMessage {
+  const op = (kind: string, fields: PlainMessage) => ({ request: { kind, value: fields } });
+  const gets = op("requestTxn", { success: Array(40).fill(op("requestRange", { key: "small" })) });
+  return { success: [...(put === undefined ? [] : [op("requestPut", put)]), ...Array(count).fill(gets)] };
+}
+
 const lengthOf = (list: unknown): number => (list as unknown[]).length;
 const told = (stream: FakeStream) => stream.take().map((message) => decodeResponse("Watch/Watch", message));
 
@@ -85,7 +93,7 @@ describe("a response that is larger than its memory", () => {
     expect(await harness.ask("KV/Range", sorted)).toMatchObject({
       error: { code: 8, message: expect.stringMatching(/set a limit/) },
     });
-    expect(lengthOf((await harness.must("KV/Range", { ...sorted, limit: 50n })).kvs)).toBe(50);
+    expect(lengthOf((await harness.must("KV/Range", { ...sorted, limit: 30n })).kvs)).toBe(30);
     const success = [
       { request: { kind: "requestPut", value: { key: "z", value: "z" } } },
       { request: { kind: "requestRange", value: sorted } },
@@ -124,10 +132,59 @@ describe("many responses at once", () => {
     expect(sorts.filter(({ isOver }) => isOver).length).toBeLessThan(10);
     expect(heldBytes()).toBeLessThan(2 * small.sortBytes);
     world.turnMs = 0;
-    for (let i = 0; i < 8; i++) paused("KV/Range", { ...sorted, limit: 50n });
+    for (let i = 0; i < 8; i++) paused("KV/Range", { ...sorted, limit: 30n });
     sorts.push(harness.begin("KV/Range", { ...sorted, limit: 1n }));
     await harness.advance(2000);
     for (const sort of sorts) expect(answerOf("KV/Range", sort)).toMatchObject({ ok: { kvs: [{ key: keyOf(0) }] } });
+  });
+
+  it.each([
+    ["sorts", "KV/Range", { ...everything, sortOrder: 2, sortTarget: 3, limit: 30n }, 8],
+    ["very large transactions", "KV/Txn", nestedGets(30), 6],
+    ["transactions", "KV/Txn", nestedGets(20), 24],
+    ["writing transactions", "KV/Txn", nestedGets(20, { key: "new", value: "v" }), 24],
+  ])(
+    "give up their memory while their clients pause, and go on where they were: %s",
+    async (_, method, request, count) => {
+      const { harness, paused, heldBytes } = await begin();
+      await harness.must("KV/Put", { key: "small", value: "v".repeat(100) });
+      const release = vi.spyOn(HeldTxn.prototype, "release");
+      const withoutRevisions = (response: unknown) =>
+        JSON.stringify(response, (key, field) =>
+          key === "revision" ? 0 : typeof field === "bigint" ? String(field) : field,
+        );
+      const expected = withoutRevisions(await harness.must(method, request));
+      const calls = Array.from({ length: count }, () => paused(method, request));
+      await harness.advance(3000);
+      expect(withoutRevisions(await harness.must(method, request))).toBe(expected);
+      if (method === "KV/Txn") expect(release.mock.calls.length).toBeGreaterThan(count);
+      else expect(heldBytes()).toBeLessThan(count * 2 * small.pieceBytes + small.sortBytes);
+      for (let round = 0; round < 200 && !calls.every(({ isOver }) => isOver); round++) {
+        for (const call of calls) call.drain();
+        await harness.advance(round < 3 ? 2000 : 10);
+      }
+      for (const call of calls) expect(withoutRevisions((answerOf(method, call) as { ok: unknown }).ok)).toBe(expected);
+      expect(harness.member.core.memoryUse().rangeBytes).toBe(0);
+    },
+  );
+
+  it("end the key lists of clients that do not read, in favor of later ones", async () => {
+    const { harness, paused, heldBytes } = await begin({ leaseKeysBytes: 100_000 });
+    await harness.must("Lease/LeaseGrant", { ID: 1n, TTL: 600n });
+    await harness.must("KV/Put", { key: "k".repeat(80_000), lease: 1n });
+    const request = { ID: 1n, keys: true };
+    const calls = [];
+    for (let i = 0; i < 6; i++) {
+      calls.push(paused("Lease/LeaseTimeToLive", request));
+      await harness.advance(6000);
+      expect(heldBytes()).toBeLessThan(3 * 80_000);
+    }
+    expect(calls.map(({ status }) => status?.message)).toEqual([
+      ...Array(4).fill(expect.stringContaining("too many requests")),
+      undefined,
+      undefined,
+    ]);
+    expect(await harness.must("Lease/LeaseTimeToLive", request)).toMatchObject({ keys: ["k".repeat(80_000)] });
   });
 
   it("choose the same branches again for a transaction that was too large to keep", async () => {

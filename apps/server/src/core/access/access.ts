@@ -88,7 +88,7 @@ export class Access {
   }
 
   /** May this caller see these keys? For an answer that was made elsewhere. */
-  findKeysRefusal(caller: Caller, keys: readonly Uint8Array[]): Fault | undefined {
+  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Fault | undefined {
     const identified = this.identify(caller);
     if ("fault" in identified) return identified.fault;
     const { auth } = this.#state;

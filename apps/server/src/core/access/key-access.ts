@@ -112,7 +112,7 @@ export function findKeysRefusal(
   auth: MemberState["auth"],
   identity: Identity | undefined,
   wanted: "read" | "write",
-  keys: readonly Uint8Array[],
+  keys: Iterable<Uint8Array>,
 ): Fault | undefined {
   for (const key of keys) {
     const fault = faultOf(auth.authorize(identity, wanted, { kind: "key", key }));

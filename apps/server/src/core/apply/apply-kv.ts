@@ -13,7 +13,7 @@ import { clampedRevision, putFromWire } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import type { ResponseBody } from "../wire/response-writer.js";
 import { openTxnSnapshot, planTxn, writesOf } from "./txn-plan.js";
-import { txnResponseBody, writeDeleteResponse } from "./txn-response.js";
+import { AppliedTxnBody, writeDeleteResponse } from "./txn-response.js";
 import { findPlanFault, findPutFault } from "./txn-validate.js";
 
 const builder = new MessageBuilder();
@@ -95,7 +95,7 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
     // If no caller waits, nothing is read: a start that applies the log again does not gather its answers.
     if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
     const header = headerAt(state, committed.revision, context.term);
-    reply = txnResponseBody(header, request, { plan, snapshot, counts });
+    reply = new AppliedTxnBody(header, request, { plan, snapshot, counts });
     return { kind: "done", reply, committed };
   } catch (error) {
     // A delete "from a key on" may have taken a key that a later put keeps. etcd's members crash on

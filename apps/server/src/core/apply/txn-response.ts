@@ -1,11 +1,12 @@
 import { type Revision, type SpanContext, type Steps, varintLength } from "@quorate/common";
 import { keyRangeFromWire, type Snapshot } from "@quorate/mvcc";
-import { type DeleteRangeRequest, type PutRequest, type RangeRequest, TxnRequest } from "@quorate/proto";
+import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
 import { putFromWire, rangeQueryFromWire } from "../wire/from-wire.js";
 import { innerHeader } from "../wire/message-builder.js";
 import { writeRange } from "../wire/range-reply.js";
 import type { ResponseBody, ResponseWriter } from "../wire/response-writer.js";
-import { planTxn, revisionInside, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
+import { HeldTxn } from "./held-txn.js";
+import { revisionInside, type TxnPlan } from "./txn-plan.js";
 
 const responseField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 const succeededField = 2;
@@ -33,33 +34,27 @@ export function writeTxnResponse(out: ResponseWriter, txn: ExecutedTxn): Steps<u
   return new TxnResponseWriter(out, txn).write(txn.plan);
 }
 
-/** A larger transaction takes about half a megabyte while it is decoded. */
-const keptOperationsMax = 1000;
-
 /** The response to a transaction that has been applied. */
-export function txnResponseBody(header: Uint8Array, request: TxnRequest, txn: ExecutedTxn): ResponseBody {
-  const { snapshot, counts } = txn;
-  if (sizeOfTxn(request) > keptOperationsMax)
-    return encodedTxnBody(header, TxnRequest.encode(request), snapshot, counts);
-  return { snapshot, write: (out) => writeTxnResponse(out.raw(header), txn) };
-}
+export class AppliedTxnBody extends HeldTxn implements ResponseBody {
+  readonly #header: Uint8Array;
+  readonly #counts: readonly number[];
 
-/** Holds the request encoded while it waits, in a hundredth of the memory, and chooses its branches again. */
-function encodedTxnBody(
-  header: Uint8Array,
-  encoded: Uint8Array,
-  snapshot: Snapshot,
-  counts: readonly number[],
-): ResponseBody {
-  return {
-    snapshot,
-    isCostly: true,
-    *write(out) {
-      snapshot.forgetWrites();
-      const plan = yield* planTxn(TxnRequest.decode(encoded), snapshot);
-      return yield* writeTxnResponse(out.raw(header), { plan, snapshot, counts });
-    },
-  };
+  constructor(header: Uint8Array, request: TxnRequest, { plan, snapshot, counts }: ExecutedTxn) {
+    super(request, snapshot, plan);
+    this.#header = header;
+    this.#counts = counts;
+  }
+
+  write(out: ResponseWriter): Steps<undefined> {
+    const { plan, snapshot } = this;
+    if (plan === undefined) return this.#chooseAndWrite(out);
+    return writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: this.#counts });
+  }
+
+  *#chooseAndWrite(out: ResponseWriter): Steps<undefined> {
+    yield* this.choose();
+    return yield* this.write(out);
+  }
 }
 
 /** Writes a `DeleteRangeResponse` without its header. @param snapshot the store before the deletion. */

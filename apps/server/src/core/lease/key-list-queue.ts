@@ -1,5 +1,8 @@
 import type { Clock, Timer } from "@quorate/common";
 import type { ResponseMemory } from "../respond/response-memory.js";
+import type { ResponseParts } from "../respond/responses.js";
+import { SentBytes } from "../respond/sent-bytes.js";
+import { lengthOf } from "../wire/range-reply.js";
 
 /** After a large list, the next one waits so long at most for clients to take what was sent. */
 const fullMsMax = 5000;
@@ -14,13 +17,19 @@ type Task = (done: (bytes: number) => void) => void;
  * leader, and its size is not known in advance.
  */
 export class KeyListQueue {
+  readonly #responses: ResponseParts;
+  /** Large lists that their clients have not taken yet, the oldest first. */
+  readonly #unsent = new Set<SentBytes>();
+  #unsentBytes = 0;
   readonly #memory: ResponseMemory;
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Task>();
   #places: number;
   #timer: Timer | undefined;
 
-  constructor(memory: ResponseMemory, clock: Clock) {
+  constructor(responses: ResponseParts, clock: Clock) {
+    const { memory } = responses;
+    this.#responses = responses;
     const { responseBytes, leaseKeysBytes } = memory.bounds;
     this.#memory = memory;
     this.#clock = clock;
@@ -37,6 +46,29 @@ export class KeyListQueue {
   /** Removes a task that has not begun. */
   remove(serial: number): void {
     this.#waiting.delete(serial);
+  }
+
+  /** Sends a response. A large one ends the oldest of those that have kept it waiting in vain. */
+  send(serial: number, parts: Uint8Array[]): void {
+    const bytes = lengthOf(parts);
+    if (bytes <= smallListBytes) return this.#responses.requests.reply(serial, parts);
+    for (const oldest of this.#unsent) {
+      if (this.#unsentBytes <= this.#unsentBytesMax) break;
+      oldest.abort({ code: "server/too-many-requests" });
+    }
+    const ended = (): void => {
+      this.#unsent.delete(list);
+      this.#unsentBytes -= bytes;
+    };
+    const list = new SentBytes(this.#responses, serial, { parts, ended });
+    this.#unsent.add(list);
+    this.#unsentBytes += bytes;
+    list.start();
+  }
+
+  /** Beyond this, further lists wait. */
+  get #unsentBytesMax(): number {
+    return this.#memory.bounds.responseBytes / 4;
   }
 
   #start(): void {
@@ -56,7 +88,8 @@ export class KeyListQueue {
   #startAfter(delayMs: number, patienceMs: number): void {
     this.#timer ??= this.#clock.after(delayMs, () => {
       this.#timer = undefined;
-      if (patienceMs > 0 && this.#memory.isFull) this.#startAfter(retryMs, patienceMs - retryMs);
+      const isFull = this.#memory.isFull || this.#unsentBytes > this.#unsentBytesMax;
+      if (patienceMs > 0 && isFull) this.#startAfter(retryMs, patienceMs - retryMs);
       else this.#start();
     });
   }

@@ -1,5 +1,4 @@
 import type { Clock, LeaseId, SpanContext } from "@quorate/common";
-import { LeaseTimeToLiveResponse } from "@quorate/proto";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
@@ -8,7 +7,7 @@ import type { Requests } from "../contract/requests.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { ifSampled } from "../tracing/sampled.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import type { ResponseMemory } from "../respond/response-memory.js";
+import type { ResponseParts } from "../respond/responses.js";
 import { KeyListQueue } from "./key-list-queue.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
@@ -37,12 +36,12 @@ export class LeaseRequests {
       headers: AnswerHeaders;
       leaseForwarding: LeaseForwarding;
       access: Access;
-      memory: ResponseMemory;
+      responses: ResponseParts;
     },
     ports: { clock: Clock },
   ) {
     this.#clock = ports.clock;
-    this.#keyLists = new KeyListQueue(parts.memory, ports.clock);
+    this.#keyLists = new KeyListQueue(parts.responses, ports.clock);
     this.#state = parts.state;
     this.#progress = parts.progress;
     this.#requests = parts.requests;
@@ -95,12 +94,30 @@ export class LeaseRequests {
       if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
       if (keys && this.#access.isEnabled) {
         // The keys come from the leader, which may know of more than this member has applied.
-        const told = LeaseTimeToLiveResponse.decode(answer.result).keys;
-        const refusal = this.#access.findKeysRefusal(caller, told);
+        const refusal = this.#access.findKeysRefusal(caller, keysIn(answer.result));
         if (refusal !== undefined) return this.#requests.fail(serial, refusal);
       }
-      this.#requests.reply(serial, [this.#headers.now(), answer.result]);
+      this.#keyLists.send(serial, [this.#headers.now(), answer.result]);
     });
+  }
+}
+
+/** The keys of an encoded `LeaseTimeToLiveResponse`, one at a time: decoded together, they take ten times its size. */
+function* keysIn(response: Uint8Array): Generator<Uint8Array> {
+  let at = 0;
+  const varint = (): number => {
+    let value = 0;
+    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
+      byte = response[at++] ?? 0;
+      value += (byte & 0x7f) * scale;
+    }
+    return value;
+  };
+  while (at < response.length) {
+    const [tag, value] = [varint(), varint()];
+    if (tag % 8 === 0) continue;
+    at += value;
+    if (tag >> 3 === 5) yield response.subarray(at - value, at);
   }
 }
 

@@ -2,7 +2,7 @@ import type { SpanContext, Steps } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { TxnRequest } from "@quorate/proto";
 import type { Fault } from "../../public-errors.js";
-import { planTxn, type TxnPlan } from "../apply/txn-plan.js";
+import { HeldTxn } from "../apply/held-txn.js";
 import { writeTxnResponse } from "../apply/txn-response.js";
 import { findPlanFault } from "../apply/txn-validate.js";
 import type { MemberState } from "../state/replicated-state.js";
@@ -12,26 +12,21 @@ import type { ResponseBody, ResponseWriter } from "../wire/response-writer.js";
  * The response to a transaction that only reads. It is a class because V8 gives every generator
  * function that is made anew a prototype of its own, which slows down whatever calls it.
  */
-export class ReadTxnBody implements ResponseBody {
-  readonly snapshot: Snapshot;
+export class ReadTxnBody extends HeldTxn implements ResponseBody {
   /** The parent of the spans of its ranges, while they are to be traced. */
   trace: SpanContext | undefined;
   readonly #state: MemberState;
-  readonly #request: TxnRequest;
   readonly #header: Uint8Array;
-  #plan: TxnPlan | undefined;
 
   constructor(state: MemberState, request: TxnRequest, snapshot: Snapshot, header: Uint8Array) {
-    this.snapshot = snapshot;
+    super(request, snapshot);
     this.#state = state;
-    this.#request = request;
     this.#header = header;
   }
 
   *write(out: ResponseWriter): Steps<Fault | undefined> {
     const { snapshot } = this;
-    this.#plan ??= yield* planTxn(this.#request, snapshot);
-    const plan = this.#plan;
+    const plan = this.plan ?? (yield* this.choose());
     const fault = findPlanFault(this.#state, snapshot, plan);
     return fault ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }));
   }

@@ -1,13 +1,19 @@
-/** More would be no faster, since they share one thread. */
-const placesMax = 4;
-
 /**
- * Admits a few responses at a time of those that hold megabytes between their steps however small
- * their pieces are: sorts, and transactions of many operations. The others wait in order of arrival.
+ * Admits responses that hold memory between their steps however small their pieces are, up to a total
+ * weight. The others wait in order of arrival.
  */
 export class CostlyPlaces<Job> {
+  readonly #weightMax: number;
+  readonly #weightOf: (job: Job) => number;
   readonly #holders = new Set<Job>();
   readonly #waiting = new Map<Job, () => void>();
+  #weight = 0;
+
+  /** @param weightOf is the same for a job each time, and at most `weightMax`. */
+  constructor(weightMax: number, weightOf: (job: Job) => number) {
+    this.#weightMax = weightMax;
+    this.#weightOf = weightOf;
+  }
 
   get isContended(): boolean {
     return this.#waiting.size > 0;
@@ -24,8 +30,7 @@ export class CostlyPlaces<Job> {
 
   /** @returns true when the job has a place, which it keeps until it leaves. */
   take(job: Job): boolean {
-    if (this.#holders.size < placesMax) this.#holders.add(job);
-    return this.#holders.has(job);
+    return this.#holders.has(job) || (!this.isContended && this.#admit(job));
   }
 
   /** `admitted` is called when the job has been given a place. */
@@ -34,12 +39,20 @@ export class CostlyPlaces<Job> {
   }
 
   leave(job: Job): void {
-    this.#waiting.delete(job);
-    if (!this.#holders.delete(job)) return;
-    const [next] = this.#waiting;
-    if (next === undefined) return;
-    this.#waiting.delete(next[0]);
-    this.#holders.add(next[0]);
-    next[1]();
+    if (this.#holders.delete(job)) this.#weight -= this.#weightOf(job);
+    else if (!this.#waiting.delete(job)) return;
+    for (const [next, admitted] of this.#waiting) {
+      if (!this.#admit(next)) return;
+      this.#waiting.delete(next);
+      admitted();
+    }
+  }
+
+  #admit(job: Job): boolean {
+    const weight = this.#weight + this.#weightOf(job);
+    if (weight > this.#weightMax) return false;
+    this.#weight = weight;
+    this.#holders.add(job);
+    return true;
   }
 }

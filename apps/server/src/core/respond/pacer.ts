@@ -11,13 +11,24 @@ export interface PacedJob {
   readonly oldestRevision: Revision | undefined;
   /** True when a refusal now would leave the client with a plain error, and nothing applied. */
   readonly isRefusable: boolean;
-  /** True when it needs one of the `CostlyPlaces` for its steps. */
+  /** True when it holds megabytes between its steps: a sort, or a very large transaction. */
   readonly isCostly?: boolean;
+  /** Of a transaction that is held between its steps. */
+  readonly operations?: number;
+  /** It has lost its place, and drops what it can work out again. */
+  suspend?(): void;
+  /** How often it has been suspended after it had sent something. */
+  readonly suspensions?: number;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
   abort(fault: Fault): void;
 }
 
+/** More costly responses at a time would be no faster, since they share one thread. */
+const costlyMax = 4;
+/** A transaction with more operations is costly. The smaller ones in progress have at most the second number together. */
+export const operationsCostlyFrom = 1000;
+const operationsHeldMax = 16_000;
 /** Steps that run before other work gets the thread. */
 const stepsPerTurn = 4;
 /** While memory for responses is full, it is looked at again this often. */
@@ -29,7 +40,7 @@ const retryMs = 5;
 const fullMsMax = 1000;
 /** The same while the whole process is short of memory. Stalled connections are dropped then, or else reads refused. */
 const criticalMsMax = 5000;
-/** A costly response whose client takes nothing for this long lets another one go on. Under pressure: `criticalMsMax`. */
+/** A costly response whose client takes nothing for this long lets another one go on. It has to read again what it has sent, so this doubles each time. */
 const placeIdleMsMax = 250;
 /** A client that takes nothing for this long loses its response, if that delays a compaction. */
 const stalledMsMax = 30_000;
@@ -46,7 +57,8 @@ export class Pacer {
   readonly #sending = new Set<PacedJob>();
   /** Those that wait for their clients, and since when. */
   readonly #stalled = new Map<PacedJob, number>();
-  readonly #places = new CostlyPlaces<PacedJob>();
+  readonly #costly = new CostlyPlaces<PacedJob>(costlyMax, () => 1);
+  readonly #transactions = new CostlyPlaces<PacedJob>(operationsHeldMax, ({ operations = 0 }) => operations);
   #placesLook: Timer | undefined;
   #isDue = false;
   #fullSinceMs: number | undefined;
@@ -75,23 +87,29 @@ export class Pacer {
   /** Runs the next step at a later turn. If it `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
     this.#stalled.delete(job);
-    if (!this.mayGoOn(job)) {
-      this.#places.wait(job, () => this.schedule(job, { sends }));
+    const mayGoOn = this.mayGoOn(job);
+    if (!mayGoOn || job.isCostly === true) {
       this.#placesLook ??= this.#ports.clock.after(placeIdleMsMax, () => this.#freeIdlePlaces());
+    }
+    if (!mayGoOn) {
+      (job.isCostly === true ? this.#costly : this.#transactions).wait(job, () => this.schedule(job, { sends }));
       return;
     }
     (sends ? this.#sending : this.#reading).add(job);
     this.#wake();
   }
 
-  /** False for a costly job that has to wait for a place. It should hold nothing meanwhile. */
+  /** False for a job that has to wait for a place. It should hold nothing meanwhile. */
   mayGoOn(job: PacedJob): boolean {
-    return job.isCostly !== true || this.#places.take(job);
+    if (job.isCostly !== true) return !job.operations || this.#transactions.take(job);
+    this.#transactions.leave(job);
+    return this.#costly.take(job);
   }
 
-  /** The job is no longer costly. */
+  /** The job holds nothing that needs a place. */
   leavePlace(job: PacedJob): void {
-    this.#places.leave(job);
+    this.#costly.leave(job);
+    this.#transactions.leave(job);
   }
 
   /** The job goes on when its client has taken what was sent. */
@@ -105,11 +123,12 @@ export class Pacer {
     this.#reading.delete(job);
     this.#sending.delete(job);
     this.#stalled.delete(job);
-    this.#places.leave(job);
+    this.leavePlace(job);
   }
 
   stop(): void {
-    for (const job of [...this.#places.waiting, ...this.#reading, ...this.#sending, ...this.#stalled.keys()]) {
+    const waiting = [...this.#costly.waiting, ...this.#transactions.waiting];
+    for (const job of [...waiting, ...this.#reading, ...this.#sending, ...this.#stalled.keys()]) {
       job.abort({ code: "server/stopped" });
     }
     this.#placesLook?.cancel();
@@ -163,11 +182,19 @@ export class Pacer {
 
   #freeIdlePlaces(): void {
     const { clock } = this.#ports;
-    const sinceMsMax = clock.monotonicMs() - (this.#memory.isUnderPressure ? criticalMsMax : placeIdleMsMax);
-    for (const job of this.#places.holders) {
-      if ((this.#stalled.get(job) ?? Number.POSITIVE_INFINITY) <= sinceMsMax) this.#places.leave(job);
+    const pools = [this.#costly, this.#transactions];
+    // A sort that is at work has only the memory that the idle ones leave it.
+    const isSorting = this.#costly.holders.some((job) => !this.#stalled.has(job));
+    for (const places of pools) {
+      for (const job of places.isContended || (isSorting && places === this.#costly) ? places.holders : []) {
+        const idleMs = clock.monotonicMs() - (this.#stalled.get(job) ?? Number.POSITIVE_INFINITY);
+        if (idleMs < Math.min(placeIdleMsMax * 2 ** (job.suspensions ?? 0), criticalMsMax)) continue;
+        job.suspend?.();
+        places.leave(job);
+      }
     }
-    this.#placesLook = this.#places.isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
+    const isContended = pools.some((places) => places.isContended);
+    this.#placesLook = isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
   }
 
   #endStalled(): void {

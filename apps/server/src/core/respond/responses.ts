@@ -4,7 +4,7 @@ import type { RequestOwner, Requests } from "../contract/requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
 import { lengthOf } from "../wire/range-reply.js";
 import { type ResponseBody, ResponseWriter } from "../wire/response-writer.js";
-import type { PacedJob, Pacer } from "./pacer.js";
+import { operationsCostlyFrom, type PacedJob, type Pacer } from "./pacer.js";
 import type { ResponseMemory } from "./response-memory.js";
 
 /** A response to a unary call, and what its request needs to know of it. */
@@ -32,6 +32,9 @@ export function respond(parts: ResponseParts, response: Response): void {
 
 class ResponseJob implements PacedJob, RequestOwner {
   isCostly: boolean;
+  /** Set once the first step has not been the last, as it is for most. */
+  operations = 0;
+  suspensions = 0;
   readonly #parts: ResponseParts;
   readonly #response: Omit<Response, "body">;
   /** Undefined once nothing more has to be read. */
@@ -44,13 +47,15 @@ class ResponseJob implements PacedJob, RequestOwner {
   #kept: Uint8Array[] = [];
   #heldBytes = 0;
   #isRead = false;
-  #hasSent = false;
+  #sentBytes = 0;
+  /** After a suspension: bytes that are written again, and were sent before. */
+  #repeatedBytes = 0;
 
   constructor(parts: ResponseParts, { serial, isApplied, read, body }: Response) {
     this.#parts = parts;
     this.#response = { serial, isApplied, read };
     this.#body = body;
-    this.isCostly = body.isCostly === true;
+    this.isCostly = (body.operations ?? 0) > operationsCostlyFrom;
   }
 
   get oldestRevision(): Revision | undefined {
@@ -58,7 +63,7 @@ class ResponseJob implements PacedJob, RequestOwner {
   }
 
   get isRefusable(): boolean {
-    return !this.#response.isApplied && !this.#hasSent;
+    return !this.#response.isApplied && this.#sentBytes === 0;
   }
 
   step(): void {
@@ -69,6 +74,13 @@ class ResponseJob implements PacedJob, RequestOwner {
 
   pull(): void {
     this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  suspend(): void {
+    if (this.#body === undefined) return;
+    if (this.#sentBytes > 0) this.suspensions++;
+    this.#repeatedBytes = this.#sentBytes;
+    this.#rewind(new ResponseWriter(this.#writer));
   }
 
   /** It gets on with every step, and only its caller knows how long it is worth waiting for. */
@@ -105,6 +117,7 @@ class ResponseJob implements PacedJob, RequestOwner {
         return requests.reply(serial, writer.take());
       }
     }
+    this.operations = this.#body?.operations ?? 0;
     if (step.done !== true && !pacer.mayGoOn(this)) return this.#startLater();
     if (writer.isKeeping && !memory.mayKeep(writer.length, this.#heldBytes)) writer.stopKeeping();
     this.#hold(writer.isKeeping ? writer.length : 0);
@@ -115,20 +128,25 @@ class ResponseJob implements PacedJob, RequestOwner {
       this.#kept = writer.take().reverse();
       this.#endReading();
     } else {
-      this.#writer = new ResponseWriter(writer);
-      this.#steps = undefined;
+      this.suspend();
+      pacer.leavePlace(this);
     }
     this.#send([]); // The front asks for the first piece when the connection can take it.
   }
 
   /** Gives up what it has done, to begin again when it has a place. */
   #startLater(): void {
-    this.#steps?.return(undefined);
-    this.#steps = undefined;
-    this.#writer = new ResponseWriter();
+    this.#rewind(new ResponseWriter());
     this.#hold(0);
     this.#parts.requests.enter(this.#response.serial, this);
     this.#parts.pacer.schedule(this, { sends: false });
+  }
+
+  #rewind(writer: ResponseWriter): void {
+    this.#steps?.return(undefined);
+    this.#steps = undefined;
+    this.#writer = writer;
+    this.#body?.release?.();
   }
 
   #sendKept(): void {
@@ -146,18 +164,27 @@ class ResponseJob implements PacedJob, RequestOwner {
 
   #sendNext(): void {
     const step = this.#next();
-    const piece = this.#writer.take();
+    const piece = this.#withoutRepeated(this.#writer.take());
     assert(step.done !== true || lengthOf(piece) === this.#restBytes, "a snapshot gives the same response twice");
     if (piece.length > 0) this.#send(piece);
     else this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  #withoutRepeated(parts: Uint8Array[]): Uint8Array[] {
+    if (this.#repeatedBytes === 0) return parts;
+    return parts.flatMap((part) => {
+      const skipped = Math.min(part.length, this.#repeatedBytes);
+      this.#repeatedBytes -= skipped;
+      return skipped === part.length ? [] : [part.subarray(skipped)];
+    });
   }
 
   #send(piece: readonly Uint8Array[]): void {
     const { requests, pacer } = this.#parts;
     const restBytes = (this.#restBytes as number) - lengthOf(piece);
     assert(restBytes >= 0, "a snapshot gives the same response twice");
+    this.#sentBytes += (this.#restBytes as number) - restBytes;
     this.#restBytes = restBytes;
-    this.#hasSent ||= piece.length > 0;
     if (restBytes === 0) this.#release();
     else pacer.awaitClient(this);
     requests.replyInPieces(this.#response.serial, piece, restBytes); // last: the front may ask for more before this returns
@@ -188,8 +215,9 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#steps = undefined;
     this.#body?.snapshot.close();
     this.#body = undefined;
-    if (this.isCostly) this.#parts.pacer.leavePlace(this);
+    if (this.isCostly || this.operations > 0) this.#parts.pacer.leavePlace(this);
     this.isCostly = false;
+    this.operations = 0;
   }
 
   #release(): void {

@@ -6,8 +6,10 @@ import { MessageBuilder } from "./message-builder.js";
 /** A response that is read from a snapshot of the store. Whoever sends it closes the snapshot. */
 export type ResponseBody = Readonly<{
   snapshot: Snapshot;
-  /** `write` holds megabytes from its first step to its last. */
-  isCostly?: boolean;
+  /** Of a transaction. Each takes about 500 bytes until `release`. */
+  operations?: number;
+  /** Drops what the next `write` can work out again. No `write` is in progress. */
+  release?(): void;
   /** Writes all of it, the same each time. @returns why there is none, before it has written anything. */
   write(out: ResponseWriter): Steps<Fault | undefined>;
 }>;

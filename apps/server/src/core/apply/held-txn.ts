@@ -1,0 +1,37 @@
+import type { Steps } from "@quorate/common";
+import type { Snapshot } from "@quorate/mvcc";
+import { TxnRequest } from "@quorate/proto";
+import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
+
+/** A transaction whose response is being read. While that waits, it is held encoded, in a thirtieth of the memory. */
+export class HeldTxn {
+  readonly snapshot: Snapshot;
+  readonly operations: number;
+  /** Undefined until `choose` has run, and again after `release`. */
+  protected plan: TxnPlan | undefined;
+  #request: TxnRequest | undefined;
+  #encoded: Uint8Array | undefined;
+
+  constructor(request: TxnRequest, snapshot: Snapshot, plan?: TxnPlan) {
+    this.snapshot = snapshot;
+    this.operations = sizeOfTxn(request);
+    this.plan = plan;
+    this.#request = request;
+  }
+
+  /** @see ResponseBody.release */
+  release(): void {
+    this.#encoded ??= TxnRequest.encode(this.#request as TxnRequest);
+    this.#request = undefined;
+    this.plan = undefined;
+    this.snapshot.forgetWrites();
+  }
+
+  /** Chooses the branches, which are the same each time. */
+  protected *choose(): Steps<TxnPlan> {
+    this.snapshot.forgetWrites();
+    this.#request ??= TxnRequest.decode(this.#encoded as Uint8Array);
+    this.plan = yield* planTxn(this.#request, this.snapshot);
+    return this.plan;
+  }
+}

@@ -1,0 +1,62 @@
+import type { RequestOwner } from "../contract/requests.js";
+import type { Fault } from "../../public-errors.js";
+import type { PacedJob } from "./pacer.js";
+import type { ResponseParts } from "./responses.js";
+
+/** Sends a large response that is in memory already, as its client takes it. It counts as held until then. */
+export class SentBytes implements PacedJob, RequestOwner {
+  readonly oldestRevision = undefined;
+  readonly isRefusable = false;
+  readonly bytes: number;
+  readonly #parts: ResponseParts;
+  readonly #serial: number;
+  readonly #ended: () => void;
+  #rest: Uint8Array[];
+  #restBytes: number;
+
+  constructor(parts: ResponseParts, serial: number, response: Readonly<{ parts: Uint8Array[]; ended: () => void }>) {
+    this.#parts = parts;
+    this.#serial = serial;
+    this.#ended = response.ended;
+    this.#rest = response.parts;
+    this.bytes = response.parts.reduce((sum, { length }) => sum + length, 0);
+    this.#restBytes = this.bytes;
+  }
+
+  start(): void {
+    const { memory, requests } = this.#parts;
+    memory.heldBytes += this.bytes;
+    requests.enter(this.#serial, this);
+    requests.replyInPieces(this.#serial, [], this.#restBytes);
+  }
+
+  pull(): void {
+    this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  /** Only its caller knows how long it is worth waiting for. */
+  giveUp(): void {}
+
+  step(): void {
+    const { memory, requests } = this.#parts;
+    const first = this.#rest.shift() as Uint8Array;
+    // A view would keep all of it in memory for as long as a client leaves the last piece unread.
+    const piece = Uint8Array.prototype.slice.call(first, 0, memory.pieceBytes);
+    if (piece.length < first.length) this.#rest.unshift(first.subarray(piece.length));
+    this.#restBytes -= piece.length;
+    if (this.#restBytes === 0) this.cancel();
+    requests.replyInPieces(this.#serial, [piece], this.#restBytes);
+  }
+
+  cancel(): void {
+    this.#rest = [];
+    this.#parts.pacer.forget(this);
+    this.#parts.memory.heldBytes -= this.bytes;
+    this.#ended();
+  }
+
+  abort(fault: Fault): void {
+    this.cancel();
+    this.#parts.requests.fail(this.#serial, fault);
+  }
+}

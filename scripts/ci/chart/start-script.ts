@@ -1,0 +1,145 @@
+// Runs the chart's start script on what a killed pod leaves on its volume.
+import assert from "node:assert/strict";
+import { existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  Background,
+  eventually,
+  executable,
+  memberAddresses,
+  ready,
+  run,
+  temporaryDirectory,
+  timeout,
+} from "../binary/processes.ts";
+import { chart, needsExecutable } from "./helm.ts";
+
+const options = { timeout, skip: needsExecutable };
+
+/** A running member with the key `greeting`, and the means to start a pod that can reach it. */
+async function setUp(stack: AsyncDisposableStack, ...flags: string[]) {
+  const work = stack.use(temporaryDirectory()).path;
+  for (const name of ["quorate", "quoratectl", "quorateutl"]) symlinkSync(executable, join(work, name));
+  const ctl = (url: string, ...words: string[]) => run([join(work, "quoratectl"), `--endpoints=${url}`, ...words]);
+  const first = await memberAddresses();
+  const member = stack.use(new Background([executable, ...first.flags, ...flags], { cwd: work }));
+  await member.printed(ready);
+  await ctl(first.url, "put", "greeting", "hello");
+
+  const own = await memberAddresses();
+  const peer = own.flags.at(-1)?.split("=").at(-1) ?? "";
+  const data = join(work, "data");
+  const env = {
+    PATH: `${work}:/usr/bin:/bin`,
+    ETCD_NAME: "pod",
+    ETCD_DATA_DIR: data,
+    ETCD_LISTEN_CLIENT_URLS: own.url,
+    ETCD_ADVERTISE_CLIENT_URLS: own.url,
+    ETCD_LISTEN_PEER_URLS: peer,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: peer,
+    ETCD_INITIAL_CLUSTER: `pod=${peer}`,
+    ETCD_INITIAL_CLUSTER_TOKEN: "pods",
+    CLUSTER_CLIENT_URLS: `${first.url},${own.url}`,
+    CLUSTER_MAY_BOOTSTRAP: "true",
+    CLUSTER_RESTORE_REVISION: "0",
+  };
+
+  function startPod(more: Record<string, string> = {}) {
+    const script = new Background(["setsid", "sh", join(chart, "files/start.sh")], { env: { ...env, ...more } });
+    let hasEnded = false;
+    void script.ended.then(() => {
+      hasEnded = true;
+    });
+    const kill = async (): Promise<void> => {
+      if (!hasEnded) process.kill(-script.pid, "SIGKILL");
+      await script.ended;
+    };
+    stack.defer(kill);
+    return { script, kill };
+  }
+
+  async function expectToJoin(): Promise<void> {
+    await startPod().script.printed(ready);
+    await eventually(() => assert.ok(!existsSync(`${data}.joining`)));
+    assert.match(await ctl(first.url, "member", "list"), /started, pod, .*, false$/m);
+    assert.equal(await ctl(own.url, "get", "greeting"), "greeting\nhello\n");
+  }
+
+  return { work, data, peer, member, url: first.url, podUrl: own.url, ctl, startPod, expectToJoin };
+}
+
+for (const files of ["member", "member/snap/db", "member/wal/*.wal"]) {
+  test(`a pod that is killed once ${files} exists joins at its next start`, options, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { data, startPod, expectToJoin } = await setUp(stack);
+    const { kill } = startPod();
+    for (const end = performance.now() + 60_000; globSync(join(data, files)).length === 0; await sleep(1)) {
+      assert.ok(performance.now() < end, "the pod did not begin to join");
+    }
+    await kill();
+    await expectToJoin();
+  });
+}
+
+test("a pod with an empty volume is promoted when its learner was added earlier", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { url, peer, ctl, expectToJoin } = await setUp(stack);
+  await ctl(url, "member", "add", "pod", "--learner", `--peer-urls=${peer}`);
+  await expectToJoin();
+});
+
+test("a pod whose restore was interrupted joins the cluster that the others have formed", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { data, expectToJoin } = await setUp(stack);
+  for (const directory of ["restore.part", "member/snap"]) mkdirSync(join(data, directory), { recursive: true });
+  writeFileSync(join(data, "member/snap/db"), "moved into place");
+  await expectToJoin();
+});
+
+test("a pod that has begun to join does not create a cluster during an outage", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { data, startPod } = await setUp(stack);
+  writeFileSync(`${data}.joining`, "");
+  await startPod({ CLUSTER_CLIENT_URLS: "" }).script.printed("waiting for the cluster that this pod has begun to join");
+  assert.ok(!existsSync(data));
+});
+
+test("a database that has lost its log is kept", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { data, podUrl, ctl, startPod } = await setUp(stack);
+  const { script } = startPod({ CLUSTER_CLIENT_URLS: "" });
+  await script.printed(ready);
+  await ctl(podUrl, "put", "last", "copy");
+  script.signal("SIGTERM");
+  await script.ended;
+  rmSync(join(data, "member/wal"), { recursive: true });
+  await startPod().script.printed("recover/log-behind-database");
+  assert.ok(existsSync(join(data, "member/snap/db")));
+});
+
+test("a new cluster is restored to a time on a timeline, with a separate log directory", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const archive = `file://${stack.use(temporaryDirectory()).path}`;
+  const { work, member, url, podUrl, ctl, startPod } = await setUp(stack, `--backup-url=${archive}`);
+  await eventually(() => ctl(url, "backup", "now"));
+  await sleep(1000);
+  const time = new Date().toISOString();
+  await sleep(1000);
+  await ctl(url, "put", "greeting", "too late");
+  await ctl(url, "backup", "now");
+  member.signal("SIGTERM");
+  await member.ended;
+  const list = await run([join(work, "quorateutl"), "backup", "list", archive]);
+  const restore = {
+    CLUSTER_CLIENT_URLS: "",
+    ETCD_BACKUP_URL: archive,
+    ETCD_WAL_DIR: join(work, "wal"),
+    CLUSTER_RESTORE_TIME: time,
+  };
+  assert.notEqual(await startPod({ ...restore, CLUSTER_RESTORE_TIMELINE: "1234" }).script.ended, 0);
+  const timeline = /^timeline ([0-9a-f-]+)/m.exec(list)?.[1] ?? assert.fail(list);
+  await startPod({ ...restore, CLUSTER_RESTORE_TIMELINE: timeline }).script.printed(ready);
+  assert.equal(await ctl(podUrl, "get", "greeting"), "greeting\nhello\n");
+});

@@ -53,6 +53,8 @@ settings: {}
 monitoring:
   podMonitor: false # needs the Prometheus operator
   rules: false # the alerts of contrib/prometheus; needs the Prometheus operator
+  # PromQL matchers for this release's series, if your scrape does not add the labels `namespace` and `pod`. For example: job="quorate"
+  ruleSelector: ""
   labels: {}
 
 # "required": one member per node. "preferred": also schedules on fewer nodes than members.

@@ -13,6 +13,8 @@ spec:
       {{- include "quorate.selector" . | nindent 6 }}
   podMetricsEndpoints:
     - port: metrics
+      # Adds Quorate's metrics to etcd's. The backup and peer alerts need them.
+      params: {quorate: [""]}
 {{- end }}
 {{- if .Values.monitoring.rules }}
 ---
@@ -25,5 +27,15 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "files/alerts.yml" | fromYaml | toYaml | nindent 2 }}
+  {{- $pods := printf `namespace="%s",pod=~"%s-[0-9]+"` .Release.Namespace (include "quorate.name" .) }}
+  {{- $selector := .Values.monitoring.ruleSelector | default $pods | replace "$" "$$" }}
+  {{- $alerts := .Files.Get "files/alerts.yml" | fromYaml }}
+  {{- range $alerts.groups }}
+  {{- range .rules }}
+  {{- /* Adds the selector to each metric, before the matchers that it has. */}}
+  {{- $expr := regexReplaceAll `\b((?:etcd|quorate|process)_\w+)(?:\{([^}]*)\})?` .expr (printf "${1}{%s,${2}}" $selector) }}
+  {{- $_ := set . "expr" (replace ",}" "}" $expr) }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml $alerts | nindent 2 }}
 {{- end }}

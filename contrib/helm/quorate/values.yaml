@@ -6,6 +6,9 @@ replicas: 3
 # Whether pods without data may create a cluster when they find none. null: only until the first `helm upgrade`.
 bootstrap: null
 
+# `helm upgrade` is refused when it would cost the quorum. This skips the check for one upgrade; the refusal names the number.
+skipQuorumCheckForRevision: 0
+
 # No image is published. Build one with scripts/release/container.sh and push it to your registry.
 image:
   repository: quorate
@@ -44,11 +47,30 @@ backup:
   keySecret: "" # encryption key under the key "key"
   s3Endpoint: ""
   s3Region: ""
-  # A new cluster starts from the archive at this revision. 0: it starts empty.
+  # With any of these, a new cluster starts from the archive. `quorateutl backup list` shows the choices.
   restoreRevision: 0
+  restoreTime: "" # RFC 3339, instead of a revision
+  restoreTimeline: "" # alone: the end of that timeline
 
 # Further settings, by flag name. For example: {auto-compaction-retention: 1h}
 settings: {}
+
+# Added to the member's container and pod, in Kubernetes' own format.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# The service for clients.
+service:
+  type: ClusterIP # or NodePort, LoadBalancer
+  annotations: {}
+
+# Closes the peer port to all but the members. Outgoing traffic is not restricted.
+networkPolicy:
+  enabled: false
+  # Who else may connect, as the `from` of an ingress rule. Empty: anyone.
+  clientsFrom: []
+  metricsFrom: []
 
 monitoring:
   podMonitor: false # needs the Prometheus operator
@@ -59,10 +81,12 @@ monitoring:
 
 # "required": one member per node. "preferred": also schedules on fewer nodes than members.
 antiAffinity: required
+topologySpreadConstraints: [] # `labelSelector` defaults to this release's pods
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 podAnnotations: {}
+podLabels: {}
 
 serviceAccount:
   annotations: {} # for example, an IAM role for the backup bucket

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Background, executable, run } from "../binary/processes.ts";
 import { api } from "./control-plane.ts";
-import { directoryOf, environmentOf, namespace, type Pod, type Probe } from "./pod.ts";
+import { directoryOf, environmentOf, missingImage, namespace, type Pod, type Probe } from "./pod.ts";
 
 const ordinals = [0, 1, 2, 3, 4];
 const ordinalOf = ({ metadata }: Pod): number => Number(metadata.name.split("-").at(-1));
@@ -79,8 +79,10 @@ export class PodRunner {
 
   async #tend(pod: Pod): Promise<void> {
     let running = this.#running.get(pod.metadata.name);
-    if (running === undefined || running.hasEnded) running = await this.#start(pod);
-    const [{ startupProbe, livenessProbe, readinessProbe }] = pod.spec.containers;
+    const [{ image, startupProbe, livenessProbe, readinessProbe }] = pod.spec.containers;
+    if (image === missingImage) running?.process.signal("SIGTERM");
+    else if (running === undefined || running.hasEnded) running = await this.#start(pod);
+    if (running === undefined) return;
     const isReady =
       (await passes(pod, startupProbe)) && (await passes(pod, livenessProbe)) && (await passes(pod, readinessProbe));
     if (isReady === running.isReady) return;

@@ -7,6 +7,7 @@ type Named = Readonly<{ name: string }>;
 export type Probe = Readonly<{ httpGet: { path: string; port: string }; timeoutSeconds: number }>;
 
 export interface Container {
+  image: string;
   command: string[];
   envFrom: { configMapRef?: Named; secretRef?: Named }[];
   env: { name: string; value?: string; valueFrom?: { fieldRef?: object; secretKeyRef?: Named & { key: string } } }[];
@@ -32,6 +33,9 @@ export interface Pod {
     volumes: Volume[];
   };
 }
+
+/** A pod that is given this image goes down, as it does under a kubelet. */
+export const missingImage = "missing";
 
 export const namespace = "/api/v1/namespaces/default";
 

@@ -1,13 +1,16 @@
-// Runs the commands of docs/kubernetes.md. chart.ts starts this as the first process of new network and PID namespaces.
+// Runs the commands of docs/kubernetes.md, then the checks that need a cluster. chart.ts starts this as the first process of new network and PID namespaces.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
 import { extract } from "../../guides/extract.ts";
 import { Background, root, temporaryDirectory } from "../binary/processes.ts";
 import { startControlPlane } from "./control-plane.ts";
 import { PodRunner } from "./pod-runner.ts";
+import { checkResources } from "./resources.ts";
+import { checkUpgrades } from "./upgrades.ts";
 
-const limitMs = 600_000;
+const limitMs = 720_000;
 
 /** `kubectl exec` needs a kubelet, so it is replaced. One line, to keep the guide's line numbers. */
 const prelude = [
@@ -23,7 +26,13 @@ async function runGuide(): Promise<boolean> {
   const env = { ...(await startControlPlane(work.path)), CHECKOUT: root, TMPDIR: work.path };
   const { script } = extract(readFileSync(join(root, "docs/kubernetes.md"), "utf8"));
   const guide = new Background(["bash", "-ec", prelude + script], { env });
-  const outcome = await Promise.race([guide.ended, pods.follow(), sleep(limitMs, "no end")]);
+  const finished = guide.ended.then(async (status) => {
+    if (status !== 0) return status;
+    await checkResources(env);
+    await checkUpgrades(env, (pod) => ["sh", join(work.path, `exec-${pod}`)]);
+    return 0;
+  });
+  const outcome = await Promise.race([finished.catch(inspect), pods.follow(), sleep(limitMs, "no end")]);
   console.log(guide.lines.slice(-150).join("\n"), `\nthe guide ended with: ${outcome}`);
   for (const { name, lines } of outcome === 0 ? [] : pods.logs.slice(-8)) {
     console.log(`--- ${name}\n${lines.slice(-8).join("\n")}`);

@@ -16,7 +16,7 @@ test("helm lint accepts 1, 3 and 5 members, with and without options", { skip: n
 test("options render their settings and resources", { skip: needs("helm") }, () => {
   const { output } = helm("template", ...options);
   assert.match(output, /ETCD_BACKUP_S3_ENDPOINT\s+value: "https:\/\/s3.example"/);
-  assert.match(output, /secretRef: \{name: aws\}/);
+  assert.match(output, /secretRef: \{name: "aws"\}/);
   assert.match(output, /kind: PodMonitor.*kind: PrometheusRule.*alert: .*\{\{ \$labels.job \}\}/s);
   assert.doesNotMatch(helm("template").output, /ETCD_BACKUP_URL\s|monitoring.coreos.com/);
 });
@@ -28,6 +28,12 @@ test("wrong values are refused by name", { skip: needs("helm") }, () => {
     "resources.limits=null": /limits/,
     "backup.url=file:///var/lib/quorate-backup": /needs backup.claim/,
     "backup.restoreRevision=7": /needs backup.url/,
+    "backup.restoreTimeline=ab": /restoreTimeline needs backup.url/,
+    "backup.restoreTime=2031-03-09T14:03:00Z": /restoreTime needs backup.url/,
+    "backup.url=s3://b,backup.restoreTime=yesterday": /restoreTime/,
+    "backup.url=s3://b,backup.restoreTime=2031-03-09T14:03:00Z,backup.restoreRevision=7": /only one of/,
+    "podLabels.app\\.kubernetes\\.io/name=other": /podLabels cannot change/,
+    "service.type=ExternalName": /service.type/,
   };
   for (const [value, message] of Object.entries(cases)) {
     const { isAccepted, output } = helm("template", value);

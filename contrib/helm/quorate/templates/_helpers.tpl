@@ -1,6 +1,11 @@
 {{- define "quorate.name" -}}
 {{- $name := contains "quorate" .Release.Name | ternary .Release.Name (printf "%s-quorate" .Release.Name) -}}
-{{- $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- $name = $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- /* A service's name must start with a letter. Where Kubernetes has accepted a digit, the release keeps its name and so its volumes. */ -}}
+{{- if and (regexMatch "^[0-9]" $name) (not (lookup "v1" "Service" .Release.Namespace (printf "%s-headless" $name))) -}}
+{{- $name = printf "q%s" $name | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+{{- $name -}}
 {{- end -}}
 
 {{- define "quorate.selector" -}}
@@ -15,10 +20,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 
 {{- define "quorate.metadata" -}}
-namespace: {{ .Release.Namespace }}
+namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- include "quorate.labels" . | nindent 2 }}
 {{- end -}}
+
+{{/* A value as a string. JSON keeps a large number from being written with an exponent. */}}
+{{- define "quorate.text" -}}{{ kindIs "string" . | ternary . (toJson .) }}{{- end -}}
 
 {{/* The DNS domain of the pods. */}}
 {{- define "quorate.domain" -}}
@@ -54,7 +62,10 @@ peer-client-cert-auth: true
 {{- end }}
 {{- with .Values.backup }}
 {{- if and (hasPrefix "file:" .url) (not .claim) }}{{ fail "a file:// backup.url needs backup.claim" }}{{ end }}
-{{- if and .restoreRevision (not .url) }}{{ fail "backup.restoreRevision needs backup.url" }}{{ end }}
+{{- range $point := list "restoreRevision" "restoreTime" "restoreTimeline" }}
+{{- if and (get $.Values.backup $point) (not $.Values.backup.url) }}{{ fail (printf "backup.%s needs backup.url" $point) }}{{ end }}
+{{- end }}
+{{- if and .restoreRevision .restoreTime }}{{ fail "set only one of backup.restoreRevision and backup.restoreTime" }}{{ end }}
 {{- if .url }}
 backup-url: {{ .url | quote }}
 {{- if .keySecret }}

@@ -17,6 +17,8 @@ data:
   CLUSTER_CLIENT_URLS: {{ join "," $clients | quote }}
   CLUSTER_MAY_BOOTSTRAP: {{ kindIs "bool" .Values.bootstrap | ternary .Values.bootstrap .Release.IsInstall | quote }}
   CLUSTER_RESTORE_REVISION: {{ int64 .Values.backup.restoreRevision | quote }}
+  CLUSTER_RESTORE_TIME: {{ .Values.backup.restoreTime | default "" | quote }}
+  CLUSTER_RESTORE_TIMELINE: {{ .Values.backup.restoreTimeline | default "" | quote }}
 ---
 apiVersion: v1
 kind: ConfigMap

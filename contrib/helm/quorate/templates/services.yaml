@@ -18,7 +18,13 @@ kind: Service
 metadata:
   name: {{ include "quorate.name" . }}
   {{- include "quorate.metadata" . | nindent 2 }}
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector:
     {{- include "quorate.selector" . | nindent 4 }}
   ports:

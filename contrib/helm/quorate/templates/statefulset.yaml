@@ -1,4 +1,5 @@
 {{- $name := include "quorate.name" . }}
+{{- $selector := include "quorate.selector" . | fromYaml }}
 {{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "backup-key" .Values.backup.keySecret }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -8,7 +9,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless
-  # No pod is ready until a quorum runs. Updates still replace one pod at a time.
+  # No pod is ready until a quorum runs. Updates still replace one pod at a time; see quorum-check.yaml.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -17,6 +18,10 @@ spec:
     metadata:
       labels:
         {{- include "quorate.selector" . | nindent 8 }}
+        {{- range $label, $value := .Values.podLabels }}
+        {{- if hasKey $selector $label }}{{ fail (printf "podLabels cannot change %s, which selects the pods" $label) }}{{ end }}
+        {{ $label | quote }}: {{ $value | quote }}
+        {{- end }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -30,31 +35,37 @@ spec:
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ quote . }}
       {{- end }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ quote . }}
         {{- end }}
       {{- end }}
       affinity:
         podAntiAffinity:
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "quorate.selector" . | fromYaml)) }}
+          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $selector) }}
           {{- if eq .Values.antiAffinity "required" }}
           requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
           {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ hasKey . "labelSelector" | ternary . (merge (dict "labelSelector" (dict "matchLabels" $selector)) .) | toJson }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: quorate
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | include "quorate.text" }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [sh, /run/quorate/start/start.sh]
           envFrom:
             - configMapRef: {name: {{ $name }}-cluster}
             {{- with .Values.backup.credentialsSecret }}
-            - secretRef: {name: {{ . }}}
+            - secretRef: {name: {{ quote . }}}
             {{- end }}
           env:
             - name: ETCD_NAME
@@ -62,8 +73,7 @@ spec:
             - {name: TMPDIR, value: /run/quorate/tmp}
             {{- range $flag, $value := mergeOverwrite (include "quorate.settings" . | fromYaml) .Values.settings }}
             - name: ETCD_{{ $flag | upper | replace "-" "_" }}
-              {{- /* JSON keeps a large number from being written with an exponent. */}}
-              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+              value: {{ include "quorate.text" $value | quote }}
             {{- end }}
             # For quoratectl, in the start script and in `kubectl exec`.
             - {name: ETCDCTL_ENDPOINTS, value: $(ETCD_ADVERTISE_CLIENT_URLS)}
@@ -75,7 +85,10 @@ spec:
             {{- with .Values.auth.rootSecret }}
             - {name: ETCDCTL_USER, value: root}
             - name: ETCDCTL_PASSWORD
-              valueFrom: {secretKeyRef: {name: {{ . }}, key: password}}
+              valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
             {{- end }}
           ports:
             - {name: client, containerPort: 2379}
@@ -115,16 +128,22 @@ spec:
             {{- if .Values.backup.claim }}
             - {name: backup, mountPath: /var/lib/quorate-backup}
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: start, configMap: {name: {{ $name }}-start}}
         {{- range $volume, $secret := $secrets }}
         {{- if $secret }}
-        - {name: {{ $volume }}, secret: {secretName: {{ $secret }}, defaultMode: 288}} # 0440
+        - {name: {{ $volume }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}} # 0440
         {{- end }}
         {{- end }}
         {{- with .Values.backup.claim }}
-        - {name: backup, persistentVolumeClaim: {claimName: {{ . }}}}
+        - {name: backup, persistentVolumeClaim: {claimName: {{ quote . }}}}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -134,7 +153,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.persistence.size }}}

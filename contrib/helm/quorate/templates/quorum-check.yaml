@@ -1,0 +1,28 @@
+{{- /*
+Renders nothing. Refuses an upgrade that would cost the running cluster its quorum. Kubernetes does not: under the Parallel
+policy it replaces the highest pod whatever the state of the lower ones, and neither that nor scaling obeys the disruption budget.
+*/}}
+{{- if and .Release.IsUpgrade (ne (int .Values.skipQuorumCheckForRevision) (int .Release.Revision)) }}
+{{- $name := include "quorate.name" . }}
+{{- $running := int (dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- $kept := min $running (int .Values.replicas) }}
+{{- $override := printf "To upgrade anyway, add --set skipQuorumCheckForRevision=%d" (int .Release.Revision) }}
+{{- $down := list }}
+{{- range $ordinal := until $running }}
+  {{- $podName := printf "%s-%d" $name $ordinal }}
+  {{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+  {{- $isReady := false }}
+  {{- range dig "status" "conditions" list $pod }}
+    {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}{{ $isReady = true }}{{ end }}
+  {{- end }}
+  {{- if not $isReady }}
+    {{- $down = append $down $podName }}
+  {{- else if ge $ordinal $kept }}
+    {{- /* A removed member exits, so a ready pod is a member. */}}
+    {{- fail (printf "%s is still a member. Remove it with `quoratectl member remove` before you lower replicas, or the cluster can lose its quorum. %s" $podName $override) }}
+  {{- else if and $down (le (sub $kept (len $down) | add -1) (div $kept 2)) }}
+    {{- /* Higher pods are ready again before this one is replaced, so only the lower ones count. */}}
+    {{- fail (printf "restarting %s would cost the quorum, because these pods are not ready: %s. Repair them first. %s" $podName (join ", " $down) $override) }}
+  {{- end }}
+{{- end }}
+{{- end }}

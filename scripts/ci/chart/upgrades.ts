@@ -1,0 +1,56 @@
+// Upgrades a release of the released chart, then tries the upgrades that would cost its quorum.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { eventually, root, run, temporaryDirectory } from "../binary/processes.ts";
+import { chart } from "./helm.ts";
+import { missingImage } from "./pod.ts";
+
+const released = "ee92b513";
+
+/** Replaces the guide's release. @param enter the words that run a command in a pod. */
+export async function checkUpgrades(env: Record<string, string>, enter: (pod: string) => string[]): Promise<void> {
+  const kubectl = (...words: string[]) => run(["kubectl", ...words], { env });
+  const helm = (...words: string[]) => run(["helm", ...words], { env });
+  const ctl = (...words: string[]) => run([...enter("quorate-1"), "quoratectl", ...words], { env });
+  // With --reuse-values, the values that the released chart did not have are absent.
+  const upgrade = (...values: string[]) =>
+    helm("upgrade", "quorate", chart, "--reuse-values", ...values.flatMap((value) => ["--set", value]));
+  const rollout = () => kubectl("rollout", "status", "statefulset/quorate");
+  const podIds = () => kubectl("get", "pods", "-o", "jsonpath={.items[*].metadata.uid}");
+  async function takeDown(pod: string): Promise<void> {
+    await kubectl("set", "image", `pod/${pod}`, `quorate=${missingImage}`);
+    await kubectl("wait", "--for=condition=Ready=false", `pod/${pod}`, "--timeout=2m");
+  }
+
+  await helm("uninstall", "quorate");
+  await kubectl("delete", "pvc", "-l", "app.kubernetes.io/instance=quorate");
+  using old = temporaryDirectory();
+  const unpack = `git archive ${released} contrib/helm contrib/prometheus | tar -x -C "$0"`;
+  await run(["bash", "-o", "pipefail", "-c", unpack, old.path], { cwd: root });
+  await helm("install", "quorate", join(old.path, "contrib/helm/quorate"), "--set", "antiAffinity=preferred");
+  await rollout();
+  await ctl("put", "greeting", "hello");
+  const before = await podIds();
+  await upgrade();
+  await rollout();
+  assert.equal(await podIds(), before, "the new chart alone restarts no pod");
+
+  await assert.rejects(upgrade("replicas=1"), /quorate-1 is still a member/);
+
+  await takeDown("quorate-0");
+  await eventually(() => ctl("put", "one", "down"));
+  await kubectl("wait", "--for=condition=Ready", "pod/quorate-1", "pod/quorate-2", "--timeout=2m");
+  const refusal = /would cost the quorum.*not ready: quorate-0\..*skipQuorumCheckForRevision=3/;
+  await assert.rejects(upgrade("podLabels.round=one"), refusal);
+  await upgrade("skipQuorumCheckForRevision=3");
+  await assert.rejects(upgrade("podLabels.round=one"), /skipQuorumCheckForRevision=4/);
+  assert.equal(await podIds(), before);
+  await kubectl("delete", "pod", "quorate-0");
+  await eventually(() => kubectl("wait", "--for=condition=Ready", "pod/quorate-0"));
+
+  // The highest pod is replaced first, so this upgrade is safe, and repairs it.
+  await takeDown("quorate-2");
+  await upgrade("podLabels.round=two");
+  await rollout();
+  assert.equal(await ctl("get", "greeting"), "greeting\nhello\n");
+}

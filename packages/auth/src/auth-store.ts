@@ -151,10 +151,11 @@ export class AuthStore {
 
   /**
    * Gives a role rights on keys. When the first grant that begins at the same key has the same range, it is replaced; any other is added.
+   * @param keepsInvalid stores an invalid range as older etcd releases do. It gives no rights.
    * @throws AuthError "auth/invalid-range", "auth/role-not-found".
    */
-  grantPermission(name: string, grant: Grant): readonly AuthRecord[] {
-    if (!isGrantable(grant.range)) throw refused("auth/invalid-range");
+  grantPermission(name: string, grant: Grant, { keepsInvalid = false } = {}): readonly AuthRecord[] {
+    if (!keepsInvalid && !isGrantable(grant.range)) throw refused("auth/invalid-range");
     const role = this.#mustFindRole(name);
     const grants = [...role.grants];
     const start = startOf(grant.range);

@@ -1,4 +1,4 @@
-import type { KeyRange } from "./key-range.js";
+import { isGrantable, type KeyRange } from "./key-range.js";
 import { KeySet } from "./key-set.js";
 import { Access, type Role, rootName, type User } from "./records.js";
 
@@ -15,6 +15,8 @@ export class Rights {
     const write: KeyRange[] = [];
     for (const name of user.roles) {
       for (const { access, range } of findRole(name)?.grants ?? []) {
+        // Older etcd releases store such ranges. An empty key does not mean "from the first key".
+        if (!isGrantable(range)) continue;
         if (access === Access.read || access === Access.readWrite) read.push(range);
         if (access === Access.write || access === Access.readWrite) write.push(range);
       }

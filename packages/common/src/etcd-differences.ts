@@ -4,8 +4,9 @@ export type EtcdDifference = Readonly<{
   /** The request, and what the older releases do with it. */
   summary: string;
   /**
-   * "handled": Quorate follows the older release. "stops": Quorate keeps the request out of the log,
-   * and stops itself when the request arrives through an etcd member.
+   * "handled": the request is ordinary traffic, and Quorate follows the older release. "stops":
+   * Quorate keeps the request out of the log, and follows the older release when it arrives through an
+   * etcd member. A Quorate member stops if its data then differs from the majority's.
    */
   effect: "handled" | "stops";
   /** The first release with today's behaviour in each minor version, ascending. Later minor versions have it too. */

@@ -14,6 +14,8 @@ export type MigrationRecord = Readonly<{
   isFinished?: boolean | undefined;
   /** The last entry whose effect depends on the etcd release. The member sends it to no one who joins. */
   unreplayableIndex?: number | undefined;
+  /** By hexadecimal ID, the entry from which older etcd releases list a learner as a voter. */
+  mislistedLearners?: Readonly<Record<string, number>> | undefined;
   /** Why the member stopped itself. It does not start again on this data. */
   stoppedBecause?: string | undefined;
 }>;

@@ -1,5 +1,6 @@
+import { join } from "node:path";
 import type { LeaseId, MemberId } from "@quorate/common";
-import { entryFromEtcd, entryToEtcd, whyUnsafeProposal } from "@quorate/datadir";
+import { entryFromEtcd, entryToEtcd, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
 import {
   InternalRaftRequest,
   MigrationMember_Kind as Kind,
@@ -173,13 +174,82 @@ describe("an entry proposed through etcd", () => {
     return { ...migrating, authRevision: migrating.harness.member(first).state.auth.revision };
   };
 
-  it("stops the member, for good, if that release applies it differently", async () => {
-    const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.4.23");
+  type Row = [name: string, older: string, newer: string, request: PlainMessage, alarms?: [number, number][]];
+  const [activate, clear, noSpace, corrupt] = [1, 2, 1, 2];
+  const full: Row[4] = [[activate, noSpace]];
+  const halfCleared: Row[4] = [...full, [activate, corrupt], [clear, corrupt]];
+  const txn = (...success: PlainMessage[]) => ({ txn: { success } });
+  const read = (key: string, revision = 0n) => op("requestRange", { key, revision });
+  /** How many changes the first member makes for ann's request. The stand-in for etcd applies as 3.7.1. */
+  const changesOf = async (release: string, request: PlainMessage, alarms: Row[4] = []) => {
+    const migrating = await guarded(release);
+    const { harness, proposeAsEtcd, authRevision } = migrating;
+    const root = await logIn(at(harness, first), "root");
+    await harness.must(first, "KV/Put", { key: "k" }, root);
+    for (const [action, type] of alarms) await harness.must(first, "Maintenance/Alarm", alarm(action, type), root);
+    await proposeAsEtcd(entryOf(request, { username: "ann", authRevision }));
+    const { mvcc, auth } = harness.member(first).state;
+    return { ...migrating, changes: mvcc.revision - 2 + auth.revision - authRevision };
+  };
+
+  describe.each<Row>([
+    ["a nested put without permission", "3.5.27", "3.5.28", sneak],
+    ["a put without permission for the previous value", "3.6.10", "3.6.11", txn(put("blind", { prevKv: true }))],
+    ["a nested put during NOSPACE", "3.7.0", "3.7.1", txn(nested(put("mine/1"))), full],
+    ["a deletion without permission during NOSPACE", "3.5.33", "3.6.0", { deleteRange: { key: "k" } }, full],
+    ["a new role without permission during NOSPACE", "3.5.33", "3.6.0", { authRoleAdd: { name: "r" } }, full],
+    ["a put after one of two alarms is cleared", "3.5.33", "3.6.0", { put: { key: "mine/1" } }, halfCleared],
+  ])("%s", (_, older, newer, request, alarms) => {
+    it.each([
+      [older, 1],
+      [newer, 0],
+    ])("is applied as by etcd %s", async (release, expected) => {
+      const { changes, stopped } = await changesOf(release, request, alarms);
+      expect([changes, stopped.size]).toEqual([expected, 0]);
+    });
+  });
+
+  it.each<[string, PlainMessage, Row[4]]>([
+    ["reads a future revision", txn(read("mine/1", 99n), put("mine/1")), []],
+    ["reads a key without permission", txn(read("k"), put("mine/1")), []],
+    ["does so beside a nested put without permission", txn(read("k"), nested(put("other"))), []],
+    ["lacks a permission after one of two alarms is cleared", txn(put("other")), halfCleared],
+  ])("is refused as by its etcd member, and stops nobody, if it %s", async (_, request, alarms) => {
+    const { harness, stopped, changes } = await changesOf("3.5.16", request, alarms);
+    await harness.cluster.advance(12_000);
+    expect([changes, stopped.size]).toEqual([0, 0]);
+  });
+
+  it("is applied as by 3.7.1 if the etcd members' releases disagree", async () => {
+    const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.5.27");
+    const { compatibility } = harness.member(first).state;
+    compatibility.notePeer(second, { kind: "etcd", version: "3.5.28" });
     await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
-    await harness.cluster.until(() => stopped.size > 0);
-    const [id, message] = [...stopped][0] as [MemberId, string];
-    expect(message).toMatch(/etcd 3\.4\.23 applies log entry \d+ differently: a nested .*3\.4\.42/);
-    await expect(harness.start(id)).rejects.toThrow(message);
+    expect([revisionAt(harness, first), stopped.size]).toEqual([1, 0]);
+  });
+
+  it("leaves a majority running when only the etcd member has other data afterwards", async () => {
+    const { harness, stopped } = await changesOf("3.5.16", sneak);
+    await harness.cluster.advance(12_000);
+    expect([revisionAt(harness, first), revisionAt(harness, third), stopped.size]).toEqual([3, 2, 0]);
+  });
+
+  it("grants an invalid range as etcd 3.4.23 does, without any right", async () => {
+    const { harness, proposeAsEtcd, authRevision } = await guarded("3.4.23");
+    const authRoleGrantPermission = { name: "ann", perm: { permType: READ, key: "", rangeEnd: "z" } };
+    await proposeAsEtcd(entryOf({ authRoleGrantPermission }, { username: "root", authRevision }));
+    expect(harness.member(first).state.auth.revision).toBe(authRevision + 1);
+    const user = await logIn(at(harness, first), "ann");
+    expect(await harness.ask(first, "KV/Range", { key: "k" }, user)).toMatchObject(failure("permission denied"));
+  });
+
+  it("is applied alike by a member that has never met an etcd", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.4.23");
+    await harness.cluster.finished(harness.cluster.stop(third));
+    writeMigration(join(harness.cluster.machine(third).directory, "db"), { etcdReleases: [] });
+    await harness.start(third);
+    await harness.cluster.advance(2000);
+    expect(harness.member(third).state.compatibility.etcdReleases).toEqual(["3.4.23"]);
   });
 
   it("stops no member if the release has the present behaviour, or all releases refuse it", async () => {
@@ -251,6 +321,7 @@ describe("a member that has diverged", () => {
     await harness.cluster.advance(10_000);
     expect([...stopped]).toEqual([[first, expect.stringContaining("its data differs from that of")]]);
     expect(await harness.must(second, "Maintenance/Alarm", { action: 0 })).toMatchObject({ alarms: [] });
+    await expect(harness.start(first)).rejects.toThrow(stopped.get(first));
   });
 
   it("does not give etcd its hash", async () => {

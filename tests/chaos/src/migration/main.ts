@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { inspect, parseArgs } from "node:util";
 import { makeCertificates } from "@quorate/tests-compat";
+import { differences } from "./differences.js";
 import { features } from "./features.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { finishing, goBack, learner, single, swap } from "./procedures.js";
@@ -17,6 +18,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   "go-back": { run: goBack },
   features: { run: features },
   "features-tls": { run: features, hasTls: true },
+  differences: { run: differences },
   learner: { run: learner },
   finish: { run: finishing },
   single: { run: single, size: 1 },

@@ -60,5 +60,8 @@ function behaviour(difference: EtcdDifference, sorted: readonly string[], hasAut
     return finding("unsafe", `The members differ in this: upgrade all to ${upgrade} or later.`);
   }
   if (difference.effect === "handled") return finding("note", "Quorate allows for it.");
-  return finding("warning", "Such a request through an etcd member stops the Quorate members.");
+  return finding(
+    "warning",
+    "Quorate members refuse such a request, and follow etcd when it arrives through an etcd member.",
+  );
 }

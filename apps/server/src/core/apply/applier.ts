@@ -18,7 +18,13 @@ import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
 import { type ResponseParts, respond } from "../respond/responses.js";
 import { databaseBytesOf, putOverheadBytes } from "../state/quota.js";
-import { type ApplyContext, type MemberState, type KvOutcome, refuse } from "../state/replicated-state.js";
+import {
+  type ApplyContext,
+  type EtcdRuling,
+  type MemberState,
+  type KvOutcome,
+  refuse,
+} from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { Stages } from "../tracing/stages.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
@@ -138,30 +144,30 @@ export class Applier {
   }
 
   #apply(entry: Entry): WaitingSteps<void> | undefined {
-    const refusal = this.#parts.migration.examine(entry);
-    if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, refusal);
+    const ruling = this.#parts.migration.examine(entry);
+    if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, ruling);
     const applied = { index: entry.index, term: entry.term };
     this.#parts.progress.applied = applied;
     if (entry.kind === "normal") this.#parts.state.mvcc.markApplied(applied);
-    else this.#applyConfChange(entry);
+    else this.#applyConfChange(entry, ruling);
     return undefined;
   }
 
-  #applyConfChange(entry: Entry): void {
+  #applyConfChange(entry: Entry, ruling: EtcdRuling | undefined): void {
     const { index, term } = entry;
     const { state, raft, ids, firstElection, peers, changeMembers, leaveCluster } = this.#parts;
     const { change, id } = readConfChange(decodeConfChange(entry.kind, entry.data));
     const isAwaited = id !== undefined && ids.mayBeAwaited(id);
     const nowMs = this.#ports.clock.monotonicMs();
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
-    const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax);
+    const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, ruling);
     firstElection.membersChanged();
     peers.membersChanged();
     changeMembers.applied(change, outcome, isAwaited ? id.serial : undefined);
     leaveCluster.membersChanged();
   }
 
-  #applyRequest(entry: Entry, refusal: Fault | undefined): WaitingSteps<void> | undefined {
+  #applyRequest(entry: Entry, ruling: EtcdRuling | undefined): WaitingSteps<void> | undefined {
     const { state, ids, spans, responses } = this.#parts;
     const { index, term } = entry;
     const nowMs = this.#ports.clock.monotonicMs();
@@ -173,9 +179,11 @@ export class Applier {
     const isReplay = index <= this.#lastOfStart;
     const trace = span?.context;
     const memory = responses.memory.forWrites;
-    const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, onPart: this.#onPart };
+    const waived = ruling?.waived;
+    const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, waived, onPart: this.#onPart };
     const applying = { entry, view, context, span, revisionBefore: state.mvcc.revision, isOverQuota };
     if (isAwaited) this.#parts.forwarded.delete(view.serial);
+    const refusal = ruling?.refusal;
     const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : refuse(refusal);
     const first = "kind" in outcome ? { done: true as const, value: outcome } : outcome.next();
     if (first.done !== true) return this.#goOn(applying, outcome as WaitingSteps<KvOutcome>, first.value);

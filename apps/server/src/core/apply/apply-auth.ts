@@ -52,7 +52,7 @@ export function isAuthField(field: number): boolean {
 
 /** Changes or tells users, roles and rights, or lets somebody log in. */
 export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
-  if (!open.has(view.field)) {
+  if (!open.has(view.field) && context.waived?.permissions !== true) {
     const authorize = () => state.auth.authorizeAdmin(context.identity);
     const trace = state.auth.isEnabled ? context.trace : undefined;
     const decision = (trace && state.authSpans?.permission(trace, authorize)) ?? authorize();
@@ -137,7 +137,8 @@ function carryOutForRole(
       if (perm === undefined) return refuse({ code: "server/permission-not-given" });
       // The keys are kept for long: they must not hold on to the whole entry.
       const range = keyRangeFromWire(perm.key.slice(), perm.rangeEnd.slice());
-      return { records: auth.grantPermission(name, { access: perm.permType, range }) };
+      const keepsInvalid = context.waived?.grantRange === true;
+      return { records: auth.grantPermission(name, { access: perm.permType, range }, { keepsInvalid }) };
     }
     default: {
       assert(field === EntryField.roleRevokePermission, `every request about users is known (field ${field})`);

@@ -4,7 +4,13 @@ import type { ConfChange, RaftNode } from "@quorate/raft";
 import { saveConfState } from "../state/conf-state-json.js";
 import { decodeMemberChanges, findMemberFault, type MemberChange } from "../state/member-change.js";
 import { type Membership, type MembershipWriter, memberToWire } from "../state/membership.js";
-import { type ApplyContext, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
+import {
+  type ApplyContext,
+  type EtcdRuling,
+  type MemberState,
+  type Outcome,
+  refuse,
+} from "../state/replicated-state.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 
 /**
@@ -19,11 +25,12 @@ export function applyConfChange(
   change: ConfChange,
   context: ApplyContext,
   learnersMax = 1,
+  { refusal, extraLearners = 0 }: EtcdRuling = {},
 ): Outcome {
   const { membership, mvcc } = state;
-  const changes = decodeMemberChanges(change, state.compatibility.etcdLearnersMax(learnersMax));
+  const changes = decodeMemberChanges(change, state.compatibility.etcdLearnersMax(learnersMax) + extraLearners);
   for (const one of changes) {
-    const fault = findMemberFault(membership, one);
+    const fault = refusal ?? findMemberFault(membership, one);
     if (fault === undefined) continue;
     mvcc.markApplied({ index: context.index, term: context.term });
     return refuse(fault);

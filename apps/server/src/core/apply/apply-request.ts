@@ -48,12 +48,13 @@ export function applyRequest(
   view: EntryView,
   context: ApplyContext,
 ): KvOutcome | WaitingSteps<KvOutcome> {
-  if (refusedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
+  const heedsAlarms = context.waived?.alarms !== true;
+  if (heedsAlarms && refusedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
     return refuse({ code: "server/corrupt" });
   }
-  const hasSpace = !state.alarms.isActive(AlarmType.NOSPACE);
+  const hasSpace = !heedsAlarms || !state.alarms.isActive(AlarmType.NOSPACE);
   const { start, end } = view;
-  const isGuarded = state.auth.isEnabled;
+  const isGuarded = state.auth.isEnabled && context.waived?.permissions !== true;
   switch (view.field) {
     case EntryField.put: {
       if (!hasSpace) return refuse({ code: "server/no-space" });

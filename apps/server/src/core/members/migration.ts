@@ -7,7 +7,6 @@ import {
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
 import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -17,7 +16,7 @@ import type { ReadGate } from "../lead/read-gate.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
+import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
 import type { RequestIds } from "../wire/request-ids.js";
 
 type Parts = Readonly<{
@@ -44,7 +43,7 @@ export interface MigrationWork {
   start(): void;
   stop(): void;
   admit(message: ToCore): ToCore | undefined;
-  examine(entry: Entry): Fault | undefined;
+  examine(entry: Entry): EtcdRuling | undefined;
   vouchesFor(revision: Revision | undefined): Promise<boolean>;
   snapshotDelivered(to: MemberId): void;
 }
@@ -90,8 +89,8 @@ export class Migration {
     return this.#work === undefined ? message : this.#work.admit(message);
   }
 
-  /** Called before an entry is applied. @returns the refusal of an entry that the etcd members refuse. */
-  examine(entry: Entry): Fault | undefined {
+  /** Called before an entry is applied. @returns undefined when the etcd members apply it as 3.7.1 does. */
+  examine(entry: Entry): EtcdRuling | undefined {
     return this.#work?.examine(entry);
   }
 

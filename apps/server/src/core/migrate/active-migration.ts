@@ -13,7 +13,10 @@ import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { WaitingRead } from "../lead/read-gate.js";
 import type { MigrationParts, MigrationWork } from "../members/migration.js";
+import { PeerQuestion } from "../peers/peer-questions.js";
+import type { EtcdFacts } from "../state/compatibility.js";
 import { MigrationStop } from "../state/migration-stop.js";
+import type { EtcdRuling } from "../state/replicated-state.js";
 import { EntryField, fieldOf } from "../wire/entry-codec.js";
 import { encodeMigrationFinish } from "../wire/etcd-entries.js";
 import { DivergenceCheck } from "./divergence-check.js";
@@ -45,8 +48,11 @@ export class ActiveMigration implements MigrationWork {
     const halt = (reason: string): void => this.#halt(reason);
     const isEtcd = (member: MemberId): boolean => this.#isEtcd(member);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
-    this.#entries = new EntryWatch({ state, halt, hasEtcdMember: () => this.#hasEtcdMember() });
+    this.#entries = new EntryWatch({ state, halt });
     this.#divergence = new DivergenceCheck({ state, others, isEtcd, caughtUp, halt }, ports);
+    parts.questions.register(PeerQuestion.etcdFacts, async () =>
+      Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
+    );
   }
 
   start(): void {
@@ -63,7 +69,7 @@ export class ActiveMigration implements MigrationWork {
     this.#divergence.stop();
   }
 
-  examine(entry: Entry): Fault | undefined {
+  examine(entry: Entry): EtcdRuling | undefined {
     return this.#entries.examine(entry);
   }
 
@@ -177,11 +183,22 @@ export class ActiveMigration implements MigrationWork {
   #look(): void {
     this.#timer = this.#ports.clock.after(lookMs, () => this.#look());
     this.#parts.dropUnreplayable();
+    this.#run(this.#learnFacts());
     // Not before it has caught up: a later entry may delete the key.
     const key = this.#isCaughtUp && this.#hasEtcdMember() ? this.#entries.v2Key : undefined;
     if (key === undefined) return;
     const name = key.startsWith("/1/") ? `the key ${key.slice(2)}` : "users or roles";
     this.#halt(`the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`);
+  }
+
+  /** All Quorate members must follow the same release, also when no etcd member is left. */
+  async #learnFacts(): Promise<void> {
+    const { state, others } = this.#parts;
+    const { compatibility, membership } = state;
+    if (compatibility.etcdReleases.length > 0 && !membership.list().some(({ isLearner }) => isLearner)) return;
+    const json = { decode: (bytes: Uint8Array): EtcdFacts => JSON.parse(Buffer.from(bytes).toString()) };
+    const answers = await others.ask(PeerQuestion.etcdFacts, new Uint8Array(0), json);
+    if (!this.#isStopped) for (const { answer } of answers) compatibility.adopt(answer);
   }
 
   #hasEtcdMember(): boolean {

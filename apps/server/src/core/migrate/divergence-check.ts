@@ -33,6 +33,8 @@ const unchecked: Comparison = { revision: 0, members: new Map() };
 /**
  * Compares this member's revision and HashKV with the other members', whoever leads, and stops this
  * member if it has diverged. The voting etcd members are the reference; without one, a majority is.
+ * A majority also decides after an entry whose effect depends on the etcd release, until all members
+ * are found equal again: etcd members can disagree about such an entry themselves.
  */
 export class DivergenceCheck {
   readonly #parts: CheckParts;
@@ -99,7 +101,9 @@ export class DivergenceCheck {
     const { state, isEtcd } = this.#parts;
     const voters = [...members].filter(([id]) => state.membership.get(id)?.isLearner === false);
     const reference = voters.filter(([id]) => isEtcd(id));
-    if (reference.length > 0) return reference.some(([, { isEqual }]) => isEqual) ? [] : reference.map(([id]) => id);
+    if (reference.some(([, { isEqual }]) => isEqual)) return [];
+    const isDisputed = state.compatibility.unreplayableIndex > this.#settledIndex;
+    if (reference.length > 0 && !isDisputed) return reference.map(([id]) => id);
     const differing = voters.filter(([, { isEqual }]) => !isEqual);
     for (const [, { hash }] of differing) {
       const alike = differing.filter(([, other]) => other.hash === hash);

@@ -1,25 +1,27 @@
-import { type EtcdDifference, etcdDifference, fixedIn, type LogIndex } from "@quorate/common";
+import { type EtcdDifference, etcdDifference } from "@quorate/common";
 import { readV2Write, whyUnsafeProposal } from "@quorate/datadir";
 import { AlarmType, InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import { isAuthField } from "../apply/apply-auth.js";
 import { decodeMemberChanges, findMemberFault } from "../state/member-change.js";
-import type { MemberState } from "../state/replicated-state.js";
+import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
 import { readConfChange } from "../wire/conf-change-id.js";
-import { EntryField, viewEntry } from "../wire/entry-codec.js";
-import { findDifference } from "./find-difference.js";
+import { EntryField, signerOf, viewEntry } from "../wire/entry-codec.js";
+import { findDifference, findWaivedChecks } from "./find-difference.js";
 
 /** More v2 keys than this are not followed one by one. */
 const v2KeysMax = 100_000;
 
 type WatchParts = Readonly<{
   state: MemberState;
-  /** Whether a member is known to be etcd now. */
-  hasEtcdMember(): boolean;
   halt(reason: string): void;
 }>;
 
-/** Examines each committed entry, before it is applied, for what etcd members may apply differently. */
+/**
+ * Examines each committed entry before it is applied, and rules as the etcd members' release does.
+ * If that is unknown, or the members' releases disagree, the entry is applied as by 3.7.1, and the
+ * comparison of hashes shows whether any data differs.
+ */
 export class EntryWatch {
   readonly #parts: WatchParts;
   readonly #v2Keys = new Set<string>();
@@ -42,9 +44,10 @@ export class EntryWatch {
     return this.#v2Keys.values().next().value;
   }
 
-  /** @returns the refusal of an entry that the etcd members refuse although 3.7.1 applies it. */
-  examine(entry: Entry): Fault | undefined {
-    const { state, halt } = this.#parts;
+  /** @returns undefined for an entry that is applied as by 3.7.1. */
+  examine(entry: Entry): EtcdRuling | undefined {
+    const { state } = this.#parts;
+    const { compatibility } = state;
     if (entry.kind !== "normal") return this.#examineChange(entry);
     if (entry.data.length === 0) return undefined;
     let request: InternalRaftRequest;
@@ -52,40 +55,49 @@ export class EntryWatch {
       if (viewEntry(entry.data).field === EntryField.v2) return this.#followV2(entry.data);
       request = InternalRaftRequest.decode(entry.data);
     } catch (error) {
-      halt(`log entry ${entry.index} cannot be applied: ${whyUnsafeProposal(entry.data) ?? String(error)}`);
-      return undefined;
+      return this.#examineUnreadable(entry, error);
     }
-    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.behaviourOf(difference) !== "current";
-    const found = findDifference(state, request, { isOlder, isAlarmHalfCleared: this.isAlarmHalfCleared });
-    return found && this.#decide(entry.index, found.difference) === "refuse" ? found.fault : undefined;
-  }
-
-  #examineChange({ kind, data, index }: Entry): undefined {
-    const { membership } = this.#parts.state;
-    for (const change of decodeMemberChanges(readConfChange(decodeConfChange(kind, data)).change)) {
-      if (change.kind !== "update" || membership.get(change.record.id)?.isLearner !== true) continue;
-      if (findMemberFault(membership, change) === undefined) this.#decide(index, etcdDifference.learnerUpdate);
-    }
+    const { isAlarmHalfCleared } = this;
+    const mayBeOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) !== "current";
+    const found = findDifference(state, request, { isOlder: mayBeOlder, isAlarmHalfCleared });
+    if (found === undefined) return undefined;
+    compatibility.noteUnreplayable(entry.index);
+    const isOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) === "older";
+    if (found.difference === etcdDifference.rootRevoke && isOlder(found.difference)) return { refusal: found.fault };
+    return { waived: findWaivedChecks(state, request, { isOlder, isAlarmHalfCleared }) };
   }
 
   /**
-   * Without a known etcd member the entry is applied as by 3.7.1: stopping could then end the whole
-   * cluster, and the comparison of hashes finds an etcd member that was not known yet.
+   * After an update of its URLs, older releases list a learner as a voter, although it stays a
+   * learner in Raft. They refuse to promote it, and do not count it against the limit of learners.
    */
-  #decide(index: LogIndex, difference: EtcdDifference): "refuse" | "apply" {
-    const { state, hasEtcdMember, halt } = this.#parts;
-    const { compatibility } = state;
-    const isMixed = hasEtcdMember();
-    const behaviour = compatibility.behaviourOf(difference);
-    if (behaviour === "current") return "apply";
-    compatibility.noteUnreplayable(index);
-    if (behaviour === "older" && difference === etcdDifference.rootRevoke) return "refuse";
-    const release = compatibility.etcdReleases.find((one) => fixedIn(difference, one) !== undefined);
-    if (isMixed && release !== undefined) {
-      const fix = `etcd ${fixedIn(difference, release)} and later do not differ`;
-      halt(`etcd ${release} applies log entry ${index} differently: ${difference.summary} (${fix})`);
+  #examineChange({ kind, data, index }: Entry): EtcdRuling | undefined {
+    const { membership, compatibility } = this.#parts.state;
+    const [change] = decodeMemberChanges(readConfChange(decodeConfChange(kind, data)).change);
+    const behaviour = compatibility.behaviourOf(etcdDifference.learnerUpdate);
+    if (change?.kind === "update") {
+      const isOfLearner = membership.get(change.record.id)?.isLearner === true;
+      if (!isOfLearner || behaviour === "current" || findMemberFault(membership, change)) return undefined;
+      compatibility.noteUnreplayable(index);
+      if (behaviour === "older") compatibility.noteMislistedLearner(change.record.id, index);
+      return undefined;
     }
-    return "apply";
+    const mislisted = compatibility.mislistedLearners(index);
+    if (mislisted.length === 0) return undefined;
+    compatibility.noteUnreplayable(index);
+    const isRefused = change?.kind === "promote" && mislisted.includes(change.id);
+    return isRefused ? { refusal: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
+  }
+
+  /** Before 3.7, etcd logs names and passwords that are not UTF-8. Most such requests change nothing. */
+  #examineUnreadable({ data, index }: Entry, error: unknown): EtcdRuling | undefined {
+    const { state, halt } = this.#parts;
+    if (isIneffective(state, data)) {
+      state.compatibility.noteUnreplayable(index);
+      return { refusal: { code: "auth/user-not-found" } };
+    }
+    halt(`log entry ${index} cannot be applied: ${whyUnsafeProposal(data) ?? String(error)}`);
+    return undefined;
   }
 
   #followV2(data: Uint8Array): undefined {
@@ -98,5 +110,21 @@ export class EntryWatch {
     this.#v2Keys.delete(write.path);
     if (write.kind !== "delete-tree") return;
     for (const key of this.#v2Keys) if (key.startsWith(`${write.path}/`)) this.#v2Keys.delete(key);
+  }
+}
+
+/** Whether an entry is an auth request that stores none of its text. No stored name can match that text. */
+function isIneffective({ auth, alarms, compatibility }: MemberState, data: Uint8Array): boolean {
+  try {
+    const view = viewEntry(data);
+    const { field } = view;
+    if (!isAuthField(field)) return false;
+    const hasPassword = field === EntryField.userChangePassword && compatibility.needsPlainPasswords;
+    if (field !== EntryField.userAdd && field !== EntryField.roleAdd && !hasPassword) return true;
+    const isUnchecked = alarms.isActive(AlarmType.NOSPACE) && compatibility.mayMeet(etcdDifference.noSpacePermission);
+    const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
+    return !isUnchecked && auth.authorizeAdmin(identity).kind === "refused";
+  } catch {
+    return false; // the header cannot be read either
   }
 }

@@ -8,7 +8,7 @@ import { hasKeys } from "../apply/apply-lease.js";
 import { planTxn, type TxnPlan } from "../apply/txn-plan.js";
 import { findRevisionFault } from "../apply/txn-validate.js";
 import { txnCost } from "../state/quota.js";
-import type { MemberState } from "../state/replicated-state.js";
+import type { MemberState, WaivedChecks } from "../state/replicated-state.js";
 
 /** A request that an older etcd would apply differently, and the error of the side that refuses it. */
 export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
@@ -31,8 +31,7 @@ export function findDifference(
   request: InternalRaftRequest,
   circumstances: Circumstances,
 ): FoundDifference | undefined {
-  const { username: user = "", authRevision = 0n } = request.header ?? {};
-  const identity = authRevision === 0n ? undefined : ({ user, revision: Number(authRevision) } as Identity);
+  const identity = identityOf(request);
   const given = { ...circumstances, state, identity };
   const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke } = request;
   if (
@@ -48,18 +47,47 @@ export function findDifference(
   return ofAuthChange(given, request);
 }
 
+/** The checks that the older releases pass a request through. The remaining ones may still refuse it. */
+export function findWaivedChecks(
+  state: MemberState,
+  request: InternalRaftRequest,
+  circumstances: Circumstances,
+): WaivedChecks {
+  const { isOlder, isAlarmHalfCleared } = circumstances;
+  const { txn } = request;
+  // Clearing either alarm puts those releases back into their normal mode, which checks permissions.
+  const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
+  const isCapped = isFull(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT);
+  const isFree = txn !== undefined && isOlder(etcdDifference.nestedNoSpace) && hasOnlyNestedPuts(txn);
+  const given = { ...circumstances, state, identity: identityOf(request) };
+  // The member whose client waits does check reads, and Quorate follows that member.
+  const unchecked = txn && findUncheckedPermission(given, txn);
+  return {
+    alarms: isCleared || (isCapped && isFree),
+    permissions:
+      (isCapped && isOlder(etcdDifference.noSpacePermission)) ||
+      (unchecked !== undefined && unchecked !== etcdDifference.txnReadPermission),
+    grantRange: isOlder(etcdDifference.invalidGrant),
+  };
+}
+
+function identityOf({ header }: InternalRaftRequest): Identity | undefined {
+  const { username: user = "", authRevision = 0n } = header ?? {};
+  return authRevision === 0n ? undefined : ({ user, revision: Number(authRevision) } as Identity);
+}
+
 function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   const { state, identity } = given;
   const writes = (): boolean => hasWrite(planOf(state, txn));
   if (isFull(state) && txnCost(txn) > 0) {
-    const isOnlyNested = txnCost(mapOperations(txn, withoutNested)) === 0;
-    const nested = isOnlyNested ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
+    const nested = hasOnlyNestedPuts(txn) ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
     const difference = nested ?? afterClearedAlarm(given, noSpace);
     return difference && writes() ? difference : undefined;
   }
   const fault = state.auth.isEnabled ? findTxnRefusal(state, identity, txn) : undefined;
   if (fault !== undefined) {
-    const difference = uncheckedWhenFull(given, fault) ?? ofTxnPermissions(given, txn, fault);
+    const unchecked = findUncheckedPermission(given, txn);
+    const difference = uncheckedWhenFull(given, fault) ?? (unchecked && { difference: unchecked, fault });
     return difference && writes() ? difference : undefined;
   }
   if (!given.isOlder(etcdDifference.txnRevision)) return undefined;
@@ -70,7 +98,7 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
 }
 
 /** Leaves out what the older releases do not check, until the transaction is permitted. */
-function ofTxnPermissions(given: Case, txn: TxnRequest, fault: Fault): FoundDifference | undefined {
+function findUncheckedPermission(given: Case, txn: TxnRequest): EtcdDifference | undefined {
   let checked = txn;
   for (const [difference, strip] of [
     [etcdDifference.nestedPermission, withoutNested],
@@ -79,7 +107,7 @@ function ofTxnPermissions(given: Case, txn: TxnRequest, fault: Fault): FoundDiff
   ] as const) {
     if (!given.isOlder(difference)) continue;
     checked = mapOperations(checked, strip);
-    if (findTxnRefusal(given.state, given.identity, checked) === undefined) return { difference, fault };
+    if (findTxnRefusal(given.state, given.identity, checked) === undefined) return difference;
   }
   return undefined;
 }
@@ -138,6 +166,8 @@ function found(given: Case, difference: EtcdDifference, fault: Fault | undefined
 }
 
 const isFull = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
+
+const hasOnlyNestedPuts = (txn: TxnRequest): boolean => txnCost(mapOperations(txn, withoutNested)) === 0;
 
 function planOf({ mvcc }: MemberState, txn: TxnRequest): TxnPlan {
   const snapshot = mvcc.openSnapshot();

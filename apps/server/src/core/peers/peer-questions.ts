@@ -16,6 +16,7 @@ export const PeerQuestion = {
   leaderLease: 12,
   backup: 13,
   largeEntries: 14,
+  etcdFacts: 15,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

@@ -10,6 +10,9 @@ const oldestMinor = 4;
 /** What a peer was last seen to run. */
 export type PeerKind = Readonly<{ kind: "etcd"; version: string } | { kind: "quorate" }>;
 
+/** What Quorate members tell each other about the etcd members, so that all apply the log alike. */
+export type EtcdFacts = Pick<MigrationRecord, "etcdReleases" | "mislistedLearners">;
+
 /** The record of a member that takes part in a migration, and how to replace it durably. */
 export type StoredMigration = Readonly<{ record: MigrationRecord; save(record: MigrationRecord): void }>;
 
@@ -146,6 +149,30 @@ export class Compatibility {
     const seen = peers.flatMap((one) => (one?.kind === "etcd" ? [one.version] : []));
     const etcdReleases = [...new Set([peer.version, ...seen])].sort();
     if (etcdReleases.join() !== this.etcdReleases.join()) this.#update({ etcdReleases });
+  }
+
+  /** What this member has learned about the etcd members. */
+  get etcdFacts(): EtcdFacts {
+    return { etcdReleases: this.etcdReleases, mislistedLearners: this.#record?.mislistedLearners };
+  }
+
+  /** Takes over what another member has learned. The last member to be swapped never meets an etcd itself. */
+  adopt({ etcdReleases, mislistedLearners = {} }: EtcdFacts): void {
+    if (this.etcdReleases.length === 0 && etcdReleases.length > 0) this.#update({ etcdReleases });
+    const known = this.#record?.mislistedLearners ?? {};
+    if (Object.keys(mislistedLearners).every((id) => id in known)) return;
+    this.#update({ mislistedLearners: { ...mislistedLearners, ...known } });
+  }
+
+  /** The learners that the etcd members list as voters when they apply the entry at this index. */
+  mislistedLearners(index: number): readonly MemberId[] {
+    const learners = this.#membership.known().filter(({ isLearner }) => isLearner);
+    const since = this.#record?.mislistedLearners ?? {};
+    return learners.map(({ id }) => id).filter((id) => (since[id.toString(16)] ?? index) < index);
+  }
+
+  noteMislistedLearner(member: MemberId, index: number): void {
+    this.#update({ mislistedLearners: { [member.toString(16)]: index, ...this.#record?.mislistedLearners } });
   }
 
   /** Runs once, when the migration finishes while this member is running. */

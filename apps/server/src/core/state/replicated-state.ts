@@ -27,9 +27,15 @@ export type MemberState = Readonly<{
   leaseSpans?: LeaseSpans | undefined;
 }>;
 
+/** The checks that an entry passes in an older etcd release, whatever 3.7.1 makes of them. */
+export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; grantRange: boolean }>;
+
+/** How a migrating member departs from etcd 3.7.1 for one entry, to stay equal to the etcd members. */
+export type EtcdRuling = Readonly<{ refusal?: Fault; waived?: WaivedChecks; extraLearners?: number }>;
+
 /**
- * What applying an entry needs besides the entry. Only `index`, `term` and `identity` may decide
- * anything that members must agree on.
+ * What applying an entry needs besides the entry. Only `index`, `term`, `identity` and `waived` may
+ * decide anything that members must agree on.
  */
 export type ApplyContext = Readonly<{
   index: LogIndex;
@@ -54,6 +60,8 @@ export type ApplyContext = Readonly<{
   memory?: ReadMemory | undefined;
   /** Sees the changes of an entry that has too many to be in its outcome. */
   onPart?: WriteOptions["onPart"];
+  /** Only during a migration from etcd. */
+  waived?: WaivedChecks | undefined;
   /** Only for the restore of a backup: an entry that makes several revisions stops at this one. */
   revisionMax?: number | undefined;
 }>;

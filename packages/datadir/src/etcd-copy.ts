@@ -1,4 +1,5 @@
 import type { CopyProgram, CopyRequest } from "@quorate/mvcc";
+import { viewForEtcd } from "./etcd-view.js";
 import { OwnDatabase } from "./own-database.js";
 import { writeEtcdFile } from "./write-etcd-file.js";
 
@@ -14,7 +15,7 @@ export const etcdCopy: CopyProgram = {
 export function copyAsEtcd({ from, to }: CopyRequest): void {
   const database = new OwnDatabase(from);
   try {
-    writeEtcdFile(database, to);
+    writeEtcdFile(viewForEtcd(database), to);
   } finally {
     database.close();
   }

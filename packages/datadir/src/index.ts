@@ -15,6 +15,7 @@ export { readFormerRequest, readV2Request, readV2Write } from "./etcd-log/former
 export { type EtcdLog, readEtcdLog } from "./etcd-log/read-etcd-log.js";
 export { entryFromEtcd, entryToEtcd } from "./etcd-log/translate-entry.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";
+export { viewForEtcd } from "./etcd-view.js";
 export { processUsing } from "./file-locks.js";
 export { type Resolve, whyDifferent } from "./founding/compare-urls.js";
 export {

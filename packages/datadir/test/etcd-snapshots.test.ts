@@ -1,12 +1,15 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { KeyValue, StoredLease } from "@quorate/proto";
+import { changeBuckets } from "@quorate/mvcc";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { type EtcdSnapshot, snapshotFromEtcd } from "../src/conversion/snapshot-from-etcd.js";
 import { snapshotToEtcd } from "../src/conversion/snapshot-to-etcd.js";
 import { v2StoreJson } from "../src/conversion/v2-store-json.js";
+import { copyAsEtcd } from "../src/etcd-copy.js";
 import { bucketNames, recordKey } from "../src/etcd-database.js";
+import { clusterVersionOf } from "../src/etcd-version.js";
 import { membersOfV2Tree } from "../src/etcd-log/former-members.js";
 import { parseV2Tree } from "../src/etcd-log/v2-store.js";
 import {
@@ -39,6 +42,28 @@ function read(path: string) {
     database.close();
   }
 }
+
+describe("a snapshot for a client", () => {
+  it.each([
+    ["3.4.0", undefined, "3.4.0", undefined],
+    ["3.6.0", undefined, "3.6.0", "3.6.0"],
+    ["3.7.0", "3.5.0", "3.5.0", undefined],
+    ["3.7.0", "3.6.0", "3.6.0", "3.6.0"],
+    ["3.7.0", undefined, "3.7.0", "3.7.0"],
+    ["3.0.0", undefined, "3.0.0", "3.7.0"],
+  ])("of cluster version %s and target version %s is for %s", (clusterVersion, target, expected, storageVersion) => {
+    const [from, to] = [`${scratchDirectory()}/own`, `${scratchDirectory()}/etcd`];
+    const membership = { members, removed: [], clusterVersion };
+    buildOwnDatabase({ names: [], entries: () => [] }, { from: "", to: from }, { applied, membership });
+    if (target) changeBuckets(from, [{ bucket: "meta", key: "storageVersion", value: Buffer.from(target) }]);
+    writeFileSync(to, "");
+    copyAsEtcd({ from, to });
+    const file = openDatabaseFile(to);
+    const found = [clusterVersionOf(file), readMeta(file).storageVersion];
+    file.close();
+    expect(found).toEqual([expected, storageVersion]);
+  });
+});
 
 describe("snapshotToEtcd", () => {
   const place = (main: number, isDeletion = false) => recordKey({ main, sub: 0, isDeletion });

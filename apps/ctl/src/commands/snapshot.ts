@@ -27,7 +27,8 @@ const snapshotSave = defineCommand({
 The file ends with an integrity hash. It is written under a temporary name and renamed once it is complete and synced.
 Unless --command-timeout is given, only the start of the transfer has a timeout.
 
-etcd's tools can restore the snapshot. With --format sqlite, a Quorate member sends its native SQLite database instead.`,
+etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration for the cluster's etcd version;
+"quorateutl snapshot convert" writes it for another version. With --format sqlite, a Quorate member sends its native SQLite database instead.`,
   flags: { format: { kind: "string", default: "etcd", help: "snapshot format: etcd or sqlite" } },
   async run(context) {
     const [path = ""] = context.args;

@@ -9,18 +9,19 @@ import { withFileFailures } from "./file-failure.js";
 import { requireFlags, waitMs } from "./offline-flags.js";
 import { whenFree } from "./wait-for-file.js";
 
-const known = ["3.5", "3.6", "3.7"];
+const known = ["3.4", "3.5", "3.6", "3.7"];
 
 export const migrate = defineCommand({
   name: "migrate",
   short: "Migrates schema of etcd data dir files to make them compatible with different etcd version",
-  long: `Sets the etcd storage version of the snapshots that a stopped member will produce. The member's own file format is the same for all versions.
+  long: `Sets the etcd version of the snapshots that a stopped member will produce. "snapshot convert" changes a saved snapshot instead.
+The member's own file format is the same for all versions.
 
 An etcd data directory is not modified: migrate it with etcd's etcdutl. "import" accepts every version from 3.4 on.`,
   flags: {
     "data-dir": { kind: "string", help: "data directory of the member (required)" },
     force: { kind: "bool", help: "ignored; accepted for compatibility with etcd" },
-    "target-version": { kind: "string", help: "version to migrate to: 3.5, 3.6 or 3.7 (required)" },
+    "target-version": { kind: "string", help: "version to migrate to: 3.4 to 3.7 (required)" },
   },
   async run(context) {
     requireFlags(context, "data-dir", "target-version");

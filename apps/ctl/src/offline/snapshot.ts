@@ -13,6 +13,7 @@ import { withFileFailures } from "./file-failure.js";
 import { bumpOf, identify, recordOf, targetOf } from "./new-member.js";
 import { offlineValues } from "./offline-flags.js";
 import { readDatabase } from "./readable-file.js";
+import { snapshotConvert } from "./snapshot-convert.js";
 import { whenFree } from "./wait-for-file.js";
 
 const status = defineCommand({
@@ -128,5 +129,5 @@ const hex = (id: bigint): string => id.toString(16);
 export const snapshot = defineCommand({
   name: "snapshot",
   short: "Manages etcd node snapshots",
-  commands: [restore, status],
+  commands: [snapshotConvert, restore, status],
 });

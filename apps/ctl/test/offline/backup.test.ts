@@ -73,6 +73,12 @@ describe("backup restore", { timeout: 60_000 }, () => {
     expect((await runOffline("backup", "restore", plain, `--output=${file}`)).stderr).toContain("exists");
   });
 
+  it("writes a snapshot file for an older etcd", async () => {
+    const file = fresh();
+    await runOffline("backup", "restore", plain, `--output=${file}`, "--etcd-version=3.6");
+    expect((await runOffline("snapshot", "status", file)).stdout).toMatch(/, 14, .*, 3\.6\.0\n$/);
+  });
+
   it.each([
     [[plain, "--to-revision=15"], "revision 15 is outside the retained range; the nearest point is revision 14 ("],
     [[plain, "--to-time=2001-01-01T00:00:00Z"], "the nearest point is revision 1 ("],
@@ -80,6 +86,7 @@ describe("backup restore", { timeout: 60_000 }, () => {
     [[plain, "--to-revision=2", "--to-index=9"], "only one of"],
     [[plain, "--timeline=1"], "the archive has no timeline 1"],
     [[plain, "--bump-revision=1"], "--mark-compacted required"],
+    [[plain, "--etcd-version=3.6"], "needs --output"],
     [[plain, "--output=file"], "pass --data-dir to"],
     [encrypted.slice(0, 1), "is encrypted, and no key file was given"],
     [[`file://${scratch}/nothing`], "there is no backup at this URL"],

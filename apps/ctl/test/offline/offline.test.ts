@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, st
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { silentLogger } from "@quorate/common";
-import { readEtcdLog, writeEtcdLog } from "@quorate/datadir";
+import { checkDigest, openDatabaseFile, readEtcdLog, writeEtcdLog } from "@quorate/datadir";
 import { InternalRaftRequest } from "@quorate/proto";
 import { lockDirectory } from "@quorate/wal";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -43,6 +43,44 @@ describe("etcdctl, as backup scripts for etcd 3.4 and 3.5 call it", () => {
     expect(etcdctl("snapshot", "restore", snapshot, "--bump-revision", "19", "--mark-compacted").status).toBe(0);
     expect(etcdctl("defrag", "--data-dir", "default.etcd").status).toBe(0);
     expect(etcdctl("snapshot", "status", "default.etcd/member/snap/db").stdout).toMatch(/^[0-9a-f]+, 600, /);
+  });
+});
+
+describe("snapshot convert", () => {
+  const convert = (from: string, version: string) =>
+    runOffline("snapshot", "convert", from, `--etcd-version=${version}`, `--output=${directory}/out.db`);
+
+  it.each([
+    ["3.4", undefined, false],
+    ["3.5", undefined, true],
+    ["3.6", "3.6.0", true],
+    ["3.7", "3.7.0", true],
+  ])("writes the same keys in the layout of etcd %s", async (version, storageVersion, hasTerm) => {
+    expect(await convert(snapshot, version)).toMatchObject({ exitCode: 0, stderr: "" });
+    const path = `${directory}/out.db`;
+    checkDigest(path);
+    const database = openDatabaseFile(path);
+    const [meta, cluster] = ["meta", "cluster"].map(
+      (bucket) =>
+        new Map([...database.entries(bucket)].map((entry) => entry.map((one) => `${Buffer.from(one)}`) as never)),
+    );
+    database.close();
+    expect([meta?.get("storageVersion"), meta?.has("term")]).toEqual([storageVersion, hasTerm]);
+    expect(cluster?.get("clusterVersion")).toBe(`${version}.0`);
+    const hashOf = async (file: string) => (await runOffline("hashkv", file)).stdout;
+    expect(await hashOf(path)).toMatch(/^\d+, 581, 193/);
+    expect(await hashOf(path)).toBe(await hashOf(snapshot));
+  });
+
+  it("refuses an unknown version, a damaged snapshot and an existing file", async () => {
+    expect((await convert(snapshot, "3.3")).stderr).toContain("must be 3.4, 3.5, 3.6 or 3.7");
+    const damaged = readFileSync(snapshot);
+    damaged.writeUInt8(damaged.readUInt8(20_000) ^ 1, 20_000);
+    writeFileSync(`${directory}/damaged.db`, damaged);
+    expect((await convert(`${directory}/damaged.db`, "3.5")).stderr).toContain("expected sha256");
+    expect(existsSync(`${directory}/out.db`)).toBe(false);
+    await convert(snapshot, "3.5");
+    expect((await convert(snapshot, "3.6")).stderr).toContain("nothing is overwritten");
   });
 });
 
@@ -112,7 +150,7 @@ describe("etcdutl", () => {
       exitCode: 128,
       stderr: 'Error: wrong target version format, expected "X.Y", got "3"\n',
     });
-    expect((await migrate("3.4")).stderr).toBe('Error: target version "3.4" not supported. Minimal "3.5"\n');
+    expect((await migrate("3.3")).stderr).toBe('Error: target version "3.3" not supported. Minimal "3.4"\n');
   });
 
   it("lists the entries of a log, and writes them as etcd does", async () => {

@@ -1,10 +1,10 @@
 import { statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { StoredLease } from "@quorate/proto";
 import { membershipOf } from "../build-own-database.js";
-import { type BucketEntry, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "../etcd-database.js";
+import { type EtcdDatabase, parseRecordKey, readMeta } from "../etcd-database.js";
 import { v2StoreJson } from "./v2-store-json.js";
 import { clusterVersionOf, minorOf } from "../etcd-version.js";
+import { viewForEtcd } from "../etcd-view.js";
 import { OwnDatabase } from "../own-database.js";
 import { writeEtcdFile } from "../write-etcd-file.js";
 import { checkFreeSpace } from "./free-space.js";
@@ -54,13 +54,12 @@ function viewFor(own: EtcdDatabase, minor: number, keepsDeletion: boolean): Etcd
   const { scheduledCompaction, finishedCompaction } = readMeta(own);
   // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.
   const dropped = !keepsDeletion && scheduledCompaction === finishedCompaction ? finishedCompaction : undefined;
+  const view = viewForEtcd(own, minor);
   return {
     names: own.names,
     *entries(bucket) {
-      for (const entry of own.entries(bucket)) {
-        if (bucket === "meta") yield* metaEntry(entry, minor);
-        else if (bucket === "lease") yield [entry[0], withoutCheckpoint(entry[1])];
-        else if (bucket !== "key" || !isDeletionAt(entry[0], dropped)) yield entry;
+      for (const entry of view.entries(bucket)) {
+        if (bucket !== "key" || !isDeletionAt(entry[0], dropped)) yield entry;
       }
     },
   };
@@ -70,17 +69,4 @@ function isDeletionAt(key: Uint8Array, revision: number | undefined): boolean {
   if (revision === undefined) return false;
   const place = parseRecordKey(key);
   return place?.isDeletion === true && place.main === revision;
-}
-
-/** A key of a later version makes etcd fail, at once or at its next start. */
-function metaEntry([key, value]: BucketEntry, minor: number): readonly BucketEntry[] {
-  const name = Buffer.from(key).toString();
-  if (name === metaNames.storageVersion) return minor >= 6 ? [[key, Buffer.from(`3.${minor}.0`)]] : [];
-  const isFrom35 = name === metaNames.appliedTerm || name === metaNames.confState;
-  return isFrom35 && minor < 5 ? [] : [[key, value]];
-}
-
-/** An etcd leader without checkpoints never clears a remaining TTL, so a renewed lease would end early. */
-function withoutCheckpoint(lease: Uint8Array): Uint8Array {
-  return StoredLease.encode({ ...StoredLease.decode(lease), RemainingTTL: 0n });
 }

@@ -14,6 +14,7 @@ import { restoreSpec } from "../../commands/offline-forms.js";
 import { type CommandContext, defineCommand } from "../../frame/command.js";
 import type { Forms } from "../../output/forms.js";
 import { clockOf, consoleLog } from "../console-log.js";
+import { parseEtcdVersion } from "../etcd-version-flag.js";
 import { bumpOf, identify, recordOf, targetOf } from "../new-member.js";
 import { archiveFlags, loadReplica, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
@@ -26,6 +27,7 @@ const flags = {
   ...archiveFlags,
   ...targetFlags,
   output: { kind: "string", help: "write a snapshot file in etcd's format instead of a data directory" },
+  "etcd-version": { kind: "string", help: "with --output: version of etcd that will restore the file, 3.4 to 3.7" },
 } as const;
 
 type Context = CommandContext<typeof flags>;
@@ -51,6 +53,7 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
       );
     }
     bumpOf(context.flags);
+    etcdMinorOf(context);
     return withArchive(context, async (opened) => {
       const plan = await planRestore(opened.archive, opened.catalog, target, opened.timelineId);
       const { timeline, range } = plan;
@@ -86,6 +89,12 @@ function doubtsAbout({ timeline, range }: Plan, catalog: readonly Timeline[]): s
   });
 }
 
+function etcdMinorOf(context: Context): number | undefined {
+  if (!context.isGiven("etcd-version")) return undefined;
+  if (!context.isGiven("output")) throw badArguments("--etcd-version needs --output");
+  return parseEtcdVersion(context.flags["etcd-version"]);
+}
+
 async function restorePlan(context: Context, { archive, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
   const { flags, world } = context;
   const progress = new StepProgress(world);
@@ -116,7 +125,7 @@ async function restorePlan(context: Context, { archive, confirm }: OpenArchive, 
   };
   try {
     if (!isMember) {
-      await writeSnapshotFile(flags.output, { build, confirm }, { world, clock });
+      await writeSnapshotFile(flags.output, { build, confirm, etcdMinor: etcdMinorOf(context) }, { world, clock });
       return report(plan, reached, { path: flags.output, revision: reached.revision, hasPeers: false });
     }
     const logger = consoleLog(world);

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { appendFileSync, createReadStream, lstatSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, silentLogger } from "@quorate/common";
-import { OwnDatabase, writeEtcdFile } from "@quorate/datadir";
+import { openDatabaseFile, viewForEtcd, writeEtcdFile } from "@quorate/datadir";
 import { lockDirectory } from "@quorate/wal";
 import type { World } from "../../world.js";
 
@@ -12,7 +12,7 @@ import type { World } from "../../world.js";
  */
 export async function writeSnapshotFile(
   path: string,
-  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void> }>,
+  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void>; etcdMinor?: number | undefined }>,
   { world, clock }: Readonly<{ world: World; clock: Clock }>,
 ): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
@@ -30,11 +30,11 @@ export async function writeSnapshotFile(
     const scratch = join(stage, "files");
     rmSync(scratch, { recursive: true, force: true });
     mkdirSync(scratch, { mode: 0o700 });
-    const database = new OwnDatabase(await work.build(scratch));
+    const database = openDatabaseFile(await work.build(scratch));
     const file = join(scratch, "snapshot");
     try {
       writeFileSync(file, "", { mode: 0o600 });
-      writeEtcdFile(database, file);
+      writeEtcdFile(viewForEtcd(database, work.etcdMinor), file);
     } finally {
       database.close();
     }

@@ -175,7 +175,9 @@ export class MaintenanceJobs implements RequestOwner {
     const { signal } = making;
     const backup = await (format === "etcd" ? mvcc.copy(etcdCopy, signal) : mvcc.backup(signal));
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
-    const { storageVersion } = this.#options;
+    const { compatibility, membership } = this.#parts.state;
+    const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
+    const storageVersion = olderVersion ?? this.#options.storageVersion;
     const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger });
     this.#snapshots.set(serial, job);
     await this.#sendSnapshot(serial);

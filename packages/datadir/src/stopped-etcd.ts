@@ -5,10 +5,10 @@ import type { EntryId } from "@quorate/mvcc";
 import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { BoltFileDatabase } from "./bolt-file-database.js";
-import { buildOwnDatabase } from "./build-own-database.js";
+import { buildOwnDatabase, membershipOf } from "./build-own-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { DatadirError } from "./datadir-error.js";
-import { checkStorageVersion, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
+import { checkStorageVersion, type EtcdDatabase, type MetaFacts, metaNames, readMeta } from "./etcd-database.js";
 import { formerLearnersMax, formerMembers, type Membership } from "./etcd-log/former-members.js";
 import { ownEntry } from "./etcd-log/own-entry.js";
 import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-log.js";
@@ -38,7 +38,7 @@ export class StoppedEtcd {
   readonly #log: EtcdLog;
   readonly #applied: EntryId;
   readonly #entries: readonly Entry[];
-  readonly #membership: Membership | undefined;
+  readonly #membership: Membership;
   readonly #isLearnerLimitUnknown: boolean;
 
   /** @throws DatadirError. */
@@ -69,8 +69,9 @@ export class StoppedEtcd {
         : (entry: RaftpbEntry) => ownEntry(entry, isBefore36 ? formerLearnersMax : undefined);
       this.#entries = entriesAfter(this.#applied, this.#log, { path: paths.log, translate });
       checkV2Keys(v2Keys(snapshots, this.#log), { path: from.dataDir, skipsV2Keys: options.skipsV2Keys }, ports);
-      const readsV2Store = options.isMigration ? isBefore36 : isFormer;
-      this.#membership = readsV2Store ? formerMembers(snapshots, this.#log, index) : undefined;
+      this.#membership = isBefore36
+        ? formerMembers(snapshots, this.#log, index)
+        : withRaftLearners(membershipOf(this.database, paths.database), this.database);
       if (options.isMigration) checkMigratable(this.database);
     } catch (error) {
       this.close();
@@ -127,6 +128,15 @@ export class StoppedEtcd {
   close(): void {
     this.database.close();
   }
+}
+
+/** Before 3.6.12, etcd lists a learner as a voter after an update of its URLs. Raft's configuration is right. */
+function withRaftLearners(membership: Membership, database: EtcdDatabase): Membership {
+  const confState = [...database.entries("meta")].find(([key]) => Buffer.from(key).toString() === metaNames.confState);
+  // JSON.parse would round the IDs.
+  const learners = /"learners":\[([\d,]+)\]/.exec(Buffer.from(confState?.[1] ?? []).toString())?.[1]?.split(",") ?? [];
+  const members = membership.members.map((one) => (learners.includes(`${one.id}`) ? { ...one, isLearner: true } : one));
+  return { ...membership, members };
 }
 
 function checkMigratable(database: EtcdDatabase): void {

@@ -81,6 +81,26 @@ describe("importEtcd", () => {
     database.close();
   });
 
+  const importedMembers = async (changes: Changes): Promise<unknown[]> => {
+    const options = buildEtcd(changes);
+    await importEtcd(options, ports);
+    const database = openDatabaseFile(`${options.to.dataDir}/member/snap/db`);
+    const members = [...database.entries("members")].map(([, value]) => JSON.parse(Buffer.from(value).toString()));
+    database.close();
+    return members;
+  };
+
+  it("keeps a promotion that etcd 3.5 has not recorded in its database", async () => {
+    const begin = [confChange(learn, 2, { ...urls("b"), isLearner: true }), confChange(add, 2, { isPromote: true })];
+    const changes = { meta: { [hex("storageVersion")]: undefined }, clusterVersion: "3.5.0", first: 1, begin };
+    expect(await importedMembers(changes)).toEqual([{ id: 2, ...urls("b") }]);
+  });
+
+  it("gives no vote to a learner that etcd 3.6 lists as a voter", async () => {
+    const meta = { [hex("confState")]: hex(`{"voters":[1],"learners":[${member}],"auto_leave":false}`) };
+    expect(await importedMembers({ meta, later: [put] })).toMatchObject([{ isLearner: true }]);
+  });
+
   it("gives a change of the members that etcd 3.4 has refused no effect", async () => {
     const begin = [
       confChange(add, 1, urls("a")),

@@ -14,6 +14,7 @@ export { whyFatalToEtcd, whyUnsafeProposal } from "./etcd-log/fatal-entry.js";
 export { readFormerRequest, readV2Request, readV2Write } from "./etcd-log/former-request.js";
 export { type EtcdLog, readEtcdLog } from "./etcd-log/read-etcd-log.js";
 export { entryFromEtcd, entryToEtcd } from "./etcd-log/translate-entry.js";
+export { V2Keyspace } from "./etcd-log/v2-keyspace.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";
 export { viewForEtcd } from "./etcd-view.js";
 export { processUsing } from "./file-locks.js";

@@ -13,7 +13,7 @@ import { formerLearnersMax, formerMembers, type Membership } from "./etcd-log/fo
 import { ownEntry } from "./etcd-log/own-entry.js";
 import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-log.js";
 import { entryFromEtcd } from "./etcd-log/translate-entry.js";
-import { v2Keys } from "./etcd-log/v2-store.js";
+import { v2Keys } from "./etcd-log/v2-keys.js";
 import { clusterVersionOf, isDowngrading, minorOf } from "./etcd-version.js";
 import { processUsing } from "./file-locks.js";
 import { type MemberPaths, memberPaths, writeLog } from "./member-directory.js";

@@ -142,7 +142,7 @@ describe("importEtcd", () => {
     const begin = [v2("PUT", "/1/a"), v2("PUT", "/1/b"), v2("DELETE", "/1/b", ifPreviousIndex)];
     const options = buildEtcd({ begin, later: [v2("POST", "/1/queue")] });
     await expect(importEtcd(options, ports)).rejects.toMatchObject({
-      fault: { code: "datadir/v2-keys", count: 3, examples: ["/a", "/b", "/queue/*"] },
+      fault: { code: "datadir/v2-keys", count: 3, examples: ["/a", "/b", "/queue/00000000000000000003"] },
     });
     expect(existsSync(options.to.dataDir)).toBe(false);
     expect(await importEtcd({ ...options, skipsV2Keys: true }, ports)).toMatchObject({ entriesInLog: 1 });

@@ -11,12 +11,12 @@ import { expect, test } from "vitest";
 import { type FakeSettings, runFake } from "../fake-world.js";
 
 type Etcd = { version?: string; hash?: number; errors?: string[]; authRevision?: number; answersAs?: number };
-type Cluster = { all?: Etcd; last?: Etcd; v2?: string; token?: string };
+type Cluster = { all?: Etcd; last?: Etcd; v2?: string; v2Roles?: string; token?: string };
 
 const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
 
 /** Three etcd members on ports 1 to 3, of which the command is given the first. */
-function run(words: readonly string[], { all, last, v2, token }: Cluster = {}) {
+function run(words: readonly string[], { all, last, v2, v2Roles, token }: Cluster = {}) {
   const idAt = (endpoint: string) => BigInt(endpoint.at(-1) ?? 0);
   const at = (endpoint: string) => ({ version: "3.4.23", ...all, ...(idAt(endpoint) === 3n ? last : {}) });
   const header = (url: string) =>
@@ -45,7 +45,11 @@ function run(words: readonly string[], { all, last, v2, token }: Cluster = {}) {
       "/quoratepb.Migration/Finish": refusal(12, "unknown service"),
     },
     page: (endpoint, path) =>
-      ({ "/v2/keys/": v2, "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\n` })[path],
+      ({
+        "/v2/keys/": v2,
+        "/v2/auth/roles": v2Roles,
+        "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\n`,
+      })[path],
   };
   return runFake(["--endpoints=http://127.0.0.1:1", "migration", ...words], settings);
 }
@@ -71,6 +75,7 @@ test.each<[Cluster, RegExp]>([
   [{ last: { errors: ["memberID:3 alarm:NOSPACE "] } }, /NOSPACE is active/],
   [{ last: { answersAs: 1 } }, /m3 cannot be reached/],
   [{ v2: '{"node":{"dir":true,"nodes":[{"key":"/a"}]}}' }, /there are v2 keys \(\/a\)/],
+  [{ v2: '{"node":{"dir":true}}', v2Roles: '{"roles":[{"role":"guest"},{"role":"root"}]}' }, /roles of the v2 API/],
 ])("%j is unsafe", async (cluster, cause) => {
   const { exitCode, stdout, stderr } = await run(["check"], cluster);
   expect(exitCode).toBe(1);

@@ -278,7 +278,7 @@ describe("an entry proposed through etcd", () => {
     expect([lessor.has(5n as LeaseId), compatibility.unreplayableIndex > 0]).toEqual([isKept, isKept]);
   });
 
-  it("stops the member if it leaves v2 data behind", async () => {
+  it("stops the member if it leaves v2 data behind, unless that costs the quorum", async () => {
     const { harness, stopped, proposeAsEtcd } = await migratingCluster(mustStart, "3.4.23", { keepsEtcd: true });
     const v2 = (method: string) =>
       Buffer.from(`\x08\x01\x12${String.fromCharCode(method.length)}${method}\x1a\x04/1/a`);
@@ -287,6 +287,9 @@ describe("an entry proposed through etcd", () => {
     await harness.cluster.advance(2000);
     expect(stopped.size).toBe(0);
     await proposeAsEtcd(v2("PUT"));
+    await harness.cluster.advance(2000);
+    expect(stopped.size).toBe(0);
+    harness.member(first).state.compatibility.notePeer(second, { kind: "etcd", version: "3.4.23" });
     await harness.cluster.until(() => stopped.has(first));
     expect(stopped.get(first)).toContain("the key /a of etcd's v2 API");
   });

@@ -7,7 +7,8 @@ import { DatadirError } from "../datadir-error.js";
 import { checkStorageVersion, readMeta } from "../etcd-database.js";
 import { type Membership, membersOfV2Tree } from "../etcd-log/former-members.js";
 import { minorOf } from "../etcd-version.js";
-import { parseV2Tree, v2KeysOfTree } from "../etcd-log/v2-store.js";
+import { V2Keyspace } from "../etcd-log/v2-keyspace.js";
+import { parseV2Tree } from "../etcd-log/v2-store.js";
 import { checkSpaceForOwn } from "./own-size.js";
 
 /** A snapshot that an etcd leader has sent: its file, and what its message says. */
@@ -70,7 +71,7 @@ function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored:
 function readV2Store(json: Uint8Array, path: string): { keys: readonly string[]; v2: Membership } {
   try {
     const tree = parseV2Tree(json);
-    return { keys: v2KeysOfTree(tree), v2: membersOfV2Tree(tree) };
+    return { keys: new V2Keyspace(tree).keys, v2: membersOfV2Tree(tree) };
   } catch (error) {
     throw corrupt(path, `the v2 store in its message cannot be read: ${(error as Error).message}`);
   }

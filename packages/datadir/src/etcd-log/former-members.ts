@@ -1,9 +1,16 @@
 import type { MemberId } from "@quorate/common";
-import { InternalRaftRequest, RaftpbConfChange, RaftpbConfChangeType, RaftpbEntryType } from "@quorate/proto";
+import {
+  InternalRaftRequest,
+  RaftpbConfChange,
+  RaftpbConfChangeType,
+  type RaftpbEntry,
+  RaftpbEntryType,
+} from "@quorate/proto";
 import { memberFromEtcdJson, type MemberRecord } from "../member-json.js";
 import { readFormerRequest } from "./former-request.js";
 import type { EtcdLog } from "./read-etcd-log.js";
-import { readV2Snapshot, type V2Node } from "./v2-store.js";
+import type { V2Node } from "./v2-keyspace.js";
+import { readV2Snapshot } from "./v2-store.js";
 
 /** Who is in a cluster, and who never comes back. */
 export type Membership = Readonly<{
@@ -30,9 +37,7 @@ export function formerMembers(directory: string, log: EtcdLog, applied: number):
   for (const entry of log.aboutMembers) {
     const index = Number(entry.Index ?? 0n);
     if (index <= (base?.index ?? 0) || index > applied) continue;
-    const data = entry.Data ?? new Uint8Array(0);
-    if (entry.Type === RaftpbEntryType.EntryConfChange) table.change(RaftpbConfChange.decode(data));
-    else table.publish(data);
+    table.apply(entry);
   }
   return table.membership;
 }
@@ -47,8 +52,10 @@ function tableOf({ tree, learners }: ReturnType<typeof readV2Snapshot>): MemberT
   return new MemberTable(tree, learners);
 }
 
-class MemberTable {
+/** etcd's own part of the v2 store. */
+export class MemberTable {
   #clusterVersion: string | undefined;
+  #writes = 0;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
 
@@ -73,16 +80,31 @@ class MemberTable {
     return { members: [...this.#members.values()], removed: [...this.#removed], clusterVersion: this.#clusterVersion };
   }
 
+  /** @returns how many writes to the v2 store etcd makes for the entry. */
+  apply({ Type, Data = new Uint8Array(0) }: RaftpbEntry): number {
+    this.#writes = 0;
+    if (Type === RaftpbEntryType.EntryConfChange) this.#change(RaftpbConfChange.decode(Data));
+    else this.#publish(Data);
+    return this.#writes;
+  }
+
+  #set(member: MemberRecord): void {
+    this.#members.set(member.id, member);
+    this.#writes++;
+  }
+
   /**
    * A change that etcd has refused is in its log like any other, and has no effect.
    * @see etcd 3.4, RaftCluster.ValidateConfigurationChange.
    */
-  change({ type = 0, nodeId = 0n, context }: RaftpbConfChange): void {
+  #change({ type = 0, nodeId = 0n, context }: RaftpbConfChange): void {
     const id = nodeId as MemberId;
     const known = this.#members.get(id);
     if (this.#removed.has(id)) return;
     if (type === RaftpbConfChangeType.ConfChangeRemoveNode) {
-      if (this.#members.delete(id)) this.#removed.add(id);
+      if (!this.#members.delete(id)) return;
+      this.#removed.add(id);
+      this.#writes += 2;
       return;
     }
     const json = Buffer.from(context ?? []).toString() || "{}";
@@ -90,25 +112,26 @@ class MemberTable {
     const others = [...this.#members.values()].filter((other) => other.id !== id);
     const isUrlTaken = others.some(({ peerURLs }) => peerURLs.some((url) => record.peerURLs.includes(url)));
     if (type === RaftpbConfChangeType.ConfChangeUpdateNode) {
-      if (known !== undefined && !isUrlTaken) this.#members.set(id, { ...known, peerURLs: record.peerURLs });
+      if (known !== undefined && !isUrlTaken) this.#set({ ...known, peerURLs: record.peerURLs });
     } else if ((JSON.parse(json) as { isPromote?: boolean }).isPromote === true) {
-      if (known !== undefined) this.#members.set(id, { ...known, isLearner: false });
+      if (known?.isLearner) this.#set({ ...known, isLearner: false });
     } else {
       const learners = others.filter(({ isLearner }) => isLearner).length;
       const isOneTooMany = record.isLearner && learners >= formerLearnersMax;
-      if (known === undefined && !isUrlTaken && !isOneTooMany) this.#members.set(id, record);
+      if (known === undefined && !isUrlTaken && !isOneTooMany) this.#set(record);
     }
   }
 
   /** A member has said its name and where clients reach it, or the leader has set the cluster version. */
-  publish(data: Uint8Array): void {
+  #publish(data: Uint8Array): void {
     const request = readFormerRequest(data) ?? InternalRaftRequest.decode(data);
     if (request === "nothing") return;
+    if (request.clusterVersionSet !== undefined) this.#writes++;
     this.#clusterVersion = request.clusterVersionSet?.ver ?? this.#clusterVersion;
     const { memberID = 0n, memberAttributes } = request.clusterMemberAttrSet ?? {};
     const known = this.#members.get(memberID as MemberId);
     if (known === undefined || memberAttributes === undefined) return;
     const { name, clientUrls } = memberAttributes;
-    this.#members.set(known.id, { ...known, name, clientURLs: clientUrls });
+    this.#set({ ...known, name, clientURLs: clientUrls });
   }
 }

@@ -1,7 +1,19 @@
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** Fields of the request that etcd 3.5 and earlier also wrote, which belongs to its second API. */
-const FormerField = { method: 2, path: 3, value: 4, dir: 5, prevValue: 6, prevIndex: 7, recursive: 12 } as const;
+const FormerField = {
+  method: 2,
+  path: 3,
+  value: 4,
+  dir: 5,
+  prevValue: 6,
+  prevIndex: 7,
+  prevExist: 8,
+  expiration: 9,
+  recursive: 12,
+  time: 15,
+  refresh: 17,
+} as const;
 /** The field of an InternalRaftRequest that held one. */
 const formerRequestField = 2;
 /** The header that all other requests have. */
@@ -30,18 +42,52 @@ export function readV2Request(data: Uint8Array): Readonly<{ method: string; path
   return /^[A-Z]+$/.test(method) ? { method, path: textOf(fields, FormerField.path) } : undefined;
 }
 
-/** What a v2 request does to the keys. Directories and conditional deletes are left out. */
+/** A request of the v2 API. Absent numbers are 0, and times are in milliseconds. */
+export type V2Operation = Readonly<{
+  method: string;
+  path: string;
+  value: string;
+  isDirectory: boolean;
+  isRecursive: boolean;
+  isRefresh: boolean;
+  prevValue: string;
+  prevIndex: number;
+  prevExist: boolean | undefined;
+  expiresMs: number;
+  /** Of a SYNC, which removes what has expired by then. */
+  timeMs: number;
+}>;
+
+/** Reads all of a v2 request that can affect the keys. The method is empty for any other entry. */
+export function readV2Operation(data: Uint8Array): V2Operation {
+  const fields = requestFields(data) ?? [];
+  const numberAt = (wanted: number): number | undefined => fields.find(({ field }) => field === wanted)?.value;
+  const prevExist = numberAt(FormerField.prevExist);
+  return {
+    method: textOf(fields, FormerField.method),
+    path: textOf(fields, FormerField.path),
+    value: textOf(fields, FormerField.value),
+    isDirectory: numberAt(FormerField.dir) === 1,
+    isRecursive: numberAt(FormerField.recursive) === 1,
+    isRefresh: numberAt(FormerField.refresh) === 1,
+    prevValue: textOf(fields, FormerField.prevValue),
+    prevIndex: numberAt(FormerField.prevIndex) ?? 0,
+    prevExist: prevExist === undefined ? undefined : prevExist === 1,
+    expiresMs: (numberAt(FormerField.expiration) ?? 0) / 1e6,
+    timeMs: (numberAt(FormerField.time) ?? 0) / 1e6,
+  };
+}
+
+/** What a v2 request does to the keys. Directories and conditional deletes are left out; `V2Keyspace` follows those. */
 export function readV2Write(
   data: Uint8Array,
 ): Readonly<{ kind: "set" | "delete" | "delete-tree"; path: string }> | undefined {
-  const fields = requestFields(data) ?? [];
-  const isSet = (wanted: number): boolean => fields.some(({ field, value }) => field === wanted && value > 0);
-  const [method, path] = [textOf(fields, FormerField.method), textOf(fields, FormerField.path)];
-  if (method === "PUT" && !isSet(FormerField.dir)) return { kind: "set", path };
+  const { method, path, isDirectory, isRecursive, prevValue, prevIndex } = readV2Operation(data);
+  if (method === "PUT" && !isDirectory) return { kind: "set", path };
   // The name of a key that is appended to a directory is not in the request.
-  if (method === "POST" && !isSet(FormerField.dir)) return { kind: "set", path: `${path}/*` };
-  if (method !== "DELETE" || isSet(FormerField.prevValue) || isSet(FormerField.prevIndex)) return undefined;
-  return { kind: isSet(FormerField.recursive) ? "delete-tree" : "delete", path };
+  if (method === "POST" && !isDirectory) return { kind: "set", path: `${path}/*` };
+  if (method !== "DELETE" || prevValue !== "" || prevIndex > 0) return undefined;
+  return { kind: isRecursive ? "delete-tree" : "delete", path };
 }
 
 function requestFields(data: Uint8Array): readonly Field[] | undefined {

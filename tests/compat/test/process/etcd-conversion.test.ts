@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
@@ -6,19 +7,25 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePort, isInstalled, MemberProcess, memberBinary } from "../../src/index.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
+const hasV2Api = /Version: 3\.[45]\./.test(spawnSync(etcdProgram, ["--version"], { encoding: "utf8" }).stdout ?? "");
 const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 90_000, interval: 100 });
 
 type Member = Readonly<{ name: string; process: MemberProcess; client: Client; environment: Record<string, string> }>;
 
 /** Starts a member. With `others`, the first of them adds it as a learner. */
-async function start(name: string, binary: string, others: readonly Member[] = []): Promise<Member> {
+async function start(
+  name: string,
+  binary: string,
+  others: readonly Member[] = [],
+  more: string[] = [],
+): Promise<Member> {
   const peerPort = await findFreePort();
   const peerUrl = `http://127.0.0.1:${peerPort}`;
   const cluster = [...others.map((one) => `${one.name}=${one.process.peerUrl}`), `${name}=${peerUrl}`];
   const flags = [`--initial-cluster=${cluster}`, `--initial-cluster-state=${others.length > 0 ? "existing" : "new"}`];
   const environment = { ETCD_MIGRATE_FROM_ETCD: "true" };
-  const process = await MemberProcess.prepare({ name, peerPort, binary, flags, environment });
+  const process = await MemberProcess.prepare({ name, peerPort, binary, flags: [...flags, ...more], environment });
   const client = createClient({ endpoints: process.clientUrl });
   onTestFinished(async ({ task }) => {
     client.close();
@@ -114,5 +121,39 @@ describe.skipIf(!isInstalled(etcdProgram))("conversions with a real etcd (skippe
     for (const { process } of [first, third]) {
       expect(readdirSync(join(process.directory, "data/member/snap")).join()).not.toContain(".part");
     }
+  });
+
+  // etcd 3.6 has removed that API.
+  it.skipIf(!hasV2Api)("swaps a member exactly when its v2 keys are gone", async () => {
+    const member = await start("only", etcdProgram, [], ["--enable-v2=true"]);
+    await eventually(async () => expect(await page(member, "/version")).toMatch(/"etcdcluster":"3\.[45]/));
+    const v2 = async (method: string, path: string) => {
+      const response = await fetch(`${member.process.clientUrl}/v2/keys${path}`, { method });
+      return ((await response.json()) as { node?: { key: string; modifiedIndex: number } }).node;
+    };
+    // Changes of the members move the index that conditions and appended keys refer to.
+    const { member: learner } = await eventually(() =>
+      member.client.cluster.add(["http://127.0.0.1:1"], { isLearner: true }),
+    );
+    await member.client.cluster.remove(learner.id);
+    await v2("PUT", "/heartbeat?value=up&ttl=1");
+    await eventually(async () => expect(await v2("GET", "/heartbeat")).toBeUndefined());
+    await v2("DELETE", `${(await v2("POST", "/queue?value=job"))?.key}`);
+    await v2("PUT", "/absent?value=x&prevExist=true");
+    const lock = await v2("PUT", "/lock?value=mine");
+    await v2("DELETE", "/lock?prevValue=other");
+    const restartAs = async (binary: string): Promise<void> => {
+      await member.process.stop("SIGTERM");
+      member.process.replaceBinary(binary);
+      member.process.start();
+    };
+    await restartAs(memberBinary());
+    expect(await member.process.exit).toMatchObject({ code: 1 });
+    expect(member.process.log).toContain("1 key(s) of the v2 API (/lock)");
+    await restartAs(etcdProgram);
+    await eventually(() => member.client.text.put("k", "v"));
+    await v2("DELETE", `/lock?prevIndex=${lock?.modifiedIndex}`);
+    await restartAs(memberBinary());
+    expect(await eventually(() => member.client.text.get("k"))).toMatchObject({ value: "v" });
   });
 });

@@ -69,7 +69,11 @@ async function v2Keys(survey: Survey): Promise<Verdict> {
   for (const holder of holders) {
     const keys = topLevelKeys(await survey.page(holder, "/v2/keys/"));
     if (keys === undefined) continue;
-    if (keys.length === 0) return ["ok", "None."];
+    if (keys.length === 0) {
+      if (await hasV2Accounts(survey, holder))
+        return ["unsafe", "There are users or roles of the v2 API. Delete them."];
+      return ["ok", "None. etcd does not list hidden keys, whose names begin with an underscore."];
+    }
     const examples = keys.slice(0, 5).join(", ");
     return ["unsafe", `Quorate has no v2 API, and there are v2 keys (${examples}). Copy them to v3 and delete them.`];
   }
@@ -77,6 +81,12 @@ async function v2Keys(survey: Survey): Promise<Verdict> {
     "warning",
     "Cannot tell, because no member lets this client list them (--enable-v2). Quorate refuses to take over a store that has any.",
   ];
+}
+
+/** The role root is always listed, and is not stored. */
+async function hasV2Accounts(survey: Survey, holder: Reached): Promise<boolean> {
+  const [users, roles] = [await survey.page(holder, "/v2/auth/users"), await survey.page(holder, "/v2/auth/roles")];
+  return /"user":/.test(users ?? "") || /"role":"(?!root")/.test(roles ?? "");
 }
 
 function topLevelKeys(page: string | undefined): string[] | undefined {

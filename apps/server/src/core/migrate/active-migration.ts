@@ -37,6 +37,7 @@ export class ActiveMigration implements MigrationWork {
   readonly #divergence: DivergenceCheck;
   #timer: Timer | undefined;
   #vouching = 0;
+  #reportedV2Key: string | undefined;
   #isCaughtUp = false;
   #isStopped = false;
 
@@ -184,11 +185,23 @@ export class ActiveMigration implements MigrationWork {
     this.#timer = this.#ports.clock.after(lookMs, () => this.#look());
     this.#parts.dropUnreplayable();
     this.#run(this.#learnFacts());
+    this.#lookForV2Data();
+  }
+
+  /**
+   * Only the etcd members store v2 data. It is safe there, since they cannot be converted with it,
+   * so this member refuses to stay only if that does not cost the quorum.
+   */
+  #lookForV2Data(): void {
+    const key = this.#entries.findV2Key();
     // Not before it has caught up: a later entry may delete the key.
-    const key = this.#isCaughtUp && this.#hasEtcdMember() ? this.#entries.v2Key : undefined;
-    if (key === undefined) return;
-    const name = key.startsWith("/1/") ? `the key ${key.slice(2)}` : "users or roles";
-    this.#halt(`the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`);
+    if (key === undefined || !this.#isCaughtUp || !this.#hasEtcdMember()) return;
+    const name = key.startsWith("/") ? `the key ${key}` : "users or roles";
+    const reason = `the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`;
+    const voters = this.#parts.state.membership.list().filter(({ isLearner }) => !isLearner);
+    if (voters.filter(({ id }) => this.#isEtcd(id)).length > voters.length / 2) this.#halt(reason);
+    else if (key !== this.#reportedV2Key) this.#ports.logger.error("found data of etcd's v2 API", { reason });
+    this.#reportedV2Key = key;
   }
 
   /** All Quorate members must follow the same release, also when no etcd member is left. */

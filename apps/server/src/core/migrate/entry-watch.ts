@@ -1,5 +1,5 @@
 import { type EtcdDifference, etcdDifference } from "@quorate/common";
-import { readV2Write, whyUnsafeProposal } from "@quorate/datadir";
+import { V2Keyspace, whyUnsafeProposal } from "@quorate/datadir";
 import { AlarmType, InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
 import { isAuthField } from "../apply/apply-auth.js";
@@ -9,7 +9,7 @@ import { readConfChange } from "../wire/conf-change-id.js";
 import { EntryField, signerOf, viewEntry } from "../wire/entry-codec.js";
 import { findDifference, findWaivedChecks } from "./find-difference.js";
 
-/** More v2 keys than this are not followed one by one. */
+/** With more v2 keys than this, further v2 requests are not followed. */
 const v2KeysMax = 100_000;
 
 type WatchParts = Readonly<{
@@ -24,7 +24,8 @@ type WatchParts = Readonly<{
  */
 export class EntryWatch {
   readonly #parts: WatchParts;
-  readonly #v2Keys = new Set<string>();
+  readonly #v2 = new V2Keyspace();
+  #v2KeyCount = 0;
   #hadBothAlarms = false;
 
   constructor(parts: WatchParts) {
@@ -40,8 +41,10 @@ export class EntryWatch {
   }
 
   /** A key that the log has written through the v2 API and has not deleted again. */
-  get v2Key(): string | undefined {
-    return this.#v2Keys.values().next().value;
+  findV2Key(): string | undefined {
+    const { keys } = this.#v2;
+    this.#v2KeyCount = keys.length;
+    return keys[0];
   }
 
   /** @returns undefined for an entry that is applied as by 3.7.1. */
@@ -101,15 +104,7 @@ export class EntryWatch {
   }
 
   #followV2(data: Uint8Array): undefined {
-    const write = readV2Write(data);
-    if (write === undefined || !/^\/[12]\//.test(write.path)) return;
-    if (write.kind === "set") {
-      if (this.#v2Keys.size < v2KeysMax) this.#v2Keys.add(write.path);
-      return;
-    }
-    this.#v2Keys.delete(write.path);
-    if (write.kind !== "delete-tree") return;
-    for (const key of this.#v2Keys) if (key.startsWith(`${write.path}/`)) this.#v2Keys.delete(key);
+    if (this.#v2KeyCount < v2KeysMax) this.#v2.apply(data);
   }
 }
 

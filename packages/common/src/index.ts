@@ -87,4 +87,5 @@ export { grpcCodes } from "./grpc-codes.js";
 export { varintLength, writeVarint } from "./varint.js";
 export { free, giveAway } from "./spent-memory.js";
 export { awaitSteps, runSteps, type Steps, type Wait, type WaitingSteps } from "./steps.js";
+export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";

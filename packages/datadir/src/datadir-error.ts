@@ -26,6 +26,8 @@ export type DatadirFault =
   /** A log entry has no counterpart in the other log, etcd's or Quorate's. */
   | { code: "datadir/untranslatable"; reason: string }
   | { code: "datadir/no-space"; path: string; neededBytes: number; freeBytes: number }
+  /** The converted database, of `bytes`, would leave too little of the quota. */
+  | { code: "datadir/over-quota"; path: string; bytes: number; quotaBytes: number }
   | { code: "datadir/io"; path: string; reason: string };
 
 /** The one error class of this package. `fault.code` tells the cases apart. */

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { quotaForConverted } from "@quorate/common";
 import { decodeEntry } from "@quorate/raft";
 import { lockDirectory, RealDisk, readLog } from "@quorate/wal";
 import { afterEach, describe, expect, it, vi } from "vitest";
@@ -131,6 +132,17 @@ describe("convertInPlace", () => {
     const before = etcdFiles(from.dataDir);
     await expect(convertInPlace(from, ports)).rejects.toThrow(wanted);
     expect([etcdFiles(from.dataDir), findEtcdFiles(from)]).toEqual([before, "member"]);
+  });
+
+  it("refuses a database that would outgrow the quota, and converts it under the quota it asks for", async () => {
+    const { from } = buildEtcd({ later });
+    const before = etcdFiles(from.dataDir);
+    const { fault } = await convertInPlace({ ...from, quotaBytes: 1000 }, ports).catch((error) => error);
+    expect(fault).toMatchObject({ code: "datadir/over-quota", quotaBytes: 1000 });
+    expect([etcdFiles(from.dataDir), findEtcdFiles(from)]).toEqual([before, "member"]);
+    await expect(convertInPlace({ ...from, quotaBytes: fault.bytes }, ports)).rejects.toThrow(/over-quota/);
+    await convertInPlace({ ...from, quotaBytes: quotaForConverted(fault.bytes) }, ports);
+    expectConverted(from);
   });
 
   it("goes back when etcd was started just before the guard", async () => {

@@ -45,6 +45,8 @@ function faultText(fault: DatadirFault): string {
       );
     case "datadir/no-space":
       return `${fault.path} has ${fault.freeBytes} bytes of free space, and ${fault.neededBytes} are needed`;
+    case "datadir/over-quota":
+      return `${fault.path} would take ${fault.bytes} bytes of a quota of ${fault.quotaBytes}`;
     case "datadir/digest-missing":
       return "snapshot missing hash but --skip-hash-check=false";
     case "datadir/digest-mismatch":

@@ -10,7 +10,14 @@ import {
 import { expect, test } from "vitest";
 import { type FakeSettings, runFake } from "../fake-world.js";
 
-type Etcd = { version?: string; hash?: number; errors?: string[]; authRevision?: number; answersAs?: number };
+type Etcd = {
+  used?: bigint;
+  version?: string;
+  hash?: number;
+  errors?: string[];
+  authRevision?: number;
+  answersAs?: number;
+};
 type Cluster = { all?: Etcd; last?: Etcd; v2?: string; v2Roles?: string; token?: string };
 
 const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
@@ -36,6 +43,7 @@ function run(words: readonly string[], { all, last, v2, v2Roles, token }: Cluste
           version: at(url).version,
           errors: at(url).errors ?? [],
           leader: 1n,
+          dbSizeInUse: at(url).used ?? 0n,
         }),
       "/etcdserverpb.Auth/Authenticate":
         token === undefined
@@ -48,7 +56,7 @@ function run(words: readonly string[], { all, last, v2, v2Roles, token }: Cluste
       ({
         "/v2/keys/": v2,
         "/v2/auth/roles": v2Roles,
-        "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\n`,
+        "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\netcd_server_quota_backend_bytes 1e+09\n`,
       })[path],
   };
   return runFake(["--endpoints=http://127.0.0.1:1", "migration", ...words], settings);
@@ -80,6 +88,13 @@ test.each<[Cluster, RegExp]>([
   const { exitCode, stdout, stderr } = await run(["check"], cluster);
   expect(exitCode).toBe(1);
   expect(stdout + stderr).toMatch(cause);
+});
+
+test.each([
+  [290_000_000n, /^ok +quota/m],
+  [450_000_000n, /^warning +quota +m3 uses 450 MB .* at least 1500000000\./m],
+])("%d bytes of data are compared with the quota", async (used, line) => {
+  expect((await run(["check"], { last: { used } })).stdout).toMatch(line);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import { formatGoBytes, type Logger } from "@quorate/common";
+import { formatGoBytes, type Logger, quotaForConverted } from "@quorate/common";
 import { convertInThread, DatadirError, type DatadirFault } from "@quorate/datadir";
 import type { Config } from "../config/config.js";
 import { repairPath, replaceMember } from "../failure/advice.js";
@@ -22,7 +22,13 @@ export async function convertDirectory(
   tell("Converting etcd's data directory");
   try {
     const { kept, tookMs } = await convertInThread(
-      { kind: "directory", dataDir, walDir, cacheBytes: config.memory.conversionCacheBytes },
+      {
+        kind: "directory",
+        dataDir,
+        walDir,
+        cacheBytes: config.memory.conversionCacheBytes,
+        quotaBytes: config.store.quotaBytes,
+      },
       {
         onProgress: ({ step, percent, bytes }) => {
           logger.info("conversion progress", { step, percent, size: formatGoBytes(bytes) });
@@ -65,6 +71,11 @@ function explain(fault: DatadirFault, config: Config): { cause: string; advice: 
       return {
         cause: `not enough free space in ${fault.path}: ${formatGoBytes(fault.neededBytes)} needed, ${formatGoBytes(fault.freeBytes)} free`,
         advice: `Free some space, or compact and defragment etcd. ${unchanged}`,
+      };
+    case "datadir/over-quota":
+      return {
+        cause: `the converted database would take ${formatGoBytes(fault.bytes)} of the quota of ${formatGoBytes(fault.quotaBytes)}, and a full member stops all writes`,
+        advice: `Start this member with a --quota-backend-bytes of at least ${quotaForConverted(fault.bytes)}, or compact etcd. ${unchanged}`,
       };
     case "datadir/v2-keys":
       return {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Clock, Logger } from "@quorate/common";
+import { type Clock, type Logger, quotaForConverted } from "@quorate/common";
 import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { checkStopped, StoppedEtcd } from "../stopped-etcd.js";
@@ -14,8 +14,8 @@ import { checkSpaceForOwn } from "./own-size.js";
 /** How far a conversion is. `bytes` is the size of etcd's database, 0 while that is not known. */
 export type ConversionProgress = Readonly<{ step: string; percent: number; bytes: number }>;
 
-/** The directories of the member. `cacheBytes` sizes the buffers of the conversion. */
-export type InPlaceTarget = MemberTarget & Readonly<{ cacheBytes?: number }>;
+/** The directories of the member. `cacheBytes` sizes the buffers of the conversion; `quotaBytes` is the member's quota. */
+export type InPlaceTarget = MemberTarget & Readonly<{ cacheBytes?: number; quotaBytes?: number | undefined }>;
 
 type Ports = Readonly<{
   clock: Clock;
@@ -140,9 +140,17 @@ class Swap {
       (_, share) => onProgress?.({ step: "copying the database", percent: Math.floor(share * 100), bytes }),
       this.#target.cacheBytes,
     );
+    this.#checkQuota(statSync(staged.database).size, bytes);
     this.#ports.beforeChange?.();
     writeMigration(staged.database, { etcdReleases: [] });
     onProgress?.({ step: "replacing the files", percent: 100, bytes });
+  }
+
+  /** One member over its quota stops the writes of the whole cluster. One that has not grown is no worse off. */
+  #checkQuota(bytes: number, etcdBytes: number): void {
+    const { dataDir: path, quotaBytes } = this.#target;
+    if (quotaBytes === undefined || bytes <= etcdBytes || quotaForConverted(bytes) <= quotaBytes) return;
+    throw new DatadirError({ code: "datadir/over-quota", path, bytes, quotaBytes });
   }
 
   /** Removes what was built, the guard first and in one step. */

@@ -1,3 +1,4 @@
+import { conversionGrowthMax } from "@quorate/common";
 import { KeyValue } from "@quorate/proto";
 import type { BoltFileDatabase } from "../bolt-file-database.js";
 import { checkFreeSpace } from "./free-space.js";
@@ -6,8 +7,6 @@ import { checkFreeSpace } from "./free-space.js";
 const slack = 1.3;
 /** Of a record's row and its index entries, besides the key. */
 const recordOverheadBytes = 40;
-/** The indexes hold a record's key again, and a record can be little more than its key. */
-const growthMax = 3;
 
 /**
  * Checks that the converted form of etcd's database fits into a directory. Most of etcd's file can
@@ -16,7 +15,7 @@ const growthMax = 3;
  * @throws DatadirError "datadir/no-space", "datadir/corrupt".
  */
 export function checkSpaceForOwn(source: BoltFileDatabase, directory: string, extraBytes = 0): void {
-  checkFreeSpace(directory, source.dataBytes * growthMax + extraBytes, () => {
+  checkFreeSpace(directory, source.dataBytes * conversionGrowthMax + extraBytes, () => {
     let bytes = 0;
     for (const name of source.names) {
       for (const [key, value] of source.entries(name)) {

@@ -10,8 +10,8 @@ import { clusterVersionOf, connectWithoutArguments, surveyCluster } from "./surv
 export const migrationCheck = defineCommand({
   name: "check",
   short: "Checks whether Quorate can safely join an etcd cluster",
-  long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, hashes, v2 keys, alarms, authentication,
-and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
+  long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, hashes, v2 keys, alarms, quota,
+authentication, and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
 
 One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.`,
   async run(context) {

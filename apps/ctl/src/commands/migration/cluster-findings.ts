@@ -2,6 +2,7 @@ import { ClientError, rpcs } from "@quorate/client";
 import { errorText } from "../../connection/go-error.js";
 import { compareHashes, readThrough } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
+import { quotaFinding } from "./quota-finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
 
 type Verdict = readonly [result: Finding["result"], message: string];
@@ -18,6 +19,7 @@ export async function clusterFindings(survey: Survey, authentication: Authentica
     ...as("hashes", [await hashes(survey)]),
     ...as("v2-keys", [await v2Keys(survey)]),
     ...as("alarms", [alarms(survey)]),
+    await quotaFinding(survey),
     ...as("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
   ];
 }

@@ -1,6 +1,6 @@
 /** One line of `migration check`. */
 export type Finding = Readonly<{
-  check: "versions" | "health" | "hashes" | "v2-keys" | "alarms" | "authentication" | "behaviour";
+  check: "versions" | "health" | "hashes" | "v2-keys" | "alarms" | "quota" | "authentication" | "behaviour";
   result: "ok" | "note" | "warning" | "unsafe";
   message: string;
   /** The etcd release that ends the finding. */

@@ -1,0 +1,28 @@
+import { conversionGrowthMax, formatGoBytes, quotaForConverted } from "@quorate/common";
+import type { Finding } from "./finding.js";
+import { nameOf, type Reached, type Survey } from "./survey.js";
+
+/** Whether the data fits into the etcd members' quota once it is converted, however much it grows. */
+export async function quotaFinding(survey: Survey): Promise<Finding> {
+  const finding = (result: Finding["result"], message: string): Finding => ({ check: "quota", result, message });
+  let verdict = finding("ok", "The converted data fits.");
+  for (const one of survey.reached.filter(({ runs }) => runs === "etcd")) {
+    const used = Number(one.status.dbSizeInUse);
+    const needed = quotaForConverted(used * conversionGrowthMax);
+    const quota = await quotaOf(survey, one);
+    const advice = `Give the Quorate members a --quota-backend-bytes of at least ${needed}.`;
+    if (quota === undefined) verdict = finding("note", `${nameOf(one)} does not tell its quota. ${advice}`);
+    else if (quota > 0 && needed > quota) {
+      const usage = `${nameOf(one)} uses ${formatGoBytes(used)} of its quota of ${formatGoBytes(quota)}`;
+      return finding("warning", `${usage}, and the data can grow up to ${conversionGrowthMax} times. ${advice}`);
+    }
+  }
+  return verdict;
+}
+
+/** Negative for a member without a quota. The status has it only from 3.6 on. */
+async function quotaOf(survey: Survey, member: Reached): Promise<number | undefined> {
+  if (member.status.dbSizeQuota !== 0n) return Number(member.status.dbSizeQuota);
+  const metric = /^etcd_server_quota_backend_bytes (\S+)$/m.exec((await survey.page(member, "/metrics")) ?? "");
+  return Number(metric?.[1]) || undefined;
+}

@@ -343,6 +343,33 @@ describe("a member that has diverged", () => {
   });
 });
 
+describe("a hash request of an etcd member that is starting", () => {
+  it("is declined without any work if no other etcd is connected", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true });
+    await harness.cluster.finished(harness.cluster.stop(third));
+    await harness.cluster.advance(2000);
+    const { core, state } = harness.member(first);
+    const hashKv = vi.spyOn(state.mvcc, "hashKv");
+    const answer = core.migration.vouchesFor(1);
+    expect(hashKv).not.toHaveBeenCalled();
+    expect(await answer).toBe(false);
+  });
+
+  it("is declined within a second if that member still seems connected", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true });
+    await harness.must(first, "KV/Put", { key: "a" });
+    await harness.level();
+    vi.spyOn(harness.member(third).state.mvcc, "hashKv").mockReturnValue(new Promise(() => {}));
+    let answer: boolean | undefined;
+    harness.cluster.enter(
+      first,
+      ({ member }) => void member.core.migration.vouchesFor(2).then((one) => (answer = one)),
+    );
+    await harness.cluster.advance(1000);
+    expect(answer).toBe(false);
+  });
+});
+
 describe("finishing a migration", () => {
   it("is refused while a member is etcd or unknown", async () => {
     const { harness } = await migratingCluster(mustStart, "3.4.23");

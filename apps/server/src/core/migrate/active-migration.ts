@@ -19,7 +19,7 @@ import { MigrationStop } from "../state/migration-stop.js";
 import type { EtcdRuling } from "../state/replicated-state.js";
 import { EntryField, fieldOf } from "../wire/entry-codec.js";
 import { encodeMigrationFinish } from "../wire/etcd-entries.js";
-import { DivergenceCheck } from "./divergence-check.js";
+import { type Comparison, DivergenceCheck } from "./divergence-check.js";
 import { EntryWatch } from "./entry-watch.js";
 import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
@@ -27,6 +27,8 @@ import { screenEntry, screenMemberRequest } from "./screen-request.js";
 const lookMs = 1000;
 /** Each hash request of etcd's makes all members hash. Further ones are declined, which etcd skips. */
 const vouchingMax = 2;
+/** etcd waits for the response, so a member that seems connected but is silent must not hold it up. */
+const [vouchMsMin, vouchMsMax] = [500, 3000];
 
 /** What a member does only while it is migrating. Other members do not load this folder. */
 export class ActiveMigration implements MigrationWork {
@@ -75,10 +77,17 @@ export class ActiveMigration implements MigrationWork {
   }
 
   async vouchesFor(revision: Revision | undefined): Promise<boolean> {
-    if (this.#vouching >= vouchingMax) return false;
+    // An etcd asks while it starts. It is not connected then, and would not respond to a comparison.
+    const connected = this.#parts.others.ids.filter((id) => this.#ports.network?.status(id)?.isConnected === true);
+    if (this.#vouching >= vouchingMax || !connected.some((id) => this.#isEtcd(id))) return false;
     this.#vouching++;
-    const { members } = await this.#divergence.check(revision || undefined).finally(() => this.#vouching--);
-    const reference = [...members].filter(([id]) => this.#isEtcd(id));
+    const check = this.#divergence.check(revision || undefined, connected).finally(() => this.#vouching--);
+    const comparison = await new Promise<Comparison | undefined>((resolve, reject) => {
+      const waitMs = Math.min(vouchMsMin + this.#divergence.hashMs * 3, vouchMsMax);
+      const limit = this.#ports.clock.after(waitMs, () => resolve(undefined));
+      check.then(resolve, reject).finally(() => limit.cancel());
+    });
+    const reference = [...(comparison?.members ?? [])].filter(([id]) => this.#isEtcd(id));
     return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
   }
 

@@ -55,6 +55,11 @@ export class DivergenceCheck {
     return this.#last;
   }
 
+  /** How long this member's last hash took. */
+  get hashMs(): number {
+    return this.#hashMs;
+  }
+
   /** Compares now, and then periodically. */
   start(): void {
     if (this.#isStopped) return;
@@ -75,11 +80,11 @@ export class DivergenceCheck {
   }
 
   /** Compares at a revision, by default the present one. A difference counts when it is found twice. */
-  async check(revision?: Revision): Promise<Comparison> {
-    let comparison = await this.#compare(revision);
+  async check(revision?: Revision, among = this.#parts.others.ids): Promise<Comparison> {
+    let comparison = await this.#compare(revision, among);
     if (this.#outvotedBy(comparison).length > 0) {
       await this.#pause();
-      comparison = await this.#compare(revision);
+      comparison = await this.#compare(revision, among);
       this.#haltIfOutvoted(comparison);
     }
     const differing = [...comparison.members].filter(([, { isEqual }]) => !isEqual);
@@ -112,11 +117,11 @@ export class DivergenceCheck {
     return [];
   }
 
-  async #compare(at: Revision | undefined): Promise<Comparison> {
-    const { state, others, caughtUp } = this.#parts;
+  async #compare(at: Revision | undefined, among: readonly MemberId[]): Promise<Comparison> {
+    const { state, caughtUp } = this.#parts;
     const { clock } = this.#ports;
     const revision = at ?? state.mvcc.revision;
-    if (this.#isStopped || others.ids.length === 0) return unchecked;
+    if (this.#isStopped || among.length === 0) return unchecked;
     const startMs = clock.monotonicMs();
     const own = await state.mvcc.hashKv(revision).catch((error: unknown) => {
       if (error instanceof MvccError) return undefined; // compacted or replaced meanwhile
@@ -124,7 +129,7 @@ export class DivergenceCheck {
     });
     if (own === undefined) return unchecked;
     this.#hashMs = clock.monotonicMs() - startMs;
-    const answers = await this.#ask(revision);
+    const answers = await this.#ask(revision, among);
     const revisionOf = ({ answer }: MemberAnswer<HashKVResponse>): number => Number(answer.header?.revision ?? 0n);
     // Equal hashes miss a write that only the other member has applied, until the next write.
     const isAhead = (one: MemberAnswer<HashKVResponse>): boolean => revisionOf(one) > state.mvcc.revision;
@@ -142,14 +147,14 @@ export class DivergenceCheck {
   }
 
   /** A member that has not reached the revision yet is asked once more. */
-  async #ask(revision: Revision): Promise<readonly MemberAnswer<HashKVResponse>[]> {
+  async #ask(revision: Revision, among: readonly MemberId[]): Promise<readonly MemberAnswer<HashKVResponse>[]> {
     const { others } = this.#parts;
     const question = HashKVRequest.encode({ revision: BigInt(revision) });
     const timeoutMs = Math.max(answerMsMin, this.#hashMs * answerFactor);
     const ask = async (members: readonly MemberId[]) =>
       this.#isStopped ? [] : others.ask(PeerQuestion.hashKv, question, HashKVResponse, { members, timeoutMs });
-    const first = await ask(others.ids);
-    const missing = others.ids.filter((id) => !first.some(({ member }) => member === id));
+    const first = await ask(among);
+    const missing = among.filter((id) => !first.some(({ member }) => member === id));
     if (missing.length === 0) return first;
     await this.#pause();
     return [...first, ...(await ask(missing))];

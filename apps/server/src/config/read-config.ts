@@ -85,12 +85,18 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
   if (file.kind === "panic") return end({ exitCode: 2, stderr: `panic: ${file.text}\n` });
   const message =
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";
+  // etcd and Quorate share the file during a migration, so this setting also counts beside it.
+  const { ETCD_MIGRATE_FROM_ETCD } = input.environment;
+  const beside = parseEnvironment({ ETCD_MIGRATE_FROM_ETCD }, new Map());
+  if (beside.errors[0] !== undefined) return refused(beside.errors[0], [], defaultLogSettings);
+  const migrates = flags.get("migrate-from-etcd") ?? beside.given.get("migrate-from-etcd");
+  const given: Given = migrates === undefined ? file.given : new Map([...file.given, ["migrate-from-etcd", migrates]]);
   const lines: readonly LogLine[] = [
     { level: "info", message, fields: { path } },
     ...(file.isEmpty ? [{ level: "warn", message: emptyFileMessage, fields: { path } } as const] : []),
     ...file.unknownKeys.map(unknownKeyLine),
   ];
-  return { given: file.given, isFromFile: true, sourceOf: () => "file", lines };
+  return { given, isFromFile: true, sourceOf: () => "file", lines };
 }
 
 const emptyFileMessage = "the configuration file is empty; all settings have their defaults";

@@ -329,7 +329,7 @@ const special = {
   "force-new-cluster": flag(false, "Force to create a new one-member cluster."),
   "migrate-from-etcd": flag(
     false,
-    "Run as a member of an etcd cluster: join it, or convert the data directory of a stopped etcd member in place.",
+    "Run as a member of an etcd cluster: join it, or convert the data directory of a stopped etcd member in place. Also applies beside --config-file.",
   ),
   "unsafe-no-fsync": flag(false, "Disables fsync, unsafe, may cause data loss."),
   "config-file": text(

@@ -31,6 +31,18 @@ function errorsOf(argv: readonly string[]): readonly string[] {
     .map(({ level, message, fields }) => `${result.exitCode} ${level} ${message}: ${fields?.error}`);
 }
 
+describe("migrate-from-etcd beside a configuration file", () => {
+  it.each([
+    ["name: one", ["--migrate-from-etcd"], {}, true],
+    ["name: one", [], { ETCD_MIGRATE_FROM_ETCD: "true" }, true],
+    ["migrate-from-etcd: true", [], {}, true],
+    ["name: one", [], {}, false],
+  ])("with %j, %j and %j is %s", (file, flags, environment, expected) => {
+    const config = configOf(["--config-file=f", ...flags], { environment, readFile: () => Buffer.from(file) });
+    expect(config.migrateFromEtcd).toBe(expected);
+  });
+});
+
 describe("readConfig", () => {
   it("refuses a retention age whose unit was forgotten", () => {
     const withAge = (age: string) => ({

@@ -44,3 +44,8 @@ export {
   type Wait,
   type WaitingSteps,
 } from "@quorate/common";
+export {
+  collectGarbage,
+  conversionGrowthMax,
+  quotaForConverted,
+} from "@quorate/common";

@@ -26,3 +26,7 @@ export {
   readV2Request,
   restoreBuiltDatabase,
 } from "@quorate/datadir";
+export {
+  V2Keyspace,
+  viewForEtcd,
+} from "@quorate/datadir";

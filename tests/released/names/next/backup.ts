@@ -42,3 +42,10 @@ export {
   type StoreLocation,
 } from "@quorate/backup";
 export type { WriterCheckpoint } from "@quorate/backup";
+export {
+  type BatchMark,
+  hasObject,
+  probeWrite,
+  deleteTimeline,
+  defaultTimeline,
+} from "@quorate/backup";

@@ -22,7 +22,7 @@ async function restore(store: FakeTarget, target: Target, timeline?: string) {
   try {
     const plan = await planRestore(archive, await readCatalog(archive), target, timeline);
     const { path, reached, warning } = await restorePoint(archive, { plan, directory }, { openReplica });
-    const replica = openReplica(path, { minLeaseTtlSeconds: 2, hashes: [] });
+    const replica = openReplica(path, { minLeaseTtlSeconds: 2 });
     const found = await replica.hashKv(reached.revision).finally(() => replica.close());
     return { hash: found?.hash, warning };
   } catch (error) {

@@ -3,6 +3,7 @@ import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { Inbox } from "../../src/core/contract/inbox.js";
 import { Driver } from "../../src/core/driver.js";
+import { DeferredProposals } from "../../src/core/propose/deferred-proposals.js";
 
 /** A driver whose consensus core makes the promises that it is told to, and whose disk waits. */
 function buildDriver() {
@@ -13,6 +14,7 @@ function buildDriver() {
   const inbox = new Inbox({ turn: () => {} });
   const parts = {
     inbox,
+    deferred: new DeferredProposals(),
     raft: { takeReady: () => readies.shift() },
     wal: { append: (_: unknown, done: () => void) => syncs.push(done) },
     peers: { put: (messages: number[]) => sent.push(...messages), flush: () => {} },

@@ -10,7 +10,7 @@ type Connected = (error: Error | null, socket: Duplex) => void;
 
 /**
  * Agents that connect as a member's other clients do: with Go's name resolution, the proxy variables
- * and the system's authorities. `AWS_CA_BUNDLE` replaces those authorities, as in the AWS CLI.
+ * and the system's authorities. `AWS_CA_BUNDLE` adds to those.
  * @throws StoreError if that file cannot be read.
  */
 export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; httpsAgent: HttpsAgent } {
@@ -21,7 +21,7 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
     const proxy = proxyFor(place, scheme, process.env);
     const socket = await dial(place, { proxy, signal: AbortSignal.timeout(connectTimeoutMs) });
     if (scheme === "http") return socket;
-    secureContext ??= createSecureContext({ ca: bundle ?? trustedBySystem() });
+    secureContext ??= createSecureContext({ ca: [...trustedBySystem(), ...(bundle ? [bundle] : [])] });
     const servername = announcedName(place.host);
     return connect({ socket, host: place.host, secureContext, ...(servername === undefined ? {} : { servername }) });
   };

@@ -1,5 +1,6 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { spawnSync } from "node:child_process";
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
@@ -125,7 +126,12 @@ describe.skipIf(!isInstalled(etcdProgram))("conversions with a real etcd (skippe
 
   // etcd 3.6 has removed that API.
   it.skipIf(!hasV2Api)("swaps a member exactly when its v2 keys are gone", async () => {
-    const member = await start("only", etcdProgram, [], ["--enable-v2=true"]);
+    // Quorate refuses this flag, so only etcd gets it.
+    const directory = mkdtempSync(`${tmpdir()}/quorate-v2-`);
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const etcdWithV2 = `${directory}/etcd`;
+    writeFileSync(etcdWithV2, `#!/bin/sh\nexec '${etcdProgram}' --enable-v2=true "$@"\n`, { mode: 0o755 });
+    const member = await start("only", etcdWithV2);
     await eventually(async () => expect(await page(member, "/version")).toMatch(/"etcdcluster":"3\.[45]/));
     const v2 = async (method: string, path: string) => {
       const response = await fetch(`${member.process.clientUrl}/v2/keys${path}`, { method });
@@ -150,7 +156,7 @@ describe.skipIf(!isInstalled(etcdProgram))("conversions with a real etcd (skippe
     await restartAs(memberBinary());
     expect(await member.process.exit).toMatchObject({ code: 1 });
     expect(member.process.log).toContain("1 key(s) of the v2 API (/lock)");
-    await restartAs(etcdProgram);
+    await restartAs(etcdWithV2);
     await eventually(() => member.client.text.put("k", "v"));
     await v2("DELETE", `/lock?prevIndex=${lock?.modifiedIndex}`);
     await restartAs(memberBinary());

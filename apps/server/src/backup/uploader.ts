@@ -294,6 +294,8 @@ export class Uploader {
     this.#writer = undefined;
     this.#context.known.checkpointMs = Number.NEGATIVE_INFINITY;
     this.#logJob.skipDelay();
+    // The next position may need no base, and then nothing else would clear the error.
+    this.#baseJob.error = undefined;
   }
 
   async #hash(): Promise<RecordedHash | undefined> {

@@ -1,5 +1,6 @@
 import type { RequestOwner } from "../contract/requests.js";
 import type { Fault } from "../../public-errors.js";
+import { lengthOf } from "../wire/range-reply.js";
 import type { PacedJob } from "./pacer.js";
 import type { ResponseParts } from "./responses.js";
 
@@ -19,7 +20,7 @@ export class SentBytes implements PacedJob, RequestOwner {
     this.#serial = serial;
     this.#ended = response.ended;
     this.#rest = response.parts;
-    this.bytes = response.parts.reduce((sum, { length }) => sum + length, 0);
+    this.bytes = lengthOf(response.parts);
     this.#restBytes = this.bytes;
   }
 

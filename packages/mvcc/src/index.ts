@@ -30,6 +30,7 @@ export type {
   HistoryLimits,
   KeyMeta,
   KeyPut,
+  KeyVolume,
   LargeCommit,
   MirrorPlace,
   MirrorState,

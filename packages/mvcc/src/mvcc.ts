@@ -344,6 +344,9 @@ export interface Backup extends StoreCopy {
 /** Bytes of the database file, and those of them that are in use. */
 export type StoreSize = Readonly<{ totalBytes: number; inUseBytes: number }>;
 
+/** A number of keys and their total length. */
+export type KeyVolume = Readonly<{ keys: number; bytes: number }>;
+
 /** A key and the lease it hangs on. */
 export type Attachment = Readonly<{ lease: LeaseId; key: Uint8Array }>;
 
@@ -390,6 +393,11 @@ export interface Mvcc {
   openRevision(revision: Revision): RevisionReader;
   /** The keys from `from` on that are attached to a lease, in byte order. Valid until the store changes. */
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array>;
+  /**
+   * Estimates the keys of a range or a lease. Deletions that have not been flushed are not subtracted.
+   * A long range is sampled; for a lease, the time grows with the number of its keys.
+   */
+  keyVolume(selection: KeyRange | LeaseId): KeyVolume;
   /** @throws as `range`. */
   count(range: KeyRange, revision?: Revision): number;
   /** @throws MvccError "mvcc/compacted" when `from` is below the compacted revision. */

@@ -21,6 +21,7 @@ import type {
   RevisionReader,
   Snapshot,
   StoreCopy,
+  KeyVolume,
   StoreSize,
   Write,
   WriteOptions,
@@ -104,6 +105,10 @@ export class ReplaceableStore implements Mvcc {
 
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
     return this.#store.leasedKeys(lease, from);
+  }
+
+  keyVolume(selection: KeyRange | LeaseId): KeyVolume {
+    return this.#store.keyVolume(selection);
   }
 
   count(range: KeyRange, revision?: Revision): number {

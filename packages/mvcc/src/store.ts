@@ -28,7 +28,7 @@ import { Hashes } from "./jobs/hashes.js";
 import { Head } from "./head/head.js";
 import type { HeadLayer, LayerState } from "./head/head-layer.js";
 import { readHistory } from "./read/history.js";
-import { type KeyRange, latin1FromBytes } from "./record/key-range.js";
+import { type KeyRange, latin1FromBytes, textSpanOf } from "./record/key-range.js";
 import type {
   Attachment,
   Backup,
@@ -47,6 +47,7 @@ import type {
   RevisionReader,
   Snapshot,
   StoreCopy,
+  KeyVolume,
   StoreSize,
   Write,
   WriteOptions,
@@ -348,6 +349,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
     return this.view.leasedKeys(lease, from === undefined ? "" : latin1FromBytes(from));
+  }
+
+  keyVolume(selection: KeyRange | LeaseId): KeyVolume {
+    return typeof selection === "bigint" ? this.view.leaseVolume(selection) : this.view.volume(textSpanOf(selection));
   }
 
   count(range: KeyRange, revision?: Revision): number {

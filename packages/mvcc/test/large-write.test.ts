@@ -177,6 +177,23 @@ describe("a write that is too large for memory", () => {
   });
 });
 
+it("estimates the keys of ranges and leases, in the write buffer and in the database", async () => {
+  const { mvcc } = await filled();
+  for (let i = 0; i < 2000; i++) put(mvcc, `m${keyOf(i)}`.padEnd(100, "x"), "v", 3n);
+  const span = (start: string, end: string) => ({ kind: "span", start: bytes(start), end: bytes(end) }) as const;
+  for (let round = 0; round < 2; round++) {
+    expect(mvcc.keyVolume(3n as LeaseId)).toEqual({ keys: 2000, bytes: 200_000 });
+    expect(mvcc.keyVolume(1n as LeaseId)).toEqual({ keys: 667, bytes: 667 * 5 });
+    expect(mvcc.keyVolume(span(keyOf(10), keyOf(1990)))).toEqual({ keys: 1980, bytes: 1980 * 5 });
+    expect(mvcc.keyVolume(span("z", "a"))).toEqual({ keys: 0, bytes: 0 });
+    const all = mvcc.keyVolume(everything);
+    expect(all.keys).toBe(4000);
+    expect(Math.abs(all.bytes - 210_000)).toBeLessThan(256 * 100);
+    await mvcc.flush();
+  }
+  await mvcc.close();
+});
+
 describe("the keys of a lease", () => {
   it("follow puts, moves, deletions and aborts, in the write buffer and in the database", async () => {
     const { mvcc } = await filled();

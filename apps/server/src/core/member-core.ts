@@ -272,8 +272,9 @@ export class MemberCore implements CoreLink {
     const autoCompaction = new AutoCompaction({ state, leadership, proposals }, options, ports);
     const corruptionCheck = new CorruptionCheck({ state, leadership, proposals, questions, others }, options, ports);
 
+    const deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
     const leaseExpiry = new LeaseExpiry(
-      { state, raft, progress, proposals, spans, leaderLease },
+      { state, raft, progress, proposals, spans, leaderLease, deletions },
       options.limits,
       ports,
     );
@@ -450,7 +451,7 @@ export class MemberCore implements CoreLink {
     this.#leaveSlowDisk = leaveSlowDisk;
     this.#insight = insight;
     this.#changeNotes = notes;
-    this.#deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
+    this.#deletions = deletions;
     this.#keepNotes = keepNotes;
     this.#witness = witness;
     this.#peers = peers;

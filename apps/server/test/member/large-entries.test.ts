@@ -130,7 +130,36 @@ it("refuses a deletion that would not fit on the disk, and takes it in parts", a
   expect(await count()).toEqual([0, 23]);
 });
 
+it("refuses a deletion that would not fit on the disk although its first and last keys are short", async () => {
+  const { harness, world } = await begin();
+  for (let from = 0; from < 1000; from += 100) {
+    const success = Array.from({ length: 100 }, (_, i) => putOf({ key: `k1000/${from + i}`.padEnd(1000, "x") }));
+    await harness.must("KV/Txn", { success });
+  }
+  world.freeBytes = 1_500_000;
+  for (let round = 0; round < 2; round++) {
+    expect(await harness.ask("KV/DeleteRange", everything)).toMatchObject({ error: { code: 8 } });
+    await harness.advance(10_000);
+  }
+  await harness.must("KV/DeleteRange", { key: "k", rangeEnd: "k1000" });
+});
+
 describe("a lease with more keys than fit into memory", () => {
+  it("is neither revoked nor expired while its keys do not fit on the disk, unlike other leases", async () => {
+    const { harness, world, count } = await begin();
+    await harness.must("Lease/LeaseGrant", { ID: 2n, TTL: 600n });
+    await harness.must("KV/Put", { key: "lock", lease: 2n });
+    world.freeBytes = 300_000;
+    expect(await harness.ask("Lease/LeaseRevoke", { ID: 1n })).toMatchObject({
+      error: { code: 8, message: expect.stringMatching(/not enough free disk space/) },
+    });
+    await harness.advance(620_000);
+    expect(await count()).toEqual([keys, 23]);
+    await harness.must("KV/DeleteRange", { key: "k", rangeEnd: keyOf(keys / 2) });
+    await harness.advance(20_000);
+    expect(await count()).toEqual([0, 25]);
+  });
+
   it("expires at one revision", async () => {
     const { harness, count } = await begin();
     await harness.advance(602_000);

@@ -1,7 +1,7 @@
 import type { Statement } from "better-sqlite3";
 import { assert, type Clock, type LeaseId, type Revision, type Timer } from "@quorate/common";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, type TextSpan } from "../record/key-range.js";
-import type { Attachment } from "../mvcc.js";
+import type { Attachment, KeyVolume } from "../mvcc.js";
 import { Block, splitRecords } from "../record/block.js";
 import { isBlank, keyLatin1Of } from "../record/record.js";
 import { stateNames } from "./body-state.js";
@@ -81,6 +81,8 @@ export class BodyReader {
   readonly #keys: SpanStatement;
   readonly #leasedKeys: Statement;
   readonly #count: SpanStatement;
+  readonly #volume: SpanStatement;
+  readonly #leaseVolume: Statement;
   readonly #signpost: Statement;
   readonly #nextSigned: SpanStatement;
   readonly #history: Statement;
@@ -123,6 +125,9 @@ export class BodyReader {
     this.#keys = span(keysOf("latest WHERE SPAN"), "raw");
     this.#leasedKeys = db.prepare(keysOf("latest INDEXED BY leased WHERE lease = ? AND key >= ?")).raw();
     this.#count = span("SELECT count(*) FROM latest WHERE SPAN", "pluck");
+    const volume = "SELECT count(*), total(length(key)) FROM latest";
+    this.#volume = span(`${volume} WHERE SPAN`, "raw");
+    this.#leaseVolume = db.prepare(`${volume} INDEXED BY leased WHERE lease = ?`).raw();
     this.#signpost = db
       .prepare("SELECT seq FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1")
       .pluck();
@@ -319,6 +324,14 @@ export class BodyReader {
     return runSpan(this.#count, span) as number;
   }
 
+  volume(span: TextSpan): KeyVolume {
+    return volumeOf(runSpan(this.#volume, span));
+  }
+
+  leaseVolume(lease: LeaseId): KeyVolume {
+    return volumeOf(this.#leaseVolume.get(lease));
+  }
+
   /** The key's first signpost after a revision. */
   signpostAfter(key: Uint8Array, revision: number): number | undefined {
     return this.#signpost.get(key, revision) as number | undefined;
@@ -374,4 +387,9 @@ function runSpan(statement: SpanStatement, span: TextSpan, ...rest: number[]): u
   const start = bytesFromLatin1(span.start);
   if (span.end === undefined) return statement.open.get(start, ...rest);
   return statement.bounded.get(start, bytesFromLatin1(span.end), ...rest);
+}
+
+function volumeOf(row: unknown): KeyVolume {
+  const [keys, bytes] = row as [number, number];
+  return { keys, bytes };
 }

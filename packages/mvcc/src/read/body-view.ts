@@ -1,6 +1,7 @@
 import { assert, ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/common";
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/fences.js";
+import type { KeyVolume } from "../mvcc.js";
 import type { BodyKey, BodyReader } from "../body/reader.js";
 import { seqOfRevision } from "../body/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
@@ -177,6 +178,23 @@ export class BodyView {
   /** As `keys`: those from `from` on that are attached to a lease. */
   leasedKeys(lease: LeaseId, from: string, rows: number): Generator<BodyKey> {
     return inPieces(from, rows, (start, limit) => this.#reader.leasedKeys(lease, start, limit));
+  }
+
+  /** Exact for the fences at both ends. In between, the first key of each fence stands for its other keys. */
+  volume({ start, end }: TextSpan): KeyVolume {
+    const fences = this.#fences;
+    const first = fences.find(start) + 1;
+    const last = end === undefined ? fences.length - 1 : fences.find(end);
+    if (first >= last) return this.#reader.volume({ start, end });
+    const before = this.#reader.volume({ start, end: fences.keyAt(first) });
+    const after = this.#reader.volume({ start: fences.keyAt(last), end });
+    let bytes = before.bytes + after.bytes;
+    for (let place = first; place < last; place++) bytes += fences.countAt(place) * fences.keyAt(place).length;
+    return { keys: before.keys + fences.sum(first, last) + after.keys, bytes };
+  }
+
+  leaseVolume(lease: LeaseId): KeyVolume {
+    return this.#reader.leaseVolume(lease);
   }
 
   /** A key a few hundred keys before `end`, or "" when there are fewer. */

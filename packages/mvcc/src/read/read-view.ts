@@ -2,6 +2,7 @@ import { ByteSlab, free, type LeaseId, type Revision } from "@quorate/common";
 import type { BodyView, Walked, WalkOptions } from "./body-view.js";
 import type { Head } from "../head/head.js";
 import type { HeadVersion } from "../head/head-layer.js";
+import type { KeyVolume } from "../mvcc.js";
 import type { RecentKeys } from "../cache/recent-keys.js";
 import {
   bytesFromLatin1,
@@ -126,6 +127,28 @@ export class ReadView {
       if (inHead === text) inHead = head.next().value;
       if (inBody === text) inBody = body.next().value?.key;
     }
+  }
+
+  /** @see Mvcc.keyVolume */
+  volume(span: TextSpan): KeyVolume {
+    if (isEmptySpan(span)) return { keys: 0, bytes: 0 };
+    let { keys, bytes } = this.body.volume(span);
+    for (const { kind, createRevision, keyBytes } of this.#head.walk(span, undefined)) {
+      if (kind !== "put" || createRevision <= this.body.revision) continue;
+      keys++;
+      bytes += keyBytes;
+    }
+    return { keys, bytes };
+  }
+
+  /** @see Mvcc.keyVolume */
+  leaseVolume(lease: LeaseId): KeyVolume {
+    let { keys, bytes } = this.body.leaseVolume(lease);
+    for (const key of this.#head.leasedKeys(lease, "")) {
+      keys++;
+      bytes += key.length;
+    }
+    return { keys, bytes };
   }
 
   /** The keys of a span in order, as of a revision. */

@@ -20,3 +20,6 @@ export type {
   WriteOptions,
   Written,
 } from "@quorate/mvcc";
+export {
+  type KeyVolume,
+} from "@quorate/mvcc";

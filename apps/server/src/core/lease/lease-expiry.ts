@@ -6,6 +6,7 @@ import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
+import type { DeletionGuard } from "../members/deletion-guard.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
@@ -43,6 +44,7 @@ export class LeaseExpiry {
   readonly #progress: Progress;
   readonly #proposals: Proposals;
   readonly #leaderLease: LeaderLease;
+  readonly #deletions: Pick<DeletionGuard, "leasesThatFit">;
   readonly #timeoutMs: number;
   readonly #spans: ProposalSpans;
   readonly #observe: Pick<CoreObserver, "leasesExpired">;
@@ -70,6 +72,7 @@ export class LeaseExpiry {
       proposals: Proposals;
       spans: ProposalSpans;
       leaderLease: LeaderLease;
+      deletions: Pick<DeletionGuard, "leasesThatFit">;
     },
     options: { requestTimeoutMs: number },
     ports: { clock: Clock; turn: Turn; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> },
@@ -80,6 +83,7 @@ export class LeaseExpiry {
     this.#proposals = parts.proposals;
     this.#spans = parts.spans;
     this.#leaderLease = parts.leaderLease;
+    this.#deletions = parts.deletions;
     this.#timeoutMs = options.requestTimeoutMs;
     this.#observe = ports.observe;
     this.#clock = ports.clock;
@@ -268,7 +272,9 @@ export class LeaseExpiry {
   }
 
   #proposeDue(): void {
-    const { expired, checkpoints } = this.#state.lessor.tick(this.#clock.monotonicMs());
+    const { expired: overdue, checkpoints } = this.#state.lessor.tick(this.#clock.monotonicMs());
+    const expired = overdue.length === 0 ? overdue : this.#deletions.leasesThatFit(overdue);
+    if (expired.length < overdue.length) this.#postpone(overdue, new Set(expired));
     let span: Span | undefined;
     if (expired.length > 0) {
       if (this.#state.compatibility.mayBatchLeaseWork)
@@ -277,6 +283,19 @@ export class LeaseExpiry {
       this.#observe.leasesExpired(expired.length);
     }
     if (expired.length > 0 || checkpoints.length > 0) this.#propose(expired, checkpoints, span);
+  }
+
+  /** Their end would block the member until disk space is added. The lessor names them again after a few seconds. */
+  #postpone(overdue: readonly LeaseId[], expired: ReadonlySet<LeaseId>): void {
+    const postponed = overdue.filter((id) => !expired.has(id));
+    this.#logger.warn("not enough free disk space to expire a lease; delete its keys in parts, or add disk space", {
+      "lease.id": BigInt.asUintN(64, postponed[0] as LeaseId).toString(16),
+      "lease.count": postponed.length,
+    });
+    for (const id of postponed) {
+      for (const tell of this.#waiting.get(id)?.answers ?? []) tell(undefined);
+      this.#waiting.delete(id);
+    }
   }
 
   #propose(expired: readonly LeaseId[], checkpoints: readonly LeaseCheckpoint[], span?: Span): void {

@@ -1,10 +1,12 @@
-import { PeerError } from "@quorate/common";
+import { type LeaseId, PeerError } from "@quorate/common";
+import type { KeyRange, KeyVolume } from "@quorate/mvcc";
+import { LeaseRevokeRequest } from "@quorate/proto";
 import type { Requests } from "../contract/requests.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions, unknownQuestion } from "../peers/peer-questions.js";
 import type { MemberState } from "../state/replicated-state.js";
-import { EntryField, fieldOf } from "../wire/entry-codec.js";
-import { deletionSizeOf } from "./deletion-size.js";
+import { EntryField, fieldOf, viewEntry } from "../wire/entry-codec.js";
+import { deletionSizeOf, hasManyKeys } from "./deletion-size.js";
 
 /** Disk space that the deletion of a key takes in SQLite's log: its length so many times, and a fixed part. */
 const keyCopies = 3;
@@ -15,6 +17,7 @@ const databaseCopiesMax = 6;
 /** Release ee92b513 refuses to delete more than one key for so many bytes of its memory limit. */
 const formerLimitBytesPerKey = 4800;
 const nothing = new Uint8Array(0);
+const allKeys: KeyRange = { kind: "span", start: nothing, end: undefined };
 
 type Parts = Readonly<{ state: MemberState; requests: Requests; questions: PeerQuestions; others: OtherMembers }>;
 type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
@@ -41,18 +44,35 @@ export class DeletionGuard {
   /** @returns true for a request that may be proposed, "ask" for one that has to go to `ask`. Otherwise it has been failed. */
   admits(serial: number, entry: Uint8Array): boolean | "ask" {
     const field = fieldOf(entry);
-    if (field !== EntryField.txn && field !== EntryField.deleteRange) return true;
-    const { mvcc } = this.#parts.state;
-    const storedBytes = mvcc.size().inUseBytes + mvcc.headBytes();
-    const freeBytes = this.#ports.freeDiskBytes?.() ?? Number.POSITIVE_INFINITY;
-    const isSmall = storedBytes < Math.min(freeBytes / databaseCopiesMax, this.#formerKeysMax * storedBytesPerKeyMin);
-    if (isSmall) return true;
-    const { keys, keyBytes } = deletionSizeOf(mvcc, entry);
-    if (keyBytes * keyCopies + keys * diskBytesPerKey > freeBytes) {
-      this.#parts.requests.fail(serial, { code: "server/deletion-exceeds-disk" });
-      return false;
+    if (field === EntryField.leaseRevoke) {
+      const { start, end } = viewEntry(entry);
+      const lease = LeaseRevokeRequest.decode(entry, start, end).ID as LeaseId;
+      return this.leasesThatFit([lease]).length > 0 || this.#refuse(serial);
     }
-    return keys <= this.#formerKeysMax || "ask";
+    if (field !== EntryField.txn && field !== EntryField.deleteRange) return true;
+    const freeBytes = this.#freeBytes;
+    const isSmall =
+      this.#storedBytes < Math.min(freeBytes / databaseCopiesMax, this.#formerKeysMax * storedBytesPerKeyMin);
+    if (isSmall) return true;
+    const size = deletionSizeOf(this.#parts.state.mvcc, entry);
+    if (diskBytesOf(size) > freeBytes) return this.#refuse(serial);
+    return size.keys <= this.#formerKeysMax || "ask";
+  }
+
+  /** The leases whose keys can be deleted together in the free disk space. */
+  leasesThatFit(leases: readonly LeaseId[]): readonly LeaseId[] {
+    const { mvcc } = this.#parts.state;
+    let freeBytes = this.#freeBytes;
+    if (this.#storedBytes < freeBytes / databaseCopiesMax) return leases;
+    const large = new Set(leases.filter((lease) => hasManyKeys(mvcc, lease)));
+    // All keys are estimated without reading them; those of a lease are not.
+    if (large.size === 0 || diskBytesOf(mvcc.keyVolume(allKeys)) <= freeBytes) return leases;
+    return leases.filter((lease) => {
+      const neededBytes = large.has(lease) ? diskBytesOf(mvcc.keyVolume(lease)) : 0;
+      if (neededBytes > freeBytes) return false;
+      freeBytes -= neededBytes;
+      return true;
+    });
   }
 
   /** Calls `propose` unless another member says that it runs an older release. One that is down cannot object. */
@@ -77,4 +97,22 @@ export class DeletionGuard {
       propose();
     });
   }
+
+  get #storedBytes(): number {
+    const { mvcc } = this.#parts.state;
+    return mvcc.size().inUseBytes + mvcc.headBytes();
+  }
+
+  get #freeBytes(): number {
+    return this.#ports.freeDiskBytes?.() ?? Number.POSITIVE_INFINITY;
+  }
+
+  #refuse(serial: number): false {
+    this.#parts.requests.fail(serial, { code: "server/deletion-exceeds-disk" });
+    return false;
+  }
+}
+
+function diskBytesOf({ keys, bytes }: KeyVolume): number {
+  return bytes * keyCopies + keys * diskBytesPerKey;
 }

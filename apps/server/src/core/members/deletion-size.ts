@@ -1,47 +1,54 @@
-import { keyRangeFromWire, type Mvcc } from "@quorate/mvcc";
+import type { LeaseId } from "@quorate/common";
+import { keyRangeFromWire, type KeyVolume, type Mvcc } from "@quorate/mvcc";
 import { DeleteRangeRequest, TxnRequest } from "@quorate/proto";
 import { EntryField, viewEntry } from "../wire/entry-codec.js";
 
-/** An estimate of what an entry deletes. */
-export type DeletionSize = Readonly<{ keys: number; keyBytes: number }>;
+/** A range or a lease with no more keys counts as empty: small deletions must work on a full disk. */
+const smallKeysMax = 16;
+const none: KeyVolume = { keys: 0, bytes: 0 };
 
-/** The first keys of a range stand for the lengths of all. A range with no more keys does not count. */
-const sampleKeys = 16;
-const sampleBytes = 65_536;
-const none: DeletionSize = { keys: 0, keyBytes: 0 };
+type Store = Pick<Mvcc, "count" | "keyVolume" | "leasedKeys">;
 
-type Store = Pick<Mvcc, "range">;
-
-/** @param entry a `DeleteRange` or a `Txn`. Of a transaction, the branch that deletes more counts. */
-export function deletionSizeOf(store: Store, entry: Uint8Array): DeletionSize {
+/**
+ * Estimates what an entry deletes.
+ * @param entry a `DeleteRange` or a `Txn`. Of a transaction, the branch that deletes more counts.
+ */
+export function deletionSizeOf(store: Store, entry: Uint8Array): KeyVolume {
   const { field, start, end } = viewEntry(entry);
   return field === EntryField.txn
     ? sizeOfTxn(store, TxnRequest.decode(entry, start, end))
     : sizeOfRange(store, DeleteRangeRequest.decode(entry, start, end));
 }
 
-function sizeOfRange(store: Store, { key, rangeEnd }: DeleteRangeRequest): DeletionSize {
+/** False for a lease whose end is a small deletion. */
+export function hasManyKeys(store: Store, lease: LeaseId): boolean {
+  let count = 0;
+  for (const _ of store.leasedKeys(lease)) if (++count > smallKeysMax) return true;
+  return false;
+}
+
+function sizeOfRange(store: Store, { key, rangeEnd }: DeleteRangeRequest): KeyVolume {
   if (rangeEnd.length === 0) return none;
   const range = keyRangeFromWire(key, rangeEnd);
-  const { count, records } = store.range({ range, keysOnly: true, limit: sampleKeys, bytesMax: sampleBytes });
-  if (count <= sampleKeys) return none;
-  const sampled = records.reduce((sum, { length }) => sum + length, 0);
-  return { keys: count, keyBytes: (count * sampled) / records.length };
+  const keys = store.count(range);
+  if (keys <= smallKeysMax) return none;
+  const estimate = store.keyVolume(range);
+  return { keys, bytes: (estimate.bytes * keys) / Math.max(estimate.keys, 1) };
 }
 
-function sizeOfTxn(store: Store, { success, failure }: TxnRequest): DeletionSize {
+function sizeOfTxn(store: Store, { success, failure }: TxnRequest): KeyVolume {
   const [one, other] = [sizeOfBranch(store, success), sizeOfBranch(store, failure)];
-  return one.keyBytes > other.keyBytes ? one : other;
+  return one.bytes > other.bytes ? one : other;
 }
 
-function sizeOfBranch(store: Store, operations: TxnRequest["success"]): DeletionSize {
-  let [keys, keyBytes] = [0, 0];
+function sizeOfBranch(store: Store, operations: TxnRequest["success"]): KeyVolume {
+  let [keys, bytes] = [0, 0];
   for (const { request } of operations) {
     let size = none;
     if (request?.kind === "requestDeleteRange") size = sizeOfRange(store, request.value);
     else if (request?.kind === "requestTxn") size = sizeOfTxn(store, request.value);
     keys += size.keys;
-    keyBytes += size.keyBytes;
+    bytes += size.bytes;
   }
-  return { keys, keyBytes };
+  return { keys, bytes };
 }

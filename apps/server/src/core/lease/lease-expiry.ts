@@ -6,7 +6,6 @@ import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
-import type { DeletionGuard } from "../members/deletion-guard.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
@@ -30,6 +29,8 @@ const transferCheckpointsMax = 50_000;
 /** Checkpoints that one entry removes. */
 const clearedPerEntryMax = 1000;
 
+type DiskSpace = Readonly<{ leasesThatFit(leases: readonly LeaseId[]): readonly LeaseId[] }>;
+
 /** Renewals of one lease that wait for an entry, and since when. */
 type Waiting = { readonly sinceMs: number; readonly answers: ((ttlSeconds: number | undefined) => void)[] };
 
@@ -44,7 +45,7 @@ export class LeaseExpiry {
   readonly #progress: Progress;
   readonly #proposals: Proposals;
   readonly #leaderLease: LeaderLease;
-  readonly #deletions: Pick<DeletionGuard, "leasesThatFit">;
+  readonly #deletions: DiskSpace;
   readonly #timeoutMs: number;
   readonly #spans: ProposalSpans;
   readonly #observe: Pick<CoreObserver, "leasesExpired">;
@@ -72,7 +73,7 @@ export class LeaseExpiry {
       proposals: Proposals;
       spans: ProposalSpans;
       leaderLease: LeaderLease;
-      deletions: Pick<DeletionGuard, "leasesThatFit">;
+      deletions: DiskSpace;
     },
     options: { requestTimeoutMs: number },
     ports: { clock: Clock; turn: Turn; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> },

@@ -20,6 +20,4 @@ export type {
   WriteOptions,
   Written,
 } from "@quorate/mvcc";
-export {
-  type KeyVolume,
-} from "@quorate/mvcc";
+export type { KeyVolume } from "@quorate/mvcc";

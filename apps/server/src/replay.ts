@@ -61,12 +61,19 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
     get isFull() {
       return unfinished !== undefined || mvcc.isHeadFull();
     },
-    apply({ index, term, kind, data }, revisionMax) {
+    apply({ index, term, kind, data }, revisionMax, departures) {
       // A restored cluster has new members, so changes of the membership do not matter.
-      if (kind !== "normal" || data.length === 0) return mvcc.markApplied({ index, term });
+      if (kind !== "normal" || data.length === 0 || departures?.includes("refused")) {
+        return mvcc.markApplied({ index, term });
+      }
+      const waived = departures && {
+        alarms: departures.includes("alarms"),
+        permissions: departures.includes("permissions"),
+        grantRange: departures.includes("grantRange"),
+      };
       const view = viewEntry(data);
       const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
-      const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax };
+      const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax, waived };
       const finish = ({ kind }: KvOutcome): void => {
         if (kind === "refused") mvcc.markApplied({ index, term });
       };

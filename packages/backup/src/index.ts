@@ -12,7 +12,7 @@ export {
   type WriterOptions,
 } from "./archive/writer.js";
 export { ArchiveError, type ArchiveFault } from "./archive-error.js";
-export type { RecordedHash } from "./format/content.js";
+export type { Departure, Departures, RecordedHash } from "./format/content.js";
 export { type ArchiveKey, parseKey } from "./format/key.js";
 export type { Mark } from "./format/names.js";
 export { defaultTimeline, describeMark, type Plan, selectTimelines, type Target } from "./restore/choose-point.js";

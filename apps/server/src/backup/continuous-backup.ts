@@ -41,7 +41,7 @@ export class ContinuousBackup implements MemberBackup {
 
   constructor(source: BackupSource, options: BackupOptions, ports: BackupPorts) {
     const journal = new Journal(source, ports);
-    const log = new AppliedLog(journal, options.walDirectory, ports);
+    const log = new AppliedLog({ journal, departures: source.departures }, options.walDirectory, ports);
     const { startsTimeline } = options;
     const known = {
       checkpoint: undefined,

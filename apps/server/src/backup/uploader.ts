@@ -210,7 +210,7 @@ export class Uploader {
       totals.gaps++;
       known.gap = { afterRevision: last.revision, beforeRevision: 0 };
       ports.logger.warn(
-        "the backup has a gap, because the WAL no longer has the entries; a new base snapshot will close it",
+        "the backup has a gap, because the entries are no longer in the WAL or cannot be replayed; a new base snapshot will close it",
         {
           "after-revision": last.revision,
         },

@@ -311,7 +311,8 @@ export class MemberCore implements CoreLink {
     const requestTraces = new RequestTraces({ state, log, ids, stages, others, questions }, options.limits, ports);
     const traces = new TraceAnswers({ traces: requestTraces, others, questions });
     const witness = new ChangeWitness({ raft, gate }, ports);
-    const backup = attachBackup({ state, log, leadership, witness, others, questions }, ports);
+    const { departures } = migration;
+    const backup = attachBackup({ state, log, departures, leadership, witness, others, questions }, ports);
     const conditions = new MemberConditions(
       { state, progress, leadership, stall, stages, questions, others, hub, backup },
       options,

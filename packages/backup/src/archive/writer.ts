@@ -3,6 +3,7 @@ import { assert, type Clock } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import {
+  type Departures,
   encodeEntries,
   encodeMetadata,
   linkAfter,
@@ -41,6 +42,7 @@ export type Batch = Readonly<{
   entries: readonly Entry[];
   marks: readonly BatchMark[];
   hashes?: readonly RecordedHash[] | undefined;
+  departures?: Departures | undefined;
 }>;
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
@@ -126,7 +128,7 @@ export class ArchiveWriter {
    * Uploads a segment, one at a time. Entries that begin later than the next one record a gap.
    * After a failure nothing has advanced.
    */
-  async append({ entries, marks, hashes = [] }: Batch, signal?: AbortSignal): Promise<Written> {
+  async append({ entries, marks, hashes = [], departures }: Batch, signal?: AbortSignal): Promise<Written> {
     const tail = this.#tail;
     const first = entries[0]?.index;
     assert(
@@ -141,7 +143,7 @@ export class ArchiveWriter {
     const encoded = encodeEntries(entries);
     assert(encoded.length <= segmentBytesMax, "a segment fits into the memory of a reader");
     const name = segmentName(this.#name, at, first, uniqueText());
-    const content = [encodeMetadata({ ...this.#metadata(hashes), link, ...timed }), encoded];
+    const content = [encodeMetadata({ ...this.#metadata(hashes), link, ...timed, departures }), encoded];
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);

@@ -14,6 +14,15 @@ export type RecordedHash = Readonly<{ revision: number; compactRevision: number 
  */
 export type Link = Readonly<{ index: number; digest: string }>;
 
+/**
+ * How the cluster departed from the usual rules for one entry, to stay equal to its etcd members
+ * during a migration: it refused the entry, or applied it without one of three checks.
+ */
+export type Departure = "refused" | "alarms" | "permissions" | "grantRange";
+
+/** The entries that have departures, ascending. */
+export type Departures = readonly (readonly [index: number, departures: readonly Departure[]])[];
+
 export type Metadata = Readonly<{
   /** The one setting on which applying an entry depends. */
   minLeaseTtlSeconds: number;
@@ -30,6 +39,7 @@ export type SegmentMetadata = Metadata &
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */
     untimed?: readonly number[] | undefined;
+    departures?: Departures | undefined;
   }>;
 
 export type Segment = Readonly<{

@@ -92,11 +92,13 @@ export class Replay {
       const marks = ahead.filter(({ index }) => next === undefined || index < next.index);
       if (next !== undefined && segment.metadata.untimed?.includes(next.index) === true) this.untimed = next;
       const firstIndex = segment.entries[0]?.index ?? 0;
+      const departures = new Map(segment.metadata.departures);
       for (const mark of marks) {
         while (replica.index < mark.index && !isThere()) {
           replica.apply(
             segment.entries[replica.index + 1 - firstIndex] as Segment["entries"][number],
             kind === "revision" ? value : undefined,
+            departures.get(replica.index + 1),
           );
           if (replica.isFull) await replica.settle();
         }

@@ -1,5 +1,5 @@
 import type { Entry } from "@quorate/raft";
-import type { RecordedHash } from "../format/content.js";
+import type { Departure, RecordedHash } from "../format/content.js";
 
 /** The state machine that a restore runs on a copy of a base. */
 export interface Replica {
@@ -9,7 +9,7 @@ export interface Replica {
   /** True when `settle` must be awaited before more entries are applied. */
   readonly isFull: boolean;
   /** An entry that makes several revisions stops at `revisionMax`. */
-  apply(entry: Entry, revisionMax: number | undefined): void;
+  apply(entry: Entry, revisionMax: number | undefined, departures?: readonly Departure[]): void;
   /** Writes out what is buffered, and completes compactions. */
   settle(): Promise<void>;
   /** HashKV; undefined when the revision is compacted. */

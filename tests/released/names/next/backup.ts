@@ -49,3 +49,7 @@ export {
   deleteTimeline,
   defaultTimeline,
 } from "@quorate/backup";
+export type {
+  Departure,
+  Departures,
+} from "@quorate/backup";

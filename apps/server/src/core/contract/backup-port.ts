@@ -1,12 +1,14 @@
 import type { MemberId } from "@quorate/common";
 import type { BackupCondition } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
+import type { DepartureLog } from "../state/departure-log.js";
 import type { MemberState } from "../state/replicated-state.js";
 
 /** What continuous backup may use of a core. */
 export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
+  departures: DepartureLog;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */
   catchUp(): Promise<boolean>;

@@ -16,6 +16,7 @@ import type { ReadGate } from "../lead/read-gate.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { Proposals } from "../propose/proposals.js";
+import { DepartureLog } from "../state/departure-log.js";
 import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
 import type { RequestIds } from "../wire/request-ids.js";
 
@@ -53,6 +54,7 @@ export type OpenMigration = (parts: MigrationParts, options: CoreOptions, ports:
 
 /** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
 export class Migration {
+  readonly departures: DepartureLog;
   readonly #parts: Parts;
   readonly #version: string;
   #work: MigrationWork | undefined;
@@ -60,6 +62,7 @@ export class Migration {
   constructor(parts: Parts & { open: OpenMigration | undefined }, options: CoreOptions, ports: CorePorts) {
     const { state, raft, questions } = parts;
     const { compatibility } = state;
+    this.departures = new DepartureLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
     this.#parts = parts;
     this.#version = options.version;
     questions.register(PeerQuestion.migration, () => Promise.resolve(Buffer.from(options.version)));
@@ -91,7 +94,9 @@ export class Migration {
 
   /** Called before an entry is applied. @returns undefined when the etcd members apply it as 3.7.1 does. */
   examine(entry: Entry): EtcdRuling | undefined {
-    return this.#work?.examine(entry);
+    const ruling = this.#work?.examine(entry);
+    if (ruling !== undefined && entry.kind === "normal") this.departures.note(entry.index, ruling);
+    return ruling;
   }
 
   /**

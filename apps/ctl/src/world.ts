@@ -68,8 +68,13 @@ export interface World {
   /** The targets of the SRV records of a name, best first. @throws Error as node:dns does. */
   resolveService(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>;
   openTransport(endpoint: Endpoint, options: TransportOptions): Transport;
-  /** The text of a member's /metrics, or of another page; `undefined` when it cannot be had. */
-  fetchMetrics(endpoint: string, tls: TlsSettings | undefined, path?: string): Promise<string | undefined>;
+  /** A page of a member, such as /metrics; `undefined` when it cannot be had in time. */
+  fetchPage(
+    endpoint: string,
+    tls: TlsSettings | undefined,
+    path: string,
+    timeoutMs?: number,
+  ): Promise<HttpPage | undefined>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
   /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */
@@ -84,3 +89,6 @@ export interface World {
 export class ClosedPipe extends Error {
   override readonly name = "ClosedPipe";
 }
+
+/** A response with status 200. The names of the headers are in lower case. */
+export type HttpPage = Readonly<{ body: string; headers: Readonly<Record<string, string | string[] | undefined>> }>;

@@ -48,6 +48,7 @@ export type FakeSettings = {
   readonly metrics?: string;
   /** What a page of a member shows, before `metrics`. */
   readonly page?: (endpoint: string, path: string) => string | undefined;
+  readonly pageHeaders?: Readonly<Record<string, string>>;
   /** By name of the SRV record. */
   readonly services?: Record<string, readonly { host: string; port: number }[]>;
 };
@@ -99,7 +100,10 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
       connections.push({ endpoint, options });
       return fakeTransport(endpoint, settings, requests);
     },
-    fetchMetrics: async (endpoint, _tls, path = "/metrics") => settings.page?.(endpoint, path) ?? settings.metrics,
+    fetchPage: async (endpoint, _tls, path) => {
+      const body = settings.page?.(endpoint, path) ?? settings.metrics;
+      return body === undefined ? undefined : { body, headers: settings.pageHeaders ?? {} };
+    },
     runProgram: async (program, options) =>
       settings.runProgram?.(program, options.env) ?? { kind: "failed", message: "no programs here" },
     onInterrupt: () => () => {},

@@ -10,7 +10,7 @@ import { runProgram } from "./child.js";
 import { continueOffline } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
-import { fetchMetrics } from "./metrics.js";
+import { fetchPage } from "./fetch-page.js";
 import { standardInput } from "./standard-input.js";
 import { standardOutput } from "./standard-output.js";
 import { ask } from "./terminal.js";
@@ -53,7 +53,7 @@ export function realWorld(programName: string): World {
       return records.map((record) => ({ host: record.name, port: record.port }));
     },
     openTransport: (endpoint: Endpoint, options: TransportOptions): Transport => openHttp2Transport(endpoint, options),
-    fetchMetrics,
+    fetchPage,
     runProgram,
     runOffline: async (argv) => continueOffline(programName, argv),
     onInterrupt(run) {

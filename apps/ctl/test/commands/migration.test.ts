@@ -18,12 +18,20 @@ type Etcd = {
   authRevision?: number;
   answersAs?: number;
 };
-type Cluster = { all?: Etcd; last?: Etcd; v2?: string; v2Roles?: string; token?: string };
+type Cluster = {
+  all?: Etcd;
+  last?: Etcd;
+  v2?: string;
+  v2Roles?: string;
+  token?: string;
+  v2Writes?: number;
+  pages?: Record<string, string>;
+};
 
 const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
 
 /** Three etcd members on ports 1 to 3, of which the command is given the first. */
-function run(words: readonly string[], { all, last, v2, v2Roles, token }: Cluster = {}) {
+function run(words: readonly string[], { all, last, v2, v2Roles, token, v2Writes = 0, pages }: Cluster = {}) {
   const idAt = (endpoint: string) => BigInt(endpoint.at(-1) ?? 0);
   const at = (endpoint: string) => ({ version: "3.4.23", ...all, ...(idAt(endpoint) === 3n ? last : {}) });
   const header = (url: string) =>
@@ -52,8 +60,10 @@ function run(words: readonly string[], { all, last, v2, v2Roles, token }: Cluste
       "/quoratepb.Migration/Status": refusal(12, "unknown service"),
       "/quoratepb.Migration/Finish": refusal(12, "unknown service"),
     },
+    pageHeaders: { "x-etcd-index": String(v2Writes) },
     page: (endpoint, path) =>
       ({
+        ...pages,
         "/v2/keys/": v2,
         "/v2/auth/roles": v2Roles,
         "/metrics": `etcd_debugging_auth_revision ${at(endpoint).authRevision ?? 1}\netcd_server_quota_backend_bytes 1e+09\n`,
@@ -88,6 +98,21 @@ test.each<[Cluster, RegExp]>([
   const { exitCode, stdout, stderr } = await run(["check"], cluster);
   expect(exitCode).toBe(1);
   expect(stdout + stderr).toMatch(cause);
+});
+
+test.each([
+  [20, ["_b"], /^unsafe +v2-keys .*there are v2 keys \(\/_b\)/m],
+  [20, [], /^ok +v2-keys/m],
+  [1010, ["_a"], /^unsafe +v2-keys .*there are v2 keys \(\/_a\)/m],
+  [1010, [], /^warning +v2-keys .*hidden keys/m],
+])("after %d v2 writes, the hidden keys %j are looked for in the history", async (v2Writes, present, line) => {
+  const event = (from: number, key: string, modifiedIndex: number) => [
+    `/v2/keys/?wait=true&recursive=true&waitIndex=${from}`,
+    JSON.stringify({ node: { key, modifiedIndex } }),
+  ];
+  const events = [event(Math.max(1, v2Writes - 999), "/_a", 12), event(13, "/seen", 13), event(14, "/_b/c", 17)];
+  const pages = Object.fromEntries([...events, ...present.map((name) => [`/v2/keys/${name}`, "{}"])]);
+  expect((await run(["check"], { v2: '{"node":{"dir":true}}', v2Writes, pages })).stdout).toMatch(line);
 });
 
 test.each([

@@ -69,7 +69,7 @@ function failed(context: CommandContext<FlagTable>, when: string): number {
 async function residentBytes(session: Session, context: CommandContext<FlagTable>): Promise<number | undefined> {
   const [endpoint = ""] = session.endpoints;
   const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), context.world);
-  const text = await context.world.fetchMetrics(endpoint, tls);
+  const text = (await context.world.fetchPage(endpoint, tls, "/metrics"))?.body;
   const found = metric.exec(text ?? "")?.[1];
   return found === undefined ? undefined : Number(found);
 }

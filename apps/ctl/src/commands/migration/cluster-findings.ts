@@ -4,6 +4,7 @@ import { compareHashes, readThrough } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { quotaFinding } from "./quota-finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
+import { v2Finding } from "./v2-finding.js";
 
 type Verdict = readonly [result: Finding["result"], message: string];
 
@@ -17,7 +18,7 @@ export async function clusterFindings(survey: Survey, authentication: Authentica
   return [
     ...as("health", await health(survey)),
     ...as("hashes", [await hashes(survey)]),
-    ...as("v2-keys", [await v2Keys(survey)]),
+    await v2Finding(survey),
     ...as("alarms", [alarms(survey)]),
     await quotaFinding(survey),
     ...as("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
@@ -63,41 +64,6 @@ async function hashes(survey: Survey): Promise<Verdict> {
   }
   const list = [...found.hashes].map(([one, hash]) => `${nameOf(one)} ${hash}`).join(", ");
   return ["unsafe", `Different at revision ${found.revision}: ${list}. Replace the members that differ first.`];
-}
-
-async function v2Keys(survey: Survey): Promise<Verdict> {
-  const holders = survey.reached.filter(({ runs, status }) => runs === "etcd" && /^3\.[0-5]\./.test(status.version));
-  if (holders.length === 0) return ["ok", "No member runs a release that can hold v2 keys."];
-  for (const holder of holders) {
-    const keys = topLevelKeys(await survey.page(holder, "/v2/keys/"));
-    if (keys === undefined) continue;
-    if (keys.length === 0) {
-      if (await hasV2Accounts(survey, holder))
-        return ["unsafe", "There are users or roles of the v2 API. Delete them."];
-      return ["ok", "None. etcd does not list hidden keys, whose names begin with an underscore."];
-    }
-    const examples = keys.slice(0, 5).join(", ");
-    return ["unsafe", `Quorate has no v2 API, and there are v2 keys (${examples}). Copy them to v3 and delete them.`];
-  }
-  return [
-    "warning",
-    "Cannot tell, because no member lets this client list them (--enable-v2). Quorate refuses to take over a store that has any.",
-  ];
-}
-
-/** The role root is always listed, and is not stored. */
-async function hasV2Accounts(survey: Survey, holder: Reached): Promise<boolean> {
-  const [users, roles] = [await survey.page(holder, "/v2/auth/users"), await survey.page(holder, "/v2/auth/roles")];
-  return /"user":/.test(users ?? "") || /"role":"(?!root")/.test(roles ?? "");
-}
-
-function topLevelKeys(page: string | undefined): string[] | undefined {
-  try {
-    const { nodes = [] }: { nodes?: { key: string }[] } = JSON.parse(page ?? "").node;
-    return nodes.map(({ key }) => key);
-  } catch {
-    return undefined;
-  }
 }
 
 function alarms({ reached }: Survey): Verdict {

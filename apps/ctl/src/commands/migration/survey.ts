@@ -7,6 +7,7 @@ import { readTlsSettings } from "../../connection/tls-settings.js";
 import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../frame/command.js";
 import type { FlagTable } from "../../frame/flag-table.js";
+import type { HttpPage } from "../../world.js";
 
 /** A member that responded. */
 export type Reached = Readonly<{ member: Member; endpoint: string; runs: "etcd" | "quorate"; status: StatusResponse }>;
@@ -19,6 +20,8 @@ export type Survey = Readonly<{
   unreached: readonly Readonly<{ member: Member; reason: string }>[];
   /** An HTTP page of a member; undefined unless it is served. */
   page(member: Reached, path: string): Promise<string | undefined>;
+  /** The same with its headers, within a time limit. */
+  fetch(member: Reached, path: string, timeoutMs?: number): Promise<HttpPage | undefined>;
 }>;
 
 /** Connects for a command that has no arguments. */
@@ -54,8 +57,9 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
     else reached.push({ member, endpoint, status, runs: isEtcdResponse(own) ? "etcd" : "quorate" });
   }
   const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
-  const page = ({ endpoint }: Reached, path: string) => world.fetchMetrics(endpoint, tls, path);
-  return { session, timeoutMs, reached, unreached, page };
+  const fetch: Survey["fetch"] = ({ endpoint }, path, limitMs) => world.fetchPage(endpoint, tls, path, limitMs);
+  const page: Survey["page"] = async (member, path) => (await fetch(member, path))?.body;
+  return { session, timeoutMs, reached, unreached, page, fetch };
 }
 
 /** Whether this is how etcd responds to a request of Quorate's own. */

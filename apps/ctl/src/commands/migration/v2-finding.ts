@@ -1,0 +1,72 @@
+import type { Finding } from "./finding.js";
+import type { Reached, Survey } from "./survey.js";
+
+/** etcd keeps this many events of the v2 store for watches. */
+const historyEvents = 1000;
+/** An event of the history is sent at once. A watch that stays silent has reached its end. */
+const eventMs = 2000;
+const fallback = "Quorate refuses to take over a store that has any.";
+
+type V2Page = Readonly<{ node?: { key?: string; modifiedIndex?: number; nodes?: readonly { key: string }[] } }>;
+
+/** Whether the etcd members hold keys, users or roles of the v2 API. */
+export async function v2Finding(survey: Survey): Promise<Finding> {
+  const finding = (result: Finding["result"], message: string): Finding => ({ check: "v2-keys", result, message });
+  const holders = survey.reached.filter(({ runs, status }) => runs === "etcd" && /^3\.[0-5]\./.test(status.version));
+  if (holders.length === 0) return finding("ok", "No member runs a release that can hold v2 keys.");
+  for (const holder of holders) {
+    const root = await survey.fetch(holder, "/v2/keys/");
+    const node = nodeOf(root?.body);
+    if (node === undefined) continue;
+    const writes = Number(root?.headers["x-etcd-index"] ?? 0);
+    const keys = node.nodes?.map(({ key }) => key) ?? [];
+    if (keys.length === 0) keys.push(...(await hiddenKeys(survey, holder, writes)));
+    if (keys.length > 0) {
+      const examples = keys.slice(0, 5).join(", ");
+      return finding(
+        "unsafe",
+        `Quorate has no v2 API, and there are v2 keys (${examples}). Copy them to v3 and delete them.`,
+      );
+    }
+    if (await hasAccounts(survey, holder))
+      return finding("unsafe", "There are users or roles of the v2 API. Delete them.");
+    if (writes <= historyEvents) return finding("ok", "None.");
+    return finding(
+      "warning",
+      `None found, but etcd does not show hidden keys (/_name) from before its last ${historyEvents} v2 writes. ${fallback}`,
+    );
+  }
+  return finding("warning", `Cannot tell, because no member lets this client list them (--enable-v2). ${fallback}`);
+}
+
+/** A listing leaves out names that begin with an underscore, but the history of events has them. */
+async function hiddenKeys(survey: Survey, holder: Reached, writes: number): Promise<string[]> {
+  const names = new Set<string>();
+  for (let index = Math.max(1, writes - historyEvents + 1); index <= writes; ) {
+    const event = await survey.fetch(holder, `/v2/keys/?wait=true&recursive=true&waitIndex=${index}`, eventMs);
+    const { key, modifiedIndex = 0 } = nodeOf(event?.body) ?? {};
+    if (key === undefined) break;
+    const name = key.split("/")[1];
+    if (name?.startsWith("_")) names.add(name);
+    index = Math.max(index, modifiedIndex) + 1;
+  }
+  const present: string[] = [];
+  for (const name of names) {
+    if ((await survey.page(holder, `/v2/keys/${encodeURIComponent(name)}`)) !== undefined) present.push(`/${name}`);
+  }
+  return present;
+}
+
+/** The role root is always listed, and is not stored. */
+async function hasAccounts(survey: Survey, holder: Reached): Promise<boolean> {
+  const [users, roles] = [await survey.page(holder, "/v2/auth/users"), await survey.page(holder, "/v2/auth/roles")];
+  return /"user":/.test(users ?? "") || /"role":"(?!root")/.test(roles ?? "");
+}
+
+function nodeOf(page: string | undefined): V2Page["node"] {
+  try {
+    return (JSON.parse(page ?? "") as V2Page).node;
+  } catch {
+    return undefined;
+  }
+}

@@ -3,7 +3,7 @@ import { DatabaseBuilder, type EntryId } from "@quorate/mvcc";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "./etcd-database.js";
 import { DatadirError } from "./datadir-error.js";
-import type { Membership } from "./etcd-log/former-members.js";
+import type { Membership } from "./etcd-log/membership.js";
 import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
 

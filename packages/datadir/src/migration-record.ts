@@ -16,6 +16,10 @@ export type MigrationRecord = Readonly<{
   unreplayableIndex?: number | undefined;
   /** By hexadecimal ID, the entry from which older etcd releases list a learner as a voter. */
   mislistedLearners?: Readonly<Record<string, number>> | undefined;
+  /** The same for learners that were updated in the log of the converted member. It holds only for older releases. */
+  updatedLearners?: Readonly<Record<string, number>> | undefined;
+  /** The member joined empty, and has not yet compared the cluster's data with its quota. */
+  isQuotaUnchecked?: boolean | undefined;
   /** Why the member stopped itself. It does not start again on this data. */
   stoppedBecause?: string | undefined;
 }>;

@@ -8,8 +8,9 @@ import { BoltFileDatabase } from "./bolt-file-database.js";
 import { buildOwnDatabase, membershipOf } from "./build-own-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { DatadirError } from "./datadir-error.js";
-import { checkStorageVersion, type EtcdDatabase, type MetaFacts, metaNames, readMeta } from "./etcd-database.js";
-import { formerLearnersMax, formerMembers, type Membership } from "./etcd-log/former-members.js";
+import { checkStorageVersion, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
+import { formerLearnersMax, formerMembers } from "./etcd-log/former-members.js";
+import { type EtcdMembers, storedRoles, withLearners } from "./etcd-log/mislisted-learners.js";
 import { ownEntry } from "./etcd-log/own-entry.js";
 import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-log.js";
 import { entryFromEtcd } from "./etcd-log/translate-entry.js";
@@ -19,6 +20,7 @@ import { processUsing } from "./file-locks.js";
 import { type MemberPaths, memberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
 import type { MemberTarget } from "./member-target.js";
+import type { MigrationRecord } from "./migration-record.js";
 
 type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 type Options = Readonly<{
@@ -38,7 +40,7 @@ export class StoppedEtcd {
   readonly #log: EtcdLog;
   readonly #applied: EntryId;
   readonly #entries: readonly Entry[];
-  readonly #membership: Membership;
+  readonly #members: EtcdMembers;
   readonly #isLearnerLimitUnknown: boolean;
 
   /** @throws DatadirError. */
@@ -69,9 +71,10 @@ export class StoppedEtcd {
         : (entry: RaftpbEntry) => ownEntry(entry, isBefore36 ? formerLearnersMax : undefined);
       this.#entries = entriesAfter(this.#applied, this.#log, { path: paths.log, translate });
       checkV2Keys(v2Keys(snapshots, this.#log), { path: from.dataDir, skipsV2Keys: options.skipsV2Keys }, ports);
-      this.#membership = isBefore36
-        ? formerMembers(snapshots, this.#log, index)
-        : withRaftLearners(membershipOf(this.database, paths.database), this.database);
+      const roles = isFormer ? undefined : storedRoles(this.database);
+      this.#members = isBefore36
+        ? formerMembers(snapshots, this.#log, index, roles)
+        : withLearners(membershipOf(this.database, paths.database), roles?.learners ?? []);
       if (options.isMigration) checkMigratable(this.database);
     } catch (error) {
       this.close();
@@ -82,6 +85,14 @@ export class StoppedEtcd {
   /** The size of the entries that the database has not applied. */
   get logBytes(): number {
     return this.#entries.reduce((sum, { data }) => sum + data.length, 0);
+  }
+
+  /** What a member that stays in etcd's cluster starts with. The directory does not name etcd's release. */
+  get migrationRecord(): MigrationRecord {
+    const since = (ids: readonly MemberId[]) =>
+      ids.length === 0 ? undefined : Object.fromEntries(ids.map((id) => [id.toString(16), this.#applied.index]));
+    const { mislisted, updated } = this.#members;
+    return { etcdReleases: [], mislistedLearners: since(mislisted), updatedLearners: since(updated) };
   }
 
   /**
@@ -99,7 +110,7 @@ export class StoppedEtcd {
       { from: this.#paths.database, to: target.database },
       {
         applied,
-        membership: this.#membership,
+        membership: this.#members.membership,
         cacheBytes,
         onProgress: (changes) => onProgress(changes, this.database.shareRead),
       },
@@ -128,15 +139,6 @@ export class StoppedEtcd {
   close(): void {
     this.database.close();
   }
-}
-
-/** Before 3.6.12, etcd lists a learner as a voter after an update of its URLs. Raft's configuration is right. */
-function withRaftLearners(membership: Membership, database: EtcdDatabase): Membership {
-  const confState = [...database.entries("meta")].find(([key]) => Buffer.from(key).toString() === metaNames.confState);
-  // JSON.parse would round the IDs.
-  const learners = /"learners":\[([\d,]+)\]/.exec(Buffer.from(confState?.[1] ?? []).toString())?.[1]?.split(",") ?? [];
-  const members = membership.members.map((one) => (learners.includes(`${one.id}`) ? { ...one, isLearner: true } : one));
-  return { ...membership, members };
 }
 
 function checkMigratable(database: EtcdDatabase): void {

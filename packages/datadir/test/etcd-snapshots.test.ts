@@ -109,6 +109,16 @@ describe("snapshotToEtcd", () => {
     expect(buckets.get("lease")?.map(([, value]) => Buffer.from(value).toString("hex"))).toEqual(["0801103c"]);
   });
 
+  it("lists a learner as a voter if the etcd members do", () => {
+    const [from, to] = [`${scratchDirectory()}/own`, `${scratchDirectory()}/etcd`];
+    const membership = { members, removed: [], clusterVersion: "3.6.0" };
+    buildOwnDatabase({ names: [], entries: () => [] }, { from: "", to: from }, { applied, membership });
+    const v2Store = snapshotToEtcd({ from, to, release: "3.6.5", mislistedLearners: [learner] });
+    expect(membersOfV2Tree(parseV2Tree(v2Store)).members.map(({ isLearner }) => isLearner)).toEqual([false, false]);
+    const [[, stored] = []] = read(to).buckets.get("members") ?? [];
+    expect(Buffer.from(stored ?? []).toString()).toBe('{"id":2,"peerURLs":["http://b:1"]}');
+  });
+
   it("keeps the deletion while its compaction is unfinished", () => {
     expect(send("3.4.0", "3.4.23", 2).buckets.get("key")).toHaveLength(2);
   });
@@ -131,7 +141,7 @@ describe("snapshotFromEtcd", () => {
 
   it("keeps the data, and takes the place in the log and the members from the message", () => {
     const snapshot = upload();
-    snapshotFromEtcd(snapshot);
+    expect(snapshotFromEtcd(snapshot)).toEqual([learner]);
     const { meta, hash } = read(snapshot.to);
     expect(hash).toEqual(read(goldenPath).hash);
     expect(meta).toMatchObject({ appliedIndex: 700, appliedTerm: 4, scheduledCompaction: golden.compact_revision });

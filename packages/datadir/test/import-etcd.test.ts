@@ -101,6 +101,23 @@ describe("importEtcd", () => {
     expect(await importedMembers({ meta, later: [put] })).toMatchObject([{ isLearner: true }]);
   });
 
+  it.each([
+    ["3.4.0", "", [true, true]],
+    ["3.5.0", '{"voters":[1],"learners":[2,3]}', [true, true]],
+    ["3.5.0", '{"voters":[1,2]}', [undefined]],
+  ])("follows etcd %s %s in what happens after a learner's update", async (clusterVersion, roles, areLearners) => {
+    const begin = [
+      confChange(add, 1, urls("a")),
+      confChange(learn, 2, { ...urls("b"), isLearner: true }),
+      confChange(update, 2, urls("z")),
+      confChange(learn, 3, { ...urls("c"), isLearner: true }),
+      confChange(add, 2, { isPromote: true }),
+    ];
+    const meta = { [hex("storageVersion")]: undefined, [hex("confState")]: roles === "" ? undefined : hex(roles) };
+    const members = (await importedMembers({ meta, clusterVersion, first: 1, begin })) as { isLearner?: true }[];
+    expect(members.slice(1).map(({ isLearner }) => isLearner)).toEqual(areLearners);
+  });
+
   it("gives a change of the members that etcd 3.4 has refused no effect", async () => {
     const begin = [
       confChange(add, 1, urls("a")),

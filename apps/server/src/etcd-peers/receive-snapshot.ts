@@ -39,10 +39,11 @@ export async function receiveSnapshot(
     const v2Store = new Uint8Array(message.snapshot?.data ?? []);
     const { voters, learners } = confState;
     const snapshot = { from: upload, to: converted, applied: { index, term }, voters, learners, v2Store };
-    await convertInThread(
+    const { mislistedLearners } = await convertInThread(
       { kind: "from-etcd", ...snapshot, cacheBytes: config.memory.conversionCacheBytes },
       { signal },
     );
+    for (const id of mislistedLearners) member.state.compatibility.noteMislistedLearner(id, index);
     await removeTemporary(upload);
     await handOver(peers, { from, header, path: converted });
     const took = formatGoDuration(ports.clock.monotonicMs() - startMs);

@@ -18,7 +18,8 @@ export async function sendSnapshot(peers: EtcdPeers, to: MemberId, source: Snaps
   try {
     await removeTemporary(path);
     const conversion = { kind: "to-etcd", from: source.path, to: path, release: peers.versionOf(to) } as const;
-    const { v2Store } = await convertInThread(conversion, { signal });
+    const mislistedLearners = member.state.compatibility.mislistedLearners(index + 1);
+    const { v2Store } = await convertInThread({ ...conversion, mislistedLearners }, { signal });
     const { voters, learners } = confState;
     const metadata = {
       index: BigInt(index),

@@ -191,7 +191,10 @@ async function startSafely(
 function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logger" | "config">, error: Error): void {
   const explanation = explainFailure(error, config);
   // Lost data is no defect of the program: a stack would only hide the advice. The status is etcd's.
-  if (error instanceof CodedError && ["raft/log-lost", "migration/stopped"].includes(error.fault.code)) {
+  if (
+    error instanceof CodedError &&
+    ["raft/log-lost", "migration/stopped", "migration/over-quota"].includes(error.fault.code)
+  ) {
     return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
   }
   const fields = { ...explanation, cause: String(error.cause ?? ""), stack: error.stack };

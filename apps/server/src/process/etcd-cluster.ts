@@ -47,7 +47,7 @@ export async function judgeCluster(
       advice: 'Complete the downgrade, or end it with "etcdctl downgrade cancel".',
     };
   }
-  return { etcdReleases: [...new Set(etcds.flatMap(({ server }) => server ?? []))].sort() };
+  return { etcdReleases: [...new Set(etcds.flatMap(({ server }) => server ?? []))].sort(), isQuotaUnchecked: true };
 }
 
 /** Quorate's first release answers `/version` exactly as etcd 3.7 does, but has no probing route. */

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { CodedError, type TlsFileFault } from "@quorate/common";
+import { CodedError, formatGoBytes, quotaForConverted, type TlsFileFault } from "@quorate/common";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
 import type { WalFault } from "@quorate/wal";
@@ -84,6 +84,10 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "migration/stopped": (_, { config }) => ({
     cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,
     advice: `Run "quoratectl migration check" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster first.`,
+  }),
+  "migration/over-quota": ({ bytes, quotaBytes }, { config }) => ({
+    cause: `the cluster's data takes ${formatGoBytes(bytes)} of this member's quota of ${formatGoBytes(quotaBytes)}, and a full member stops all writes`,
+    advice: `Start member ${config.name} again with a --quota-backend-bytes of at least ${quotaForConverted(bytes)}. Its data is intact.`,
   }),
   "recover/log-behind-database": ({ applied, lastKept }, place) => {
     if (lastKept === 0) return missingLog(place);

@@ -252,6 +252,22 @@ describe("an entry proposed through etcd", () => {
     expect(harness.member(third).state.compatibility.etcdReleases).toEqual(["3.4.23"]);
   });
 
+  it("waits at a swapped member until that knows the release", async () => {
+    const { harness, proposeAsEtcd, authRevision } = await guarded("3.5.16");
+    const leader = await harness.led();
+    const root = await logIn(at(harness, leader), "root");
+    if (leader !== second) await harness.must(leader, "Maintenance/MoveLeader", { targetID: second }, root);
+    await harness.cluster.finished(harness.cluster.stop(first));
+    writeMigration(join(harness.cluster.machine(first).directory, "db"), { etcdReleases: [] });
+    await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
+    const facts = vi.spyOn(harness.member(second).state.compatibility, "etcdFacts", "get");
+    facts.mockReturnValue({ etcdReleases: [] });
+    harness.cluster.clock.after(2000, () => facts.mockRestore());
+    await harness.start(first);
+    await harness.cluster.advance(3500);
+    expect([revisionAt(harness, first), revisionAt(harness, second)]).toEqual([2, 2]);
+  });
+
   it("stops no member if the release has the present behaviour, or all releases refuse it", async () => {
     const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.4.45");
     await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));

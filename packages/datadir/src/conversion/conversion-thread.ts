@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import type { MemberId } from "@quorate/common";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
 import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
@@ -13,7 +14,7 @@ export type Conversion =
 /** The result of each kind of conversion. */
 export type ConversionResults = Readonly<{
   directory: Readonly<{ kept: readonly string[]; tookMs: number }>;
-  "from-etcd": undefined;
+  "from-etcd": Readonly<{ mislistedLearners: readonly MemberId[] }>;
   "to-etcd": Readonly<{ v2Store: Uint8Array }>;
 }>;
 

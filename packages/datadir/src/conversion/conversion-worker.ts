@@ -13,10 +13,7 @@ const post = (message: ConversionMessage): void => parentPort?.postMessage(messa
 
 async function convert(conversion: Conversion): Promise<ConversionResults[keyof ConversionResults]> {
   if (conversion.kind === "to-etcd") return { v2Store: snapshotToEtcd(conversion) };
-  if (conversion.kind === "from-etcd") {
-    snapshotFromEtcd(conversion);
-    return undefined;
-  }
+  if (conversion.kind === "from-etcd") return { mislistedLearners: snapshotFromEtcd(conversion) };
   const { clock, logger } = withDefaultPorts({});
   const startMs = clock.monotonicMs();
   let last = { step: "", atMs: startMs };

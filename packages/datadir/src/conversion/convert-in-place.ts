@@ -142,7 +142,7 @@ class Swap {
     );
     this.#checkQuota(statSync(staged.database).size, bytes);
     this.#ports.beforeChange?.();
-    writeMigration(staged.database, { etcdReleases: [] });
+    writeMigration(staged.database, etcd.migrationRecord);
     onProgress?.({ step: "replacing the files", percent: 100, bytes });
   }
 

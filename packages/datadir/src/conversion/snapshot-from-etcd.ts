@@ -5,7 +5,9 @@ import { BoltFileDatabase } from "../bolt-file-database.js";
 import { buildOwnDatabase, membershipOf } from "../build-own-database.js";
 import { DatadirError } from "../datadir-error.js";
 import { checkStorageVersion, readMeta } from "../etcd-database.js";
-import { type Membership, membersOfV2Tree } from "../etcd-log/former-members.js";
+import { membersOfV2Tree } from "../etcd-log/former-members.js";
+import type { Membership } from "../etcd-log/membership.js";
+import { type EtcdMembers, withLearners } from "../etcd-log/mislisted-learners.js";
 import { minorOf } from "../etcd-version.js";
 import { V2Keyspace } from "../etcd-log/v2-keyspace.js";
 import { parseV2Tree } from "../etcd-log/v2-store.js";
@@ -31,9 +33,10 @@ const firstMinorWithoutV2 = 6;
 /**
  * Converts a snapshot from etcd into a Quorate database. The upload has neither a size nor a digest,
  * so all its pages are checked first.
+ * @returns the learners that etcd lists as voters.
  * @throws DatadirError, MvccError. The caller removes both files.
  */
-export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
+export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
   const { from, to, applied, cacheBytes } = snapshot;
   const source = new BoltFileDatabase(from);
   try {
@@ -44,16 +47,17 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): void {
     if (!source.names.includes("key") || (meta.appliedIndex ?? 0) > applied.index) {
       throw corrupt(from, `it is not a database as of entry ${applied.index}`);
     }
-    const membership = membershipIn(snapshot, membershipOf(source, from));
+    const { membership, mislisted } = membershipIn(snapshot, membershipOf(source, from));
     checkSpaceForOwn(source, dirname(to));
     buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes });
+    return mislisted;
   } finally {
     source.close();
   }
 }
 
 /** Raft's configuration says who is a member and who votes. The two tables only add names and URLs. */
-function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored: Membership): Membership {
+function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored: Membership): EtcdMembers {
   const { keys, v2 } = readV2Store(v2Store, from);
   if (keys.length > 0) {
     throw new DatadirError({ code: "datadir/v2-keys", path: from, count: keys.length, examples: keys.slice(0, 3) });
@@ -63,9 +67,9 @@ function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored:
   const members = [...voters, ...learners].map((id) => {
     const member = [...first.members, ...second.members].find((one) => one.id === id);
     if (member === undefined) throw corrupt(from, `it has no record of member ${id.toString(16)}`);
-    return { ...member, isLearner: learners.includes(id) };
+    return { ...member, isLearner: member.isLearner && learners.includes(id) };
   });
-  return { ...first, members };
+  return withLearners({ ...first, members }, learners);
 }
 
 function readV2Store(json: Uint8Array, path: string): { keys: readonly string[]; v2: Membership } {

@@ -1,10 +1,12 @@
 import { statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import type { MemberId } from "@quorate/common";
 import { membershipOf } from "../build-own-database.js";
-import { type EtcdDatabase, parseRecordKey, readMeta } from "../etcd-database.js";
+import { type BucketEntry, type EtcdDatabase, parseRecordKey, readMeta } from "../etcd-database.js";
 import { v2StoreJson } from "./v2-store-json.js";
 import { clusterVersionOf, minorOf } from "../etcd-version.js";
 import { viewForEtcd } from "../etcd-view.js";
+import { memberFromEtcdJson, memberToEtcdJson } from "../member-json.js";
 import { OwnDatabase } from "../own-database.js";
 import { writeEtcdFile } from "../write-etcd-file.js";
 import { checkFreeSpace } from "./free-space.js";
@@ -16,6 +18,8 @@ export type OwnSnapshot = Readonly<{
   to: string;
   /** The receiver's release, such as `3.4.23`, if it is known. */
   release: string | undefined;
+  /** Learners that the other etcd members list as voters. The receiver must judge later entries as they do. */
+  mislistedLearners?: readonly MemberId[];
 }>;
 
 /** etcd's file is at most this much larger: a record that fills half a page takes a whole one. */
@@ -30,7 +34,7 @@ const keepsLastDeletionFrom: Readonly<Record<number, number>> = { 4: 34, 5: 16 }
  * @returns the JSON of the v2 store, which goes into the snapshot's message.
  * @throws DatadirError, MvccError, the system's error. The caller removes the file.
  */
-export function snapshotToEtcd({ from, to, release }: OwnSnapshot): Uint8Array {
+export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: OwnSnapshot): Uint8Array {
   const { size } = statSync(from);
   checkFreeSpace(dirname(to), size * growthMax, () => size * usualGrowth);
   const own = new OwnDatabase(from);
@@ -39,11 +43,25 @@ export function snapshotToEtcd({ from, to, release }: OwnSnapshot): Uint8Array {
     const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
     const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
     writeFileSync(to, "", { flag: "wx", mode: 0o600 });
-    writeEtcdFile(viewFor(own, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
-    return v2StoreJson({ ...membershipOf(own, from), clusterVersion });
+    const listed = listingAsVoters(own, mislistedLearners);
+    writeEtcdFile(viewFor(listed, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
+    return v2StoreJson({ ...membershipOf(listed, from), clusterVersion });
   } finally {
     own.close();
   }
+}
+
+function listingAsVoters(own: EtcdDatabase, ids: readonly MemberId[]): EtcdDatabase {
+  const asListed = ([key, value]: BucketEntry): BucketEntry => {
+    const id = ids.find((one) => one.toString(16) === Buffer.from(key).toString());
+    if (id === undefined) return [key, value];
+    const member = memberFromEtcdJson(id, Buffer.from(value).toString());
+    return [key, Buffer.from(memberToEtcdJson({ ...member, isLearner: false }))];
+  };
+  return {
+    names: own.names,
+    entries: (bucket) => (bucket === "members" ? [...own.entries(bucket)].map(asListed) : own.entries(bucket)),
+  };
 }
 
 function keepsLastDeletion(release: string): boolean {

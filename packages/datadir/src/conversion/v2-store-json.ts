@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { Membership } from "../etcd-log/former-members.js";
+import type { Membership } from "../etcd-log/membership.js";
 
 /** The JSON of a v2 store that holds only what etcd keeps there about its cluster. */
 export function v2StoreJson({ members, removed, clusterVersion }: Membership): Uint8Array {

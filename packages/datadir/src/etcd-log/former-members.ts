@@ -8,17 +8,11 @@ import {
 } from "@quorate/proto";
 import { memberFromEtcdJson, type MemberRecord } from "../member-json.js";
 import { readFormerRequest } from "./former-request.js";
+import type { Membership } from "./membership.js";
+import { type EtcdMembers, hasRoles, type Roles } from "./mislisted-learners.js";
 import type { EtcdLog } from "./read-etcd-log.js";
 import type { V2Node } from "./v2-keyspace.js";
 import { readV2Snapshot } from "./v2-store.js";
-
-/** Who is in a cluster, and who never comes back. */
-export type Membership = Readonly<{
-  members: readonly MemberRecord[];
-  removed: readonly MemberId[];
-  /** Present where the v2 store has it, which then counts. */
-  clusterVersion?: string | undefined;
-}>;
 
 /** Up to 3.5 etcd admits one learner, and judges that when it applies the entry. */
 export const formerLearnersMax = 1;
@@ -29,27 +23,27 @@ export const formerLearnersMax = 1;
  * those of the old one. What counts is the last snapshot of the v2 store, and what
  * the log has changed since.
  * @param directory of the snapshots.
+ * @param roles from the database of etcd 3.5. They show how that release treats an updated learner.
  * @throws DatadirError "datadir/corrupt".
  */
-export function formerMembers(directory: string, log: EtcdLog, applied: number): Membership {
+export function formerMembers(directory: string, log: EtcdLog, applied: number, roles: Roles | undefined): EtcdMembers {
   const base = log.snapshots.findLast(({ index }) => index > 0 && index <= applied);
-  const table = base === undefined ? new MemberTable({}) : tableOf(readV2Snapshot(directory, base));
+  const { tree = {}, learners = [] } = base === undefined ? {} : readV2Snapshot(directory, base);
+  const older = new MemberTable(tree, learners, { mislistsUpdated: true });
+  const newer = new MemberTable(tree, learners);
   for (const entry of log.aboutMembers) {
     const index = Number(entry.Index ?? 0n);
     if (index <= (base?.index ?? 0) || index > applied) continue;
-    table.apply(entry);
+    older.apply(entry);
+    newer.apply(entry);
   }
-  return table.membership;
+  const isOlder = roles === undefined || (hasRoles(older.membership, roles) && !hasRoles(newer.membership, roles));
+  return (isOlder ? older : newer).found;
 }
 
 /** The members and the cluster version in a v2 store. @throws when a record is malformed. */
 export function membersOfV2Tree(tree: V2Node): Membership {
   return new MemberTable(tree).membership;
-}
-
-/** Older releases forget in the v2 store that a member is a learner when its URLs change. Raft does not. */
-function tableOf({ tree, learners }: ReturnType<typeof readV2Snapshot>): MemberTable {
-  return new MemberTable(tree, learners);
 }
 
 /** etcd's own part of the v2 store. */
@@ -58,8 +52,13 @@ export class MemberTable {
   #writes = 0;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
+  readonly #mislisted = new Set<MemberId>();
+  readonly #updated = new Set<MemberId>();
+  readonly #mislistsUpdated: boolean;
 
-  constructor(tree: V2Node, learners: readonly bigint[] = []) {
+  /** Older releases forget in the v2 store that a member is a learner when its URLs change. Raft's `learners` do not. */
+  constructor(tree: V2Node, learners: readonly bigint[] = [], { mislistsUpdated = false } = {}) {
+    this.#mislistsUpdated = mislistsUpdated;
     this.#clusterVersion = tree.Children?.["0"]?.Children?.version?.Value || undefined;
     const ids = (name: string): [MemberId, V2Node][] =>
       Object.entries(tree.Children?.["0"]?.Children?.[name]?.Children ?? {}).map(([id, node]) => [
@@ -71,6 +70,7 @@ export class MemberTable {
         JSON.parse(json || "{}"),
       );
       const member = memberFromEtcdJson(id, JSON.stringify(Object.assign({}, ...parts)));
+      if (!member.isLearner && learners.includes(id)) this.#mislisted.add(id);
       this.#members.set(id, { ...member, isLearner: member.isLearner || learners.includes(id) });
     }
     for (const [id] of ids("removed_members")) this.#removed.add(id);
@@ -80,12 +80,21 @@ export class MemberTable {
     return { members: [...this.#members.values()], removed: [...this.#removed], clusterVersion: this.#clusterVersion };
   }
 
+  get found(): EtcdMembers {
+    const learners = (ids: Set<MemberId>) => [...ids].filter((id) => this.#members.get(id)?.isLearner === true);
+    return { membership: this.membership, mislisted: learners(this.#mislisted), updated: learners(this.#updated) };
+  }
+
   /** @returns how many writes to the v2 store etcd makes for the entry. */
   apply({ Type, Data = new Uint8Array(0) }: RaftpbEntry): number {
     this.#writes = 0;
     if (Type === RaftpbEntryType.EntryConfChange) this.#change(RaftpbConfChange.decode(Data));
     else this.#publish(Data);
     return this.#writes;
+  }
+
+  #isListedAsLearner({ id, isLearner }: MemberRecord): boolean {
+    return isLearner && !this.#mislisted.has(id) && !(this.#mislistsUpdated && this.#updated.has(id));
   }
 
   #set(member: MemberRecord): void {
@@ -112,11 +121,13 @@ export class MemberTable {
     const others = [...this.#members.values()].filter((other) => other.id !== id);
     const isUrlTaken = others.some(({ peerURLs }) => peerURLs.some((url) => record.peerURLs.includes(url)));
     if (type === RaftpbConfChangeType.ConfChangeUpdateNode) {
-      if (known !== undefined && !isUrlTaken) this.#set({ ...known, peerURLs: record.peerURLs });
+      if (known === undefined || isUrlTaken) return;
+      this.#set({ ...known, peerURLs: record.peerURLs });
+      this.#updated.add(id);
     } else if ((JSON.parse(json) as { isPromote?: boolean }).isPromote === true) {
-      if (known?.isLearner) this.#set({ ...known, isLearner: false });
+      if (known !== undefined && this.#isListedAsLearner(known)) this.#set({ ...known, isLearner: false });
     } else {
-      const learners = others.filter(({ isLearner }) => isLearner).length;
+      const learners = others.filter((other) => this.#isListedAsLearner(other)).length;
       const isOneTooMany = record.isLearner && learners >= formerLearnersMax;
       if (known === undefined && !isUrlTaken && !isOneTooMany) this.#set(record);
     }

@@ -75,7 +75,7 @@ type ApplierParts = Readonly<{
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
-  migration: Pick<Migration, "examine">;
+  migration: Pick<Migration, "delayOf" | "examine">;
   milestones: {
     /** All entries up to this one are applied. Called once for a run of entries. */
     applied(entry: Entry): void;
@@ -144,6 +144,16 @@ export class Applier {
   }
 
   #apply(entry: Entry): WaitingSteps<void> | undefined {
+    const delay = this.#parts.migration.delayOf(entry);
+    return delay === undefined ? this.#applyNow(entry) : this.#applyAfter(delay, entry);
+  }
+
+  *#applyAfter(delay: Wait, entry: Entry): WaitingSteps<void> {
+    yield delay;
+    yield* this.#applyNow(entry) ?? [];
+  }
+
+  #applyNow(entry: Entry): WaitingSteps<void> | undefined {
     const ruling = this.#parts.migration.examine(entry);
     if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, ruling);
     const applied = { index: entry.index, term: entry.term };

@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Revision } from "@quorate/common";
+import type { LogIndex, MemberId, Revision, Wait } from "@quorate/common";
 import {
   MigrationFinishResponse,
   MigrationMember,
@@ -44,6 +44,7 @@ export interface MigrationWork {
   start(): void;
   stop(): void;
   admit(message: ToCore): ToCore | undefined;
+  delayOf(entry: Entry): Wait | undefined;
   examine(entry: Entry): EtcdRuling | undefined;
   vouchesFor(revision: Revision | undefined): Promise<boolean>;
   snapshotDelivered(to: MemberId): void;
@@ -90,6 +91,11 @@ export class Migration {
   /** @returns the message to carry out; undefined when it is answered here. */
   admit(message: ToCore): ToCore | undefined {
     return this.#work === undefined ? message : this.#work.admit(message);
+  }
+
+  /** What an entry has to wait for, because its effect depends on an etcd release that is not known yet. */
+  delayOf(entry: Entry): Wait | undefined {
+    return this.#work?.delayOf(entry);
   }
 
   /** Called before an entry is applied. @returns undefined when the etcd members apply it as 3.7.1 does. */

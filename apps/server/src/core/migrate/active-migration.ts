@@ -1,4 +1,4 @@
-import type { MemberId, Revision, Timer } from "@quorate/common";
+import { type MemberId, quotaForConverted, type Revision, type Timer, type Wait } from "@quorate/common";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
@@ -16,6 +16,7 @@ import type { MigrationParts, MigrationWork } from "../members/migration.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
 import type { EtcdFacts } from "../state/compatibility.js";
 import { MigrationStop } from "../state/migration-stop.js";
+import { databaseBytesOf } from "../state/quota.js";
 import type { EtcdRuling } from "../state/replicated-state.js";
 import { EntryField, fieldOf } from "../wire/entry-codec.js";
 import { encodeMigrationFinish } from "../wire/etcd-entries.js";
@@ -25,6 +26,9 @@ import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
 const lookMs = 1000;
+/** How long entries wait, in all, for a first answer about the etcd members' release. */
+const releaseWaitMs = 5000;
+const releasePollMs = 50;
 /** Each hash request of etcd's makes all members hash. Further ones are declined, which etcd skips. */
 const vouchingMax = 2;
 /** etcd waits for the response, so a member that seems connected but is silent must not hold it up. */
@@ -38,6 +42,7 @@ export class ActiveMigration implements MigrationWork {
   readonly #entries: EntryWatch;
   readonly #divergence: DivergenceCheck;
   #timer: Timer | undefined;
+  #releaseDeadlineMs = Number.POSITIVE_INFINITY;
   #vouching = 0;
   #reportedV2Key: string | undefined;
   #isCaughtUp = false;
@@ -62,6 +67,7 @@ export class ActiveMigration implements MigrationWork {
     this.#look();
     this.#parts.published.then(() => {
       this.#isCaughtUp = true;
+      this.#run(this.#checkQuota());
       this.#divergence.start();
     });
   }
@@ -70,6 +76,18 @@ export class ActiveMigration implements MigrationWork {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#divergence.stop();
+  }
+
+  /** etcd's directory does not name its release, and a swapped member gets entries before it has asked any peer. */
+  delayOf(entry: Entry): Wait | undefined {
+    const { state, others } = this.#parts;
+    const { clock } = this.#ports;
+    const isOver = (): boolean =>
+      state.compatibility.etcdReleases.length > 0 || this.#isStopped || clock.monotonicMs() >= this.#releaseDeadlineMs;
+    if (isOver() || others.ids.length === 0 || !this.#entries.dependsOnRelease(entry)) return undefined;
+    this.#releaseDeadlineMs = Math.min(this.#releaseDeadlineMs, clock.monotonicMs() + releaseWaitMs);
+    const wait: Wait = (resume) => void clock.after(releasePollMs, () => (isOver() ? resume() : wait(resume)));
+    return wait;
   }
 
   examine(entry: Entry): EtcdRuling | undefined {
@@ -211,6 +229,27 @@ export class ActiveMigration implements MigrationWork {
     if (voters.filter(({ id }) => this.#isEtcd(id)).length > voters.length / 2) this.#halt(reason);
     else if (key !== this.#reportedV2Key) this.#ports.logger.error("found data of etcd's v2 API", { reason });
     this.#reportedV2Key = key;
+  }
+
+  /**
+   * The data can take more room here than in etcd, and the first write through a full member raises
+   * NOSPACE for the whole cluster. So a newcomer refuses what a conversion in place would refuse,
+   * unless the quorum needs it.
+   */
+  async #checkQuota(): Promise<void> {
+    const { compatibility, membership, mvcc, member } = this.#parts.state;
+    if (this.#isStopped || !compatibility.isQuotaUnchecked) return;
+    // Only the file shows the true size. A failure of the store ends the member by itself.
+    await mvcc.flush().catch(() => {});
+    if (this.#isStopped) return;
+    const { quotaBytes } = this.#options.store;
+    const bytes = databaseBytesOf(mvcc);
+    const isNeeded = membership.get(member)?.isLearner === false && membership.voters().length < 3;
+    if (quotaBytes === undefined || quotaForConverted(bytes) <= quotaBytes || isNeeded) {
+      return compatibility.noteQuotaChecked();
+    }
+    this.stop();
+    this.#ports.fatal(new MigrationStop({ code: "migration/over-quota", bytes, quotaBytes }));
   }
 
   /** All Quorate members must follow the same release, also when no etcd member is left. */

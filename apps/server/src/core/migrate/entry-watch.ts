@@ -47,6 +47,22 @@ export class EntryWatch {
     return keys[0];
   }
 
+  /** Whether some release of the cluster's version may apply the entry differently. */
+  dependsOnRelease({ kind, data }: Entry): boolean {
+    const { state } = this.#parts;
+    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.mayMeet(difference);
+    if (kind !== "normal") {
+      return isOlder(etcdDifference.learnerUpdate) && state.membership.list().some(({ isLearner }) => isLearner);
+    }
+    let request: InternalRaftRequest;
+    try {
+      request = InternalRaftRequest.decode(data);
+    } catch {
+      return false; // `examine` deals with it
+    }
+    return findDifference(state, request, { isOlder, isAlarmHalfCleared: this.isAlarmHalfCleared }) !== undefined;
+  }
+
   /** @returns undefined for an entry that is applied as by 3.7.1. */
   examine(entry: Entry): EtcdRuling | undefined {
     const { state } = this.#parts;

@@ -126,7 +126,10 @@ export class Compatibility {
   behaviourOf(difference: EtcdDifference): "current" | "older" | "mixed" | "unknown" {
     if (!this.mayMeet(difference)) return "current";
     const releases = this.etcdReleases;
-    if (releases.length === 0) return "unknown";
+    if (releases.length === 0) {
+      const isInEveryPatch = fixedIn(difference, `3.${this.etcdMinor}.${Number.MAX_SAFE_INTEGER}`) !== undefined;
+      return this.etcdMinor !== undefined && isInEveryPatch ? "older" : "unknown";
+    }
     const older = releases.filter((release) => fixedIn(difference, release) !== undefined).length;
     if (older === 0) return "current";
     return older === releases.length ? "older" : "mixed";
@@ -153,7 +156,7 @@ export class Compatibility {
 
   /** What this member has learned about the etcd members. */
   get etcdFacts(): EtcdFacts {
-    return { etcdReleases: this.etcdReleases, mislistedLearners: this.#record?.mislistedLearners };
+    return { etcdReleases: this.etcdReleases, mislistedLearners: this.#mislistedSince };
   }
 
   /** Takes over what another member has learned. The last member to be swapped never meets an etcd itself. */
@@ -167,7 +170,7 @@ export class Compatibility {
   /** The learners that the etcd members list as voters when they apply the entry at this index. */
   mislistedLearners(index: number): readonly MemberId[] {
     const learners = this.#membership.known().filter(({ isLearner }) => isLearner);
-    const since = this.#record?.mislistedLearners ?? {};
+    const since = this.#mislistedSince;
     return learners.map(({ id }) => id).filter((id) => (since[id.toString(16)] ?? index) < index);
   }
 
@@ -200,9 +203,23 @@ export class Compatibility {
     if (index > this.unreplayableIndex) this.#update({ unreplayableIndex: index });
   }
 
+  /** The member joined empty, and has not yet found that the cluster's data fits into its quota. */
+  get isQuotaUnchecked(): boolean {
+    return this.#record?.isQuotaUnchecked === true;
+  }
+
+  noteQuotaChecked(): void {
+    this.#update({ isQuotaUnchecked: undefined });
+  }
+
   /** Keeps this member from starting again on its data. */
   noteStop(stoppedBecause: string): void {
     this.#update({ stoppedBecause });
+  }
+
+  get #mislistedSince(): Readonly<Record<string, number>> {
+    const isOlder = this.behaviourOf(etcdDifference.learnerUpdate) === "older";
+    return { ...(isOlder ? this.#record?.updatedLearners : {}), ...this.#record?.mislistedLearners };
   }
 
   #finished(): void {

@@ -7,7 +7,9 @@ RUN for name in quoratectl quorateutl etcd etcdctl etcdutl; do ln -s quorate /us
  && install -d -m 700 -o quorate -g quorate /var/lib/quorate
 # Lowers the peak memory use; see docs/sizing.md.
 ENV MALLOC_ARENA_MAX=1
-USER quorate
+# kubeadm's static pod names no user, and its keys and data belong to root.
+ARG RUN_AS=quorate
+USER $RUN_AS
 VOLUME /var/lib/quorate
 # Without --data-dir the data lies here, below the member's name, so a command of one's own keeps it in the volume, too.
 WORKDIR /var/lib/quorate

@@ -1,48 +1,20 @@
 // Builds the container's image with podman on a base made from Debian's packages, and runs it as people run etcd's image. It keeps everything in a directory
 // of its own, asks no registry, and ends with "N passed, N failed, N skipped". With QUORATE_DIST=dist it takes the executable that is built already.
-import { execFile, execFileSync, spawnSync } from "node:child_process";
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { execFile, spawnSync } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { baseImage, makeBaseArchive, preparePodman } from "./podman.ts";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
 const buildMs = 600_000;
 const commandMs = 60_000;
 const askEveryMs = 200;
-const suite = "trixie"; // Debian 13, which the recipe begins with
 const directory = await mkdtemp(join(tmpdir(), "container-"));
 const podman = join(directory, "podman");
-
-/** Writes a command that is podman with images, containers and settings in `directory`. */
-async function preparePodman() {
-  const program = execFileSync("sh", ["-c", "command -v podman"], { encoding: "utf8" }).trim();
-  const files = {
-    // By default podman raises these limits, which not every root may do, and asks systemd, which not every machine runs.
-    "containers.conf": `[containers]
-netns = "none"
-default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
-[engine]
-cgroup_manager = "cgroupfs"
-`,
-    "home/.config/containers/registries.conf": "unqualified-search-registries = []\n",
-    "home/.config/containers/policy.json": '{ "default": [{ "type": "insecureAcceptAnything" }] }\n',
-    podman: `#!/bin/sh
-export HOME='${directory}/home' CONTAINERS_CONF='${directory}/containers.conf'
-export BUILDAH_LAYERS=false PODMAN_IGNORE_CGROUPSV1_WARNING=1
-case $1 in
-  build) shift; set -- build --pull=never --network=none "$@" ;;
-  run) shift; set -- run --pull=never "$@" ;;
-esac
-exec '${program}' --root '${directory}/images' --runroot '${directory}/run' "$@"
-`,
-  };
-  await mkdir(join(directory, "home/.config/containers"), { recursive: true });
-  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
-  await chmod(podman, 0o755);
-}
 
 /** @returns {Promise<string>} what the command has printed */
 async function ask(...words) {
@@ -51,15 +23,11 @@ async function ask(...words) {
 
 /** Puts the image that the recipe begins with in its place. */
 async function makeBase() {
-  const recipe = await readFile(join(root, "contrib/container/Dockerfile"), "utf8");
-  const name = /^FROM (\S+)$/m.exec(recipe)?.[1];
   const archive = join(directory, "base.tar");
-  // The part of that image that the recipe and the executable need: no apt.
-  const packages = ["--variant=essential", "--include=passwd,libstdc++6"];
-  await run("mmdebstrap", ["--quiet", ...packages, suite, archive], { timeout: buildMs });
-  await ask("import", archive, `localhost/${name}`);
+  await makeBaseArchive(archive);
+  await ask("import", archive, await baseImage());
   await rm(archive);
-  await ask("run", "--rm", `localhost/${name}`, "true");
+  await ask("run", "--rm", await baseImage(), "true");
 }
 
 /** What is missing for the checks, in words; `undefined` when nothing is. */
@@ -67,7 +35,7 @@ async function findObstacle() {
   for (const program of ["podman", "mmdebstrap"]) {
     if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0) return `${program} is not installed`;
   }
-  await preparePodman();
+  await preparePodman(directory);
   const startedAt = performance.now();
   return makeBase().then(
     () => console.log(`plain Debian made in ${Math.round((performance.now() - startedAt) / 1000)} s`),
@@ -99,13 +67,29 @@ async function freePort() {
   return port;
 }
 
+function build(...words) {
+  const env = { ...process.env, DOCKER: podman };
+  return run("sh", ["scripts/release/container.sh", ...words], { cwd: root, env, timeout: buildMs });
+}
+
+/** The image that the Helm chart asks for by default. */
+async function imageOfChart() {
+  const read = (name) => readFile(join(root, "contrib/helm/quorate", name), "utf8");
+  const repository = /^ {2}repository: (\S+)$/m.exec(await read("values.yaml"))?.[1];
+  return `${repository}:${/^appVersion: "(.+)"$/m.exec(await read("Chart.yaml"))?.[1]}`;
+}
+
 const checks = {
-  "is built": () =>
-    run("sh", ["scripts/release/container.sh"], {
-      cwd: root,
-      env: { ...process.env, DOCKER: podman },
-      timeout: buildMs,
-    }),
+  "is built": () => build(),
+
+  "has the tag that the Helm chart asks for": async () => {
+    expectEqual("user", await ask("run", "--rm", await imageOfChart(), "id", "-un"), "quorate\n");
+  },
+
+  "has a variant that runs as root": async () => {
+    await build("--root");
+    expectEqual("user", await ask("run", "--rm", `${await imageOfChart()}-root`, "id", "-un"), "root\n");
+  },
 
   "keeps its data in the volume, and ends well on SIGTERM": async () => {
     await ask("run", "--detach", "--name=first", "--volume=kept:/var/lib/quorate", "quorate");

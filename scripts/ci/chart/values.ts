@@ -35,6 +35,8 @@ test("wrong values are refused by name", { skip: needs("helm") }, () => {
     "podLabels.app\\.kubernetes\\.io/name=other": /podLabels cannot change/,
     "service.type=ExternalName": /service.type/,
   };
+  // YAML reads the tag 1.10 as the number 1.1, which names another image.
+  assert.match(helm("template --set-json image.tag=1.10").output, /image.tag.*(integer|number)/);
   for (const [value, message] of Object.entries(cases)) {
     const { isAccepted, output } = helm("template", value);
     assert.equal(isAccepted, false, value);

@@ -1,5 +1,5 @@
 // Stands in for a kubelet: runs each pod's command in its own network and mount namespaces, and reports its probes.
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Background, executable, run } from "../binary/processes.ts";
@@ -11,7 +11,7 @@ const ordinalOf = ({ metadata }: Pod): number => Number(metadata.name.split("-")
 const addressOf = (ordinal: number): string => `192.0.2.${ordinal + 1}`;
 const quote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
-type Running = { pod: Pod; process: Background; hasEnded: boolean; isReady: boolean };
+type Running = { pod: Pod; process: Background; hasEnded: boolean; isReady: boolean; message: string };
 
 export class PodRunner {
   /** The output of every container that has run. */
@@ -85,15 +85,22 @@ export class PodRunner {
     if (running === undefined) return;
     const isReady =
       (await passes(pod, startupProbe)) && (await passes(pod, livenessProbe)) && (await passes(pod, readinessProbe));
-    if (isReady === running.isReady) return;
+    const message = readFileSync(this.#terminationLog(pod), "utf8");
+    if (isReady === running.isReady && message === running.message) return;
+    const lastState = message === "" ? {} : { terminated: { exitCode: 0, message } };
+    const container = { name: "quorate", image, imageID: "", ready: isReady, restartCount: 0, lastState };
     const condition = {
       type: "Ready",
       status: isReady ? "True" : "False",
       lastTransitionTime: new Date(Date.now() - 1000),
     };
-    const status = { phase: "Running", conditions: [condition] };
+    const status = { phase: "Running", conditions: [condition], containerStatuses: [container] };
     await api(`${namespace}/pods/${pod.metadata.name}/status`, { metadata: { uid: pod.metadata.uid }, status });
-    running.isReady = isReady;
+    Object.assign(running, { isReady, message });
+  }
+
+  #terminationLog({ metadata }: Pod): string {
+    return join(this.#work, `termination-${metadata.uid}`);
   }
 
   async #start(pod: Pod): Promise<Running> {
@@ -110,10 +117,17 @@ export class PodRunner {
       `mount --bind ${hostsFile} /etc/hosts; mount -t tmpfs -o mode=755 none /run; mount -t tmpfs -o mode=755 none /var/lib`,
       `${bind(join(this.#work, "image"), "/run/image")}; mount --bind ${quote(executable)} /run/image/quorate`,
     ];
+    writeFileSync(this.#terminationLog(pod), "", { flag: "a" });
+    chmodSync(this.#terminationLog(pod), 0o666);
+    setUp.push(`: >/run/termination-log; mount --bind ${quote(this.#terminationLog(pod))} /run/termination-log`);
     for (const { name, mountPath, readOnly } of volumeMounts) {
       setUp.push(bind(await directoryOf(pod, name, this.#work), mountPath, readOnly ? "ro" : "rw"));
     }
-    const variables = Object.entries({ PATH: "/run/image:/usr/bin:/bin", ...(await environmentOf(pod)) });
+    const variables = Object.entries({
+      PATH: "/run/image:/usr/bin:/bin",
+      TERMINATION_LOG: "/run/termination-log",
+      ...(await environmentOf(pod)),
+    });
     const { runAsUser, fsGroup } = spec.securityContext;
     const user = `setpriv --reuid=${runAsUser} --regid=${fsGroup} --clear-groups --no-new-privs`;
     setUp.push(
@@ -126,7 +140,7 @@ export class PodRunner {
 
     const process = new Background(["sh", script, ...command]);
     const isReady = this.#running.get(metadata.name)?.isReady ?? false;
-    const running = { pod, process, hasEnded: false, isReady };
+    const running = { pod, process, hasEnded: false, isReady, message: "" };
     // A container is restarted after a delay.
     void process.ended.then(() => sleep(5000)).then(() => Object.assign(running, { hasEnded: true }));
     this.logs.push({ name: metadata.name, lines: process.lines });

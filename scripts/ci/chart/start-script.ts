@@ -1,6 +1,6 @@
 // Runs the chart's start script on what a killed pod leaves on its volume.
 import assert from "node:assert/strict";
-import { existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -104,6 +104,33 @@ test("a pod that has begun to join does not create a cluster during an outage", 
   writeFileSync(`${data}.joining`, "");
   await startPod({ CLUSTER_CLIENT_URLS: "" }).script.printed("waiting for the cluster that this pod has begun to join");
   assert.ok(!existsSync(data));
+});
+
+test("a pod reports the removal of its member, and no other end", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { work, data, url, ctl, startPod } = await setUp(stack);
+  const log = join(work, "termination-log");
+  writeFileSync(log, "");
+  const stopped = startPod({ TERMINATION_LOG: log }).script;
+  await stopped.printed(ready);
+  await eventually(() => assert.ok(!existsSync(`${data}.joining`)));
+  stopped.signal("SIGTERM");
+  assert.equal(await stopped.ended, 0);
+  await stopped.printed("closed etcd server");
+  assert.equal(await startPod({ TERMINATION_LOG: log, ETCD_HEARTBEAT_INTERVAL: "wrong" }).script.ended, 1);
+  assert.equal(readFileSync(log, "utf8"), "");
+
+  const removed = startPod({ TERMINATION_LOG: log }).script;
+  await removed.printed(ready);
+  const id = /^(\w+), started, pod,/m.exec(await ctl(url, "member", "list"))?.[1] ?? "";
+  await eventually(() => ctl(url, "member", "remove", id));
+  assert.equal(await removed.ended, 0);
+  assert.equal(readFileSync(log, "utf8"), "removed from the cluster");
+
+  // The kubelet restarts the container, and keeps only the message of its latest end.
+  writeFileSync(log, "");
+  assert.equal(await startPod({ TERMINATION_LOG: log }).script.ended, 0);
+  assert.equal(readFileSync(log, "utf8"), "removed from the cluster");
 });
 
 test("a database that has lost its log is kept", options, async () => {

@@ -53,4 +53,8 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   await upgrade("podLabels.round=two");
   await rollout();
   assert.equal(await ctl("get", "greeting"), "greeting\nhello\n");
+
+  // Pods that are only down are still members, and the quorum returns with them.
+  await Promise.all([takeDown("quorate-1"), takeDown("quorate-2")]);
+  await assert.rejects(upgrade("replicas=1"), /quorate-1 is down and may still be a member/);
 }

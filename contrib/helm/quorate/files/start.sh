@@ -104,4 +104,11 @@ if [ -e "$joining" ]; then
   export ETCD_INITIAL_CLUSTER_STATE=existing
   promote &
 fi
-exec quorate
+
+# A member ends with status 0 only when it has been removed; a signal gives 143. The chart's quorum check reads the message.
+quorate &
+member=$!
+trap 'kill -TERM $member; wait $member || :; exit 0' TERM
+wait $member
+message=${TERMINATION_LOG:-/dev/termination-log}
+[ ! -w "$message" ] || printf 'removed from the cluster' >"$message"

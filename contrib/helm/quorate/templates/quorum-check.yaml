@@ -15,7 +15,16 @@ policy it replaces the highest pod whatever the state of the lower ones, and nei
   {{- range dig "status" "conditions" list $pod }}
     {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}{{ $isReady = true }}{{ end }}
   {{- end }}
-  {{- if not $isReady }}
+  {{- /* start.sh leaves this message when its member has been removed. */}}
+  {{- $isRemoved := false }}
+  {{- range $container := dig "status" "containerStatuses" list $pod }}
+    {{- range list "state" "lastState" }}
+      {{- if eq (dig . "terminated" "message" "" $container) "removed from the cluster" }}{{ $isRemoved = true }}{{ end }}
+    {{- end }}
+  {{- end }}
+  {{- if and (ge $ordinal $kept) (not $isReady) (not $isRemoved) }}
+    {{- fail (printf "%s is down and may still be a member, so dropping it can cost the quorum. Make sure that `quoratectl member list` does not have it. %s" $podName $override) }}
+  {{- else if not $isReady }}
     {{- $down = append $down $podName }}
   {{- else if ge $ordinal $kept }}
     {{- /* A removed member exits, so a ready pod is a member. */}}

@@ -1,0 +1,81 @@
+// The steps of systemd.ts, which starts this in new namespaces. Usage: run-unit.ts WORK
+import assert from "node:assert/strict";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Background, eventually, executable, root, run } from "../binary/processes.ts";
+import { isolate } from "../sandbox/isolate.ts";
+import { runSteps } from "../sandbox/steps.ts";
+
+const units = "/run/units";
+const log = "/run/member.log";
+
+/** Starts a systemd that knows only the units in `units`. @returns a function that runs systemctl. */
+async function boot(): Promise<(...words: string[]) => Promise<string>> {
+  for (const target of ["idle", "sysinit", "basic", "shutdown"]) {
+    writeFileSync(`${units}/${target}.target`, "[Unit]\nDefaultDependencies=no\n");
+  }
+  const script = `mount --bind -o ro /proc/sys /proc/sys; mount -t tmpfs none /tmp; mount -t tmpfs -o mode=755 none /dev
+    mknod -m 666 /dev/null c 1 3; mknod -m 666 /dev/urandom c 1 9; : >/dev/console
+    exec setpriv --bounding-set=-sys_time,-sys_module,-sys_boot /lib/systemd/systemd --unit=idle.target`;
+  const env = { container: "test", SYSTEMD_UNIT_PATH: units, SYSTEMD_GENERATOR_PATH: "/run/none" };
+  const { pid } = new Background(["unshare", "--pid", "--fork", "--mount-proc", "sh", "-ec", script], { env });
+  const enter = ["nsenter", `--mount=/proc/${pid}/ns/mnt`, `--pid=/proc/${pid}/ns/pid_for_children`];
+  await eventually(() => assert.ok(existsSync("/run/systemd/private")));
+  return (...words) => run([...enter, "systemctl", ...words]);
+}
+
+await isolate(process.argv[2] ?? "");
+await run([
+  "sh",
+  "-ec",
+  `for directory in /usr/local/bin /mnt; do mount -t tmpfs -o mode=755 none $directory; done
+  install "$0" /usr/local/bin/quorate; ln -s quorate /usr/local/bin/quoratectl
+  for user in quorate etcd; do id $user || useradd --system $user; done
+  install -d -m 700 -o etcd /var/lib/etcd /mnt/wal /mnt/backup
+  install -d -m 755 -o quorate /var/lib/quorate
+  mkdir -p /etc/quorate`,
+  executable,
+]);
+mkdirSync(`${units}/quorate.service.d`, { recursive: true });
+copyFileSync(join(root, "contrib/systemd/quorate.service"), `${units}/quorate.service`);
+// There is no journal, and a failure should be reported at once.
+writeFileSync(`${units}/quorate.service.d/test.conf`, `[Service]\nStandardOutput=append:${log}\nRestart=no\n`);
+const systemctl = await boot();
+const ctl = (...words: string[]) => run(["/usr/local/bin/quoratectl", ...words]);
+
+async function restart(dropIn: string, ...settings: string[]): Promise<void> {
+  writeFileSync(`${units}/quorate.service.d/override.conf`, dropIn);
+  writeFileSync("/etc/quorate/quorate.env", `${settings.join("\n")}\n`);
+  writeFileSync(log, "");
+  await systemctl("daemon-reload");
+  await systemctl("restart", "quorate");
+}
+
+const steps = {
+  "the unit starts a member, and makes an existing state directory private": async () => {
+    await restart("", "ETCD_DATA_DIR=/var/lib/quorate");
+    await ctl("put", "greeting", "hello");
+    assert.equal(statSync("/var/lib/quorate").mode & 0o777, 0o700);
+    assert.doesNotMatch(readFileSync(log, "utf8"), /check file permission/);
+  },
+
+  "the unit keeps the member out of other directories": async () => {
+    await assert.rejects(restart("[Service]\nUser=etcd\n", "ETCD_DATA_DIR=/var/lib/etcd"));
+    assert.match(readFileSync(log, "utf8"), /read-only file system/);
+  },
+
+  "the drop-in allows etcd's directory, a WAL directory, a backup and a log file": async () => {
+    const dropIn = /^```ini\n(.*?)^```/ms.exec(readFileSync(join(root, "docs/deploy.md"), "utf8"))?.[1] ?? "";
+    await restart(dropIn, "ETCD_DATA_DIR=/var/lib/etcd", ...(dropIn.match(/ETCD_\w+=\S*\w/g) ?? []));
+    await ctl("put", "greeting", "hello");
+    await eventually(() => ctl("backup", "now"));
+    for (const directory of ["/var/lib/etcd", "/mnt/wal/quorate", "/mnt/backup/quorate", "/var/log/quorate"]) {
+      assert.notDeepEqual(readdirSync(directory), [], directory);
+    }
+  },
+};
+
+await runSteps(steps, async (error) => {
+  const status = await systemctl("show", "quorate", "--property=Result,ExecMainStatus").catch(String);
+  console.log(readFileSync(log, "utf8").slice(-4000), status, error);
+});

@@ -19,8 +19,9 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
   const open = async (scheme: "http" | "https", options: ClientRequestArgs): Promise<Duplex> => {
     const place = { host: options.host ?? "", port: Number(options.port) };
     const proxy = proxyFor(place, scheme, process.env);
-    const socket = await dial(place, { proxy, signal: AbortSignal.timeout(connectTimeoutMs) });
-    if (scheme === "http") return socket;
+    const signal = AbortSignal.timeout(connectTimeoutMs);
+    if (scheme === "http") return dial(proxy ?? place, { signal });
+    const socket = await dial(place, { proxy, signal });
     secureContext ??= createSecureContext({ ca: [...trustedBySystem(), ...(bundle ? [bundle] : [])] });
     const servername = announcedName(place.host);
     return connect({ socket, host: place.host, secureContext, ...(servername === undefined ? {} : { servername }) });
@@ -35,6 +36,27 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
     httpAgent: using("http", new HttpAgent({ keepAlive: true })),
     httpsAgent: using("https", new HttpsAgent({ keepAlive: true })),
   };
+}
+
+/** The parts of the SDK's signed request that a proxy needs. */
+export type SignedRequest = Readonly<{
+  protocol: string;
+  hostname: string;
+  port?: number | undefined;
+  path: string;
+  headers: Readonly<Record<string, string>>;
+}>;
+
+/** A proxy gets plain HTTP to forward, as from Go and the AWS CLI: many allow tunnels only to port 443. */
+export function addressedToProxy(request: SignedRequest): SignedRequest {
+  const { protocol, hostname, port = 80, path, headers } = request;
+  const place = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port };
+  const proxy = protocol === "http:" ? proxyFor(place, "http", process.env) : undefined;
+  if (proxy === undefined) return request;
+  const login = proxy.credentials && {
+    "proxy-authorization": `Basic ${Buffer.from(proxy.credentials).toString("base64")}`,
+  };
+  return { ...request, path: `http://${headers.host}${path}`, headers: { ...headers, ...login } };
 }
 
 function readBundle(path: string | undefined): Buffer | undefined {

@@ -1,4 +1,10 @@
-type SdkError = Error & { code?: unknown; $metadata?: { httpStatusCode?: number }; errors?: readonly Error[] };
+type SdkError = Error & {
+  /** The body of a response that is not S3's XML, such as the page of a gateway. */
+  $responseBodyText?: string;
+  code?: unknown;
+  $metadata?: { httpStatusCode?: number };
+  errors?: readonly Error[];
+};
 
 const hints: Readonly<Record<string, string>> = {
   NoSuchBucket: "the bucket does not exist",
@@ -15,7 +21,7 @@ const hints: Readonly<Record<string, string>> = {
 };
 
 const word = (text: unknown): string | undefined =>
-  typeof text === "string" && /^[A-Z](?:[a-z][A-Za-z]{1,48}|[A-Z_]{2,48})$/.test(text) ? text : undefined;
+  typeof text === "string" && /^[A-Z](?:[A-Z]?[a-z][A-Za-z]{1,48}|[A-Z_]{2,48})$/.test(text) ? text : undefined;
 
 const messageLengthMax = 300;
 
@@ -27,13 +33,13 @@ export async function describeS3Failure(
   error: unknown,
   secrets: () => Promise<readonly (string | undefined)[]>,
 ): Promise<string> {
-  const { name, code, message, $metadata, errors } = error as SdkError;
+  const { name, code, message, $metadata, $responseBodyText: page, errors } = error as SdkError;
   if (errors?.[0] !== undefined) return describeS3Failure(errors[0], secrets);
   const status = $metadata?.httpStatusCode;
   const kind = word(name) ?? "Error";
   if (status !== undefined) {
     // Without credentials it was their source that has responded, and there is nothing to hide.
-    const said = withoutSecrets(message, await secrets().catch(() => []));
+    const said = withoutSecrets(page?.replaceAll(/<[^<>]*>/g, " ") ?? message, await secrets().catch(() => []));
     const parts = [hints[kind], said === "" || said === "UnknownError" ? undefined : `the server says: ${said}`];
     const details = parts.filter((part) => part !== undefined).join("; ");
     return `${kind} (HTTP ${status})${details === "" ? "" : `: ${details}`}`;

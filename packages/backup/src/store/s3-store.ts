@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
-import { s3Agents } from "./s3-agents.js";
+import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
 import { describeS3Failure } from "./s3-failure.js";
 import { StoreError } from "./store-error.js";
 import { untilAborted } from "./until-aborted.js";
@@ -173,11 +173,11 @@ export class S3Store implements ObjectStore {
 
 async function connect(options: S3Options): Promise<S3> {
   const { S3 } = await import("@aws-sdk/client-s3");
-  const { endpoint, credentials, idleTimeoutMs = idleTimeoutDefaultMs } = options;
+  const { endpoint, credentials = credentialsOfVariables(), idleTimeoutMs = idleTimeoutDefaultMs } = options;
   const quiet = (): void => {};
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
   // The SDK does not know this variable of the AWS CLI.
-  const profile = process.env.AWS_PROFILE || process.env.AWS_ACCESS_KEY_ID ? "" : process.env.AWS_DEFAULT_PROFILE;
+  const profile = process.env.AWS_PROFILE ? "" : process.env.AWS_DEFAULT_PROFILE;
   const common = { logger, ...(profile ? { profile } : {}) };
   const configured = new S3(common).config;
   const isCustom = (endpoint ?? (await configured.serviceConfiguredEndpoint?.())) !== undefined;
@@ -213,7 +213,23 @@ async function connect(options: S3Options): Promise<S3> {
     },
     { step: "build" },
   );
+  s3.middlewareStack.add(
+    (next) => (call) => next({ ...call, request: addressedToProxy(call.request as SignedRequest) }),
+    { step: "deserialize", priority: "low" },
+  );
   return s3;
+}
+
+/** As in the AWS CLI, keys in variables win over those of a profile. The SDK would prefer the profile. */
+function credentialsOfVariables(): S3Options["credentials"] {
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  } = process.env;
+  return accessKeyId && secretAccessKey
+    ? { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) }
+    : undefined;
 }
 
 /** A bucket with Object Lock requires a checksum of each upload, and every server knows this one. */

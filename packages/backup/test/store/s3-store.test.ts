@@ -1,9 +1,11 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { type AddressInfo, connect } from "node:net";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -77,21 +79,62 @@ describe("S3Store", () => {
     expect(matches).toEqual([true, true, true]);
   });
 
-  it("goes through the proxy of the environment", async () => {
+  it("has a proxy forward plain HTTP, and asks it for a tunnel for TLS", async () => {
     const asked: string[] = [];
-    const proxy = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
+    const proxy = createServer(({ url = "", headers }, response) => {
+      asked.push(`${url.split("?")[0]} ${headers["proxy-authorization"]}`);
+      response.end();
+    }).listen(0, "127.0.0.1");
     await once(proxy, "listening");
-    const { port } = proxy.address() as AddressInfo;
     proxy.on("connect", ({ url = "" }, socket) => {
-      asked.push(url);
-      socket.write("HTTP/1.1 200 OK\r\n\r\n");
-      socket.pipe(connect(port, "127.0.0.1")).pipe(socket);
+      asked.push(`CONNECT ${url}`);
+      socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
     });
     onTestFinished(() => void proxy.close().closeAllConnections());
-    const store = await storeAt(() => {}, { endpoint: "http://s3.invalid:9000" });
-    vi.stubEnv("HTTP_PROXY", `http://127.0.0.1:${port}`).stubEnv("NO_PROXY", "none.invalid");
-    await store.put("a", Buffer.from("x"));
-    expect(asked).toEqual(["s3.invalid:9000"]);
+    const url = `http://u:p@127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const put = async (endpoint: string) => {
+      const store = await storeAt(() => {}, { endpoint });
+      vi.stubEnv("HTTP_PROXY", url).stubEnv("HTTPS_PROXY", url).stubEnv("NO_PROXY", "none.invalid");
+      return store.put("a", Buffer.from("x"));
+    };
+    await put("http://s3.invalid:9000");
+    await expect(put("https://s3.invalid")).rejects.toThrow("403 Forbidden");
+    expect(new Set(asked)).toEqual(
+      new Set(["http://s3.invalid:9000/bucket/prefix/a Basic dTpw", "CONNECT s3.invalid:443"]),
+    );
+  });
+
+  it.each(["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])(
+    "takes keys from variables and the region from %s",
+    async (variable) => {
+      const directory = mkdtempSync(join(tmpdir(), "quorate-aws-"));
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      writeFileSync(join(directory, "config"), "[profile p]\nregion=eu-test-2\n");
+      let authorization: string | undefined;
+      const listener: RequestListener = ({ headers }, response) => {
+        authorization = headers.authorization;
+        response.end();
+      };
+      const store = await storeAt(listener, { credentials: undefined });
+      vi.stubEnv("AWS_CONFIG_FILE", join(directory, "config"))
+        .stubEnv(variable, "p")
+        .stubEnv("AWS_ACCESS_KEY_ID", "OWN");
+      vi.stubEnv("AWS_REGION", undefined).stubEnv("AWS_DEFAULT_REGION", undefined);
+      await store.put("a", Buffer.from("x"));
+      expect(authorization).toMatch(/Credential=OWN\/\d+\/eu-test-2\//);
+    },
+  );
+
+  it.each([
+    ["Blocked here", "Error (HTTP 403): the server says: Blocked here"],
+    ["<html><body><h1>No</h1>Blocked here<hr></body></html>", "Error (HTTP 403): the server says: No Blocked here"],
+    [
+      "<Error><Code>XMinioStorageFull</Code><Message>Full</Message></Error>",
+      "XMinioStorageFull (HTTP 403): the server says: Full",
+    ],
+  ])("reports the response %s", async (body, reason) => {
+    const store = await storeAt((_, response) => response.writeHead(403).end(body));
+    await expect(store.put("a", Buffer.from("x"))).rejects.toThrow(reason);
   });
 
   it("trusts the authority of AWS_CA_BUNDLE, and no unknown one", async () => {

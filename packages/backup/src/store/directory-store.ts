@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, lchown, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CallSlots } from "./call-slots.js";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
@@ -16,6 +16,8 @@ const abandonedAfterMs = 3_600_000;
 const temporaryPrefix = ".upload-";
 
 type Call = <T>(call: () => Promise<T>) => Promise<T>;
+
+type Owner = Readonly<{ uid: number; gid: number }>;
 
 const isMissing = (error: unknown): boolean => (error as { code?: unknown }).code === "ENOENT";
 
@@ -34,7 +36,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
-    return untilAborted(this.#put(join(this.#root, name), body, signal), signal);
+    return untilAborted(this.#put(name, body, signal), signal);
   }
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -91,14 +93,17 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async #put(path: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+  async #put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+    const path = join(this.#root, name);
     const call = this.#caller("write", path, signal);
     const folder = dirname(path);
-    await this.#makeFolder(folder, call);
+    const owner = await this.#otherOwner(name, call);
+    await this.#makeFolder(folder, owner, call);
     if (!(body instanceof Uint8Array) || !this.#swept.has(folder)) await this.#removeAbandoned(folder, call);
     const temporary = join(folder, temporaryPrefix + randomUUID());
     const file = await call(() => open(temporary, "wx", 0o600));
     try {
+      if (owner !== undefined) await call(() => file.chown(owner.uid, owner.gid));
       await write(file, body instanceof Uint8Array ? [body] : body, call);
       await call(() => file.close());
       await call(() => rename(temporary, path));
@@ -110,10 +115,18 @@ export class DirectoryStore implements ObjectStore {
     await call(() => syncFolder(folder));
   }
 
-  async #makeFolder(folder: string, call: Call): Promise<void> {
+  /** What root adds to another user's objects, as under sudo, must stay readable for that user. */
+  async #otherOwner(name: string, call: Call): Promise<Owner | undefined> {
+    if (process.geteuid?.() !== 0 || !name.includes("/")) return undefined;
+    const top = await call(() => stat(join(this.#root, name.slice(0, name.indexOf("/")))).catch(unlessMissing));
+    return top?.uid === 0 ? undefined : top;
+  }
+
+  async #makeFolder(folder: string, owner: Owner | undefined, call: Call): Promise<void> {
     const first = await call(() => mkdir(folder, { recursive: true, mode: 0o700 }));
     if (first === undefined) return;
     for (let made = folder; made.length >= first.length; made = dirname(made)) {
+      if (owner !== undefined) await call(() => lchown(made, owner.uid, owner.gid));
       await call(() => syncFolder(dirname(made)));
     }
   }

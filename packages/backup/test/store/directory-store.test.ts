@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import {
+  chownSync,
   closeSync,
   constants,
   existsSync,
@@ -36,6 +37,15 @@ describe("DirectoryStore", () => {
     expect(existsSync(root)).toBe(false);
     await store.put("a/b", Buffer.from("x"));
     expect(["", "a", "a/b"].map((name) => statSync(join(root, name)).mode & 0o777)).toEqual([0o700, 0o700, 0o600]);
+  });
+
+  it("gives what it adds to the owner of the existing objects", async () => {
+    const { store, root } = open();
+    await store.put("a/b", Buffer.from("x"));
+    const owner = process.getuid?.() || 65_534;
+    chownSync(join(root, "a"), owner, -1);
+    await store.put("a/c/d", Buffer.from("x"));
+    expect(["a/c", "a/c/d"].map((name) => statSync(join(root, name)).uid)).toEqual([owner, owner]);
   });
 
   it("removes abandoned temporary files, but not those in use", async () => {

@@ -95,8 +95,20 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
     { level: "info", message, fields: { path } },
     ...(file.isEmpty ? [{ level: "warn", message: emptyFileMessage, fields: { path } } as const] : []),
     ...file.unknownKeys.map(unknownKeyLine),
+    ...ignoredBackupLines(input.environment, flags),
   ];
   return { given, isFromFile: true, sourceOf: () => "file", lines };
+}
+
+/** Without such a setting an archive is missing, unencrypted or kept for a shorter time. */
+function ignoredBackupLines(environment: Environment, flags: Given): LogLine[] {
+  const variables = Object.keys(environment).filter((name) => name.startsWith("ETCD_BACKUP_") && environment[name]);
+  const ignored = [
+    ...[...flags.keys()].filter((name) => name.startsWith("backup-")).map((name) => `--${name}`),
+    ...variables,
+  ];
+  const message = "backup settings beside a configuration file are ignored; move them into the file";
+  return ignored.length === 0 ? [] : [{ level: "warn", message, fields: { ignored: ignored.join(", ") } }];
 }
 
 const emptyFileMessage = "the configuration file is empty; all settings have their defaults";

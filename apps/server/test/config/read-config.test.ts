@@ -44,6 +44,13 @@ describe("migrate-from-etcd beside a configuration file", () => {
 });
 
 describe("readConfig", () => {
+  it("names backup settings that a configuration file overrides", () => {
+    const given = { environment: { ETCD_BACKUP_RETENTION_AGE: "720h" }, readFile: () => Buffer.from("name: one") };
+    expect(read(["--config-file=f", "--backup-key-file=key"], given).lines).toContainEqual(
+      expect.objectContaining({ level: "warn", fields: { ignored: "--backup-key-file, ETCD_BACKUP_RETENTION_AGE" } }),
+    );
+  });
+
   it("refuses a retention age whose unit was forgotten", () => {
     const withAge = (age: string) => ({
       readFile: () => Buffer.from(`backup-url: s3://b\nbackup-retention-age: ${age}`),

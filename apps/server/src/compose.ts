@@ -156,8 +156,9 @@ class ServingMember implements RunningMember {
   /** @returns why it cannot start, or undefined when it runs. */
   async start(): Promise<StartFailure | undefined> {
     const { config, metrics, life } = this.#context;
+    const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     const createBackup =
-      config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup, config.memory);
+      config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;

@@ -78,6 +78,9 @@ function problemOf(answer: BackupResponse): string | undefined {
   if (failing !== undefined) return `the backup fails at member ${harmless(failing.memberName)}`;
   const backup = uploaderOf(answer)?.backup;
   if (backup === undefined) return "no member uploads: there is no leader, or it has no --backup-url";
+  const without = answer.members.find((member) => !member.silent && member.backup === undefined);
+  if (without !== undefined)
+    return `member ${harmless(without.memberName)} has no --backup-url, so nothing is backed up while it leads`;
   return backup.lagUs > backup.maxLagUs ? "the backup lags by more than --backup-max-lag" : undefined;
 }
 

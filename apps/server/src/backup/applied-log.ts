@@ -102,13 +102,13 @@ export class AppliedLog {
   }
 }
 
-/** An unknown time matters only for entries that change something. */
+/** An unknown time matters only for entries that change something. The late time of the others says nothing. */
 function batchOf(entries: readonly Entry[], points: readonly Point[]): EntryBatch {
   const first = entries[0]?.index ?? 0;
   const marks = points.map((point, n) => {
     const from = (points[n - 1]?.index ?? first - 1) + 1 - first;
     if (!point.isUntimed || entries.slice(from, point.index + 1 - first).some(isChange)) return point;
-    return { ...point, isUntimed: false };
+    return { ...point, isUntimed: false, keepsTime: true };
   });
   return { entries, marks };
 }

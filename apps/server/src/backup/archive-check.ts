@@ -12,7 +12,7 @@ export class ArchiveCheck {
   readonly #job: RetriedJob;
   #dueMs = 0;
   #missingSinceMs: number | undefined;
-  /** The timeline of which the uploader's is a copy. */
+  /** The timeline of which the uploader's is, or may be, a copy. */
   #original: string | undefined;
 
   constructor(context: BackupContext) {
@@ -47,7 +47,15 @@ export class ArchiveCheck {
 
   /** @throws unless the target has the objects that the next segment would continue. */
   async requireEnd(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
-    const missing = await writer.findMissing(signal);
+    this.#require(await writer.findMissing(signal));
+  }
+
+  /** @throws until a timeline that a new uploader has not found has been missing for long enough to replace it. */
+  awaitReturn(lastObject: string): void {
+    if (!this.isLost) this.#require(lastObject);
+  }
+
+  #require(missing: string | undefined): void {
     this.#missingSinceMs = missing === undefined ? undefined : (this.#missingSinceMs ?? this.#nowMs());
     if (missing !== undefined) throw new Error(`object ${missing} has disappeared from the backup target`);
   }
@@ -68,5 +76,5 @@ export class ArchiveCheck {
 }
 
 const copyMessage = (original: string): string =>
-  `another cluster has gone on using this archive, and its timeline ${original} is the one that is restored by default: ` +
-  "give this cluster its own --backup-url, or delete that timeline if its cluster is gone";
+  `another cluster also uses this archive, with timeline ${original}, so this cluster is not restored by default: ` +
+  "give the copy its own --backup-url, and delete the timeline that is no longer needed";

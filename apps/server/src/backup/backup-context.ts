@@ -10,8 +10,10 @@ export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEvery
     key: ArchiveKey | undefined;
     walDirectory: string;
     minLeaseTtlSeconds: number;
-    /** After `--force-new-cluster`: the old cluster may still exist, so its timeline is left to it. */
+    /** After `--force-new-cluster` or on copied data: the old cluster may still exist, so its timeline is left to it. */
     startsTimeline: boolean;
+    /** Called once the cluster has the timeline that `startsTimeline` asked for. */
+    onOwnTimeline?(): void;
     /** Entries that the uploader holds in memory. Beyond this it reads the WAL. */
     heldBytesMax: number;
   }>;
@@ -41,9 +43,10 @@ export type BackupContext = Readonly<{
 }>;
 
 /** Takes note of where the uploader, this member or another, stood at `atMs`. */
-export function learn({ known, journal }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
+export function learn({ known, journal, options }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
   known.checkpoint = checkpoint;
   known.checkpointMs = atMs;
+  if (known.startsTimeline) options.onOwnTimeline?.();
   known.startsTimeline = false;
   if (checkpoint.needsBase) return;
   known.restorable = checkpoint.tail.at.index;

@@ -20,6 +20,8 @@ type Answer = Readonly<{
 const tickMsMax = 100;
 const askEveryMs = 1000;
 const probeEveryMs = 30_000;
+/** Each trial write leaves a version in a versioned bucket. */
+const probeWriteEveryMs = 900_000;
 /** A stop waits this long for the rest to be uploaded, and again as long as segments reach the target. */
 const stopWaitMs = 5000;
 
@@ -37,6 +39,7 @@ export class ContinuousBackup implements MemberBackup {
   #probeDueMs = 0;
   /** The base with which the key and the permissions were last tried. */
   #probedBase: string | undefined;
+  #probeWriteDueMs = 0;
   #isStopping = false;
 
   constructor(source: BackupSource, options: BackupOptions, ports: BackupPorts) {
@@ -172,10 +175,11 @@ export class ContinuousBackup implements MemberBackup {
         : "the same for all members";
       throw new Error(`the leader's archive is not at ${options.url} on this member: --backup-url must be ${remedy}`);
     }
-    if (base !== this.#probedBase) {
+    if (base !== this.#probedBase || ports.clock.monotonicMs() >= this.#probeWriteDueMs) {
       await readHead(archive, base);
       await probeWrite(archive);
       this.#probedBase = base;
+      this.#probeWriteDueMs = ports.clock.monotonicMs() + probeWriteEveryMs;
     }
     this.#probeDueMs = ports.clock.monotonicMs() + probeEveryMs;
   }

@@ -6,6 +6,7 @@ import type { MemoryBudget } from "../config/memory-budget.js";
 import { reasonOf } from "../failure/system-error.js";
 import type { CreateBackup } from "../member/member-options.js";
 import { ContinuousBackup } from "./continuous-backup.js";
+import { readDataLocation } from "./data-location.js";
 
 /**
  * Checks the settings and reads the key, without contacting the target.
@@ -14,6 +15,7 @@ import { ContinuousBackup } from "./continuous-backup.js";
 export function openBackup(
   settings: BackupSettings,
   { backupBytes: heldBytesMax }: MemoryBudget,
+  peerUrls: readonly string[],
 ): CreateBackup | string {
   const { url, keyFile, s3 } = settings;
   let flag = "--backup-s3-endpoint";
@@ -23,12 +25,15 @@ export function openBackup(
     const store = openObjectStore(url, s3);
     flag = `--backup-key-file ${keyFile}`;
     const key = keyFile === undefined ? undefined : parseKey(readFileSync(keyFile));
-    return (source, member, { clock, logger }) =>
-      new ContinuousBackup(
+    return (source, { databasePath, ...member }, { clock, logger }) => {
+      const location = readDataLocation(databasePath, peerUrls, logger);
+      const startsTimeline = member.startsTimeline || location.hasChanged;
+      return new ContinuousBackup(
         source,
-        { ...settings, ...member, key, heldBytesMax },
+        { ...settings, ...member, key, heldBytesMax, startsTimeline, onOwnTimeline: location.confirm },
         { clock, logger, store, disk: new RealDisk() },
       );
+    };
   } catch (error) {
     return `${flag}: ${"errno" in (error as Error) ? reasonOf(error) : (error as Error).message}`;
   }

@@ -15,6 +15,9 @@ const chunkBytes = 1_048_576;
 const checkpointAgeMaxMs = 30_000;
 const firstPruneMs = 5000;
 const pruneEveryMs = 3_600_000;
+/** Retention also finds lost objects, so it runs sooner for a timeline that is cheap to list. */
+const pruneMsPerObject = 100;
+const pruneEveryMsMin = 10_000;
 /** A stop records a hash of a database up to this size, which takes a fraction of a second. */
 const quickHashBytesMax = 33_554_432;
 
@@ -164,6 +167,7 @@ export class Uploader {
     if (!isFresh && !(await isCurrent())) throw new Error("the leader has no quorum");
     const writer = await open(known.startsTimeline);
     if (writer.isNew && !(await isCurrent())) throw new Error("the leader has no quorum");
+    if (writer.isNew && known.checkpoint !== undefined) this.#check.awaitReturn(known.checkpoint.tail.name);
     if (writer.isNew) known.gap = undefined;
     known.restorable = writer.isNew ? 0 : Math.min(known.restorable, writer.last?.index ?? 0);
     this.#check.restart();
@@ -282,6 +286,8 @@ export class Uploader {
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
     await this.#check.requireEnd(writer, signal);
     const { removed } = await writer.prune(options.retention, signal);
+    const restMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
+    this.#pruneDueMs = Math.min(this.#pruneDueMs, this.#nowMs() + restMs);
     if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });
     const [first, ...later] = writer.restorable ?? [];
     if (writer !== this.#writer || first === undefined) return;

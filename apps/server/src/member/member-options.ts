@@ -50,7 +50,7 @@ export type ConfirmForce = (
 /** Creates a member's continuous backup. */
 export type CreateBackup = (
   source: BackupSource,
-  member: Readonly<{ walDirectory: string; minLeaseTtlSeconds: number; startsTimeline: boolean }>,
+  member: Readonly<{ databasePath: string; walDirectory: string; minLeaseTtlSeconds: number; startsTimeline: boolean }>,
   ports: Readonly<{ clock: Clock; logger: Logger }>,
 ) => MemberBackup;
 

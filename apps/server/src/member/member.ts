@@ -93,6 +93,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
   const { createBackup } = ports;
   const archived = {
+    databasePath: settings.databasePath,
     walDirectory: settings.walDirectory,
     minLeaseTtlSeconds: minLeaseTtlSeconds(settings),
     startsTimeline: settings.bootstrap.forcesNewCluster === true,

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ArchiveError, planRestore, readCatalog, restorePoint, type Target } from "@quorate/backup";
+import type { MemberId } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { openReplica } from "../../src/replay.js";
@@ -149,7 +150,7 @@ it.each(Array.from({ length: seeds }, (_, n) => n + 1))(
           await pass(4000);
         }
         await copy.pass(5000);
-        expect(copy.condition().error).toContain("another cluster has gone on using this archive");
+        expect(copy.condition().error).toContain("another cluster also uses this archive");
         await copy.stop(...copy.harness.founders);
       },
     };
@@ -171,3 +172,24 @@ it.each(Array.from({ length: seeds }, (_, n) => n + 1))(
     }
   },
 );
+
+it("warns of changes that a member has seen late, also after entries without a change", async () => {
+  const { harness, target, pass, put, stop } = await backedUpCluster();
+  const handOver = async (targetID: bigint) => {
+    await harness.must(await harness.led(), "Maintenance/MoveLeader", { targetID });
+    await pass(2000);
+  };
+  const [late, other] = harness.founders.filter((id) => id !== harness.leader);
+  await put().then(() => pass(3000));
+  await handOver(other as MemberId);
+  await stop(late as MemberId);
+  target.fault = () => "fails";
+  await put(1, "second").then(() => pass(7000));
+  const value = harness.cluster.clock.wallMs();
+  await pass(1000).then(() => put(1, "third"));
+  await harness.start(late as MemberId);
+  await pass(2000).then(() => handOver(late as MemberId));
+  target.fault = () => undefined;
+  await put(1, "fourth").then(() => pass(4000));
+  expect((await restore(target, { kind: "timeMs", value })).warning).toContain("are not known");
+});

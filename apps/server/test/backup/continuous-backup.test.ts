@@ -296,12 +296,25 @@ describe("continuous backup", () => {
     expect([condition().error, await target.ranges()]).toEqual(["", [[[1, revision]]]]);
   });
 
+  it("keeps its timeline if the leader changes while the volume is unmounted", async () => {
+    const { harness, target, put, pass } = await backedUpCluster();
+    await pass(3000);
+    const volume = new Map(target.objects);
+    target.objects.clear();
+    harness.cluster.crash(await harness.led(), "power");
+    const revision = await pass(3000).then(() => put());
+    await pass(2000);
+    expect(target.objects.size).toBe(0);
+    for (const [name, bytes] of volume) target.objects.set(name, bytes);
+    await pass(4000);
+    expect(await target.ranges()).toEqual([[[1, revision]]]);
+  });
+
   it("finds a segment that was lost earlier, reports the gap, and closes it with a base", async () => {
-    const settings = { retention: { ageMs: 80_000, count: 0 } };
-    const { target, put, pass, condition } = await backedUpCluster({ members: 1, settings });
+    const { target, put, pass, condition } = await backedUpCluster({ members: 1 });
     for (let round = 0; round < 3; round++) await put().then(() => pass(2000));
     target.objects.delete([...target.objects.keys()].find((name) => /log.*-r3-/.test(name)) as string);
-    await pass(22_000);
+    await pass(12_000);
     expect(condition()).toMatchObject({ oldestRevision: 1n, gapAfterRevision: 2n, gapBeforeRevision: 4n });
   });
 

@@ -66,7 +66,8 @@ export async function findPosition(archive: Archive, own: OwnHistory): Promise<P
     if (segment === undefined) continue;
     const link = linkAfter(segment.metadata.link, segment.entries);
     if (!((await endsInLog(segment, link, own)) ?? last.timeline === own.knownTimeline)) continue;
-    const base = outline?.bases.at(-1);
+    const newest = outline?.bases.at(-1);
+    const base = newest && (await unlessCorrupt(readHead(archive, newest.name))) && newest;
     return {
       cluster,
       timeline: last.timeline,

@@ -9,6 +9,8 @@ export type Lineage = Readonly<{
   copyOf: string | undefined;
   /** A later timeline that is no copy. */
   replacedBy: string | undefined;
+  /** A timeline that was in use at the same time, if the archive does not say which of the two is the copy. */
+  rivalOf: string | undefined;
 }>;
 
 /** @param timelines those that have a base. Notes about others do not count. */
@@ -26,10 +28,31 @@ export function lineageOf(id: string, timelines: readonly string[], notes: reado
   const knows = (one: string, other: string) =>
     known.has(`${one} after ${other}`) || known.has(`${one} beside ${other}`);
   const isLater = (one: string): boolean => known.has(`${one} after ${id}`) || (knows(one, id) && !knows(id, one));
+  const isRival = (one: string): boolean =>
+    known.has(`${one} beside ${id}`) && known.has(`${id} beside ${one}`) && originalOf(one, timelines) === undefined;
   return {
+    rivalOf: timelines.find(isRival),
     copyOf: originalOf(id, timelines),
     replacedBy: timelines.find((one) => isLater(one) && originalOf(one, timelines) === undefined),
   };
+}
+
+/** Before a replaced timeline is deleted: its copies become copies of its successor. */
+export async function passOnCopies(
+  archive: Archive,
+  catalog: readonly (Partial<Lineage> & Readonly<{ id: string; cluster: string }>)[],
+  id: string,
+): Promise<void> {
+  const successor = catalog.find((one) => one.id === catalog.find((deleted) => deleted.id === id)?.replacedBy);
+  if (successor === undefined) return;
+  const original = { cluster: successor.cluster, timeline: successor.id };
+  for (const { id: timeline, cluster } of catalog.filter(({ copyOf }) => copyOf === id)) {
+    const copy = { cluster, timeline };
+    await writeNote(archive, copy, "after", successor.id);
+    await writeNote(archive, original, "beside", timeline);
+    await archive.store.delete(noteName(copy, "beside", successor.id), archive.signal);
+    await archive.store.delete(noteName(original, "after", timeline), archive.signal);
+  }
 }
 
 export async function readNotes({ store, signal }: Archive): Promise<NoteName[]> {

@@ -1,8 +1,13 @@
 import type { SegmentMetadata } from "../format/content.js";
 import type { Mark } from "../format/names.js";
 
-/** `isUntimed`: the changes since the mark before were made at an unknown time before this one's. */
-export type BatchMark = Mark & Readonly<{ isUntimed?: boolean | undefined }>;
+export type BatchMark = Mark &
+  Readonly<{
+    /** The changes since the mark before were made at an unknown time before this one's. */
+    isUntimed?: boolean | undefined;
+    /** Nothing has changed since the mark before, and later changes may be older than this one's time. */
+    keepsTime?: boolean | undefined;
+  }>;
 
 /** The clocks of members differ by up to this much. A larger step back means that a clock was set. */
 export const clockSkewMsMax = 1000;
@@ -14,7 +19,7 @@ export const clockSkewMsMax = 1000;
 export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick<SegmentMetadata, "marks" | "untimed"> {
   let timeMs = previousMs;
   const timed = marks.map((mark) => {
-    const ownMs = Math.floor(mark.timeMs);
+    const ownMs = mark.keepsTime === true && timeMs > 0 ? timeMs : Math.floor(mark.timeMs);
     const isSetBack = ownMs < timeMs - clockSkewMsMax;
     timeMs = isSetBack ? ownMs : Math.max(timeMs, ownMs);
     return { ...mark, timeMs, isUntimed: isSetBack || mark.isUntimed === true };

@@ -1,6 +1,6 @@
 import { type BaseName, floorName, folderOf, type Mark, type TimelineName, wholeTimeline } from "../format/names.js";
-import { isBelowFloor, type RestoreRange, rangesOf } from "./catalog.js";
-import { readNotes, writeEmpty } from "./lineage.js";
+import { isBelowFloor, type RestoreRange, rangesOf, readCatalog } from "./catalog.js";
+import { passOnCopies, readNotes, writeEmpty } from "./lineage.js";
 import { type Archive, type Listed, listObjects, readHead, unlessCorrupt } from "./objects.js";
 
 /** Two limits, of which the stricter applies. Undefined or 0 switches one off. */
@@ -48,13 +48,13 @@ export async function readOutlines(archive: Archive): Promise<Outline[]> {
  * Other timelines are left alone: each may be in use, or the last copy of a lost cluster.
  * A floor is recorded before anything below it is deleted, so an interrupted run leaves a valid
  * archive, and the next run completes it.
- * @returns the number of objects removed, and what can be restored afterwards.
+ * @returns the numbers of objects listed and removed, and what can be restored afterwards.
  */
 export async function prune(
   archive: Archive,
   own: TimelineName,
   { ageMs = 0, count = 0, ...ages }: Retention & Ages,
-): Promise<{ removed: number; ranges: readonly RestoreRange[] }> {
+): Promise<{ listed: number; removed: number; ranges: readonly RestoreRange[] }> {
   const objects = await listTimeline(archive, own);
   const { ranges, floor: recorded } = rangesOf(objects);
   const bases = ranges.flatMap((range) => range.bases);
@@ -64,6 +64,7 @@ export async function prune(
   if (floor > before) await writeEmpty(archive, floorName(own, floor));
   const removed = await deleteBelow(archive, objects, floor);
   return {
+    listed: objects.length,
     removed,
     ranges: rangesOf(objects.filter((one) => one.kind === "floor" || !isBelowFloor(one, floor))).ranges,
   };
@@ -80,6 +81,7 @@ export async function deleteTimeline(archive: Archive, id: string): Promise<bool
   const [sample] = objects;
   if (sample === undefined) return false;
   await unlessCorrupt(readHead(archive, sample.name));
+  await passOnCopies(archive, await readCatalog(archive), id);
   const floor = floorName(sample, wholeTimeline);
   await writeEmpty(archive, floor);
   await deleteBelow(archive, objects, wholeTimeline);

@@ -66,6 +66,7 @@ export class ArchiveWriter {
   /** When this writer first knew of each base, on the monotonic clock. */
   #basesKnownMs = new Map<string, number>();
   #restorable: readonly Pick<RestoreRange, "from" | "to">[] | undefined;
+  #listedCount = 0;
 
   private constructor(options: WriterOptions, clock: WriterClock, found: Position | { earlier: string[] }) {
     const position = "earlier" in found ? undefined : found;
@@ -117,6 +118,11 @@ export class ArchiveWriter {
   /** The ranges of this timeline that the last `prune` has found in the archive. */
   get restorable(): readonly Pick<RestoreRange, "from" | "to">[] | undefined {
     return this.#restorable;
+  }
+
+  /** How many objects of this timeline the last `prune` has listed. */
+  get listedCount(): number {
+    return this.#listedCount;
   }
 
   /** True while no base leads to the end of the log. */
@@ -191,7 +197,7 @@ export class ArchiveWriter {
   /**
    * Records that this timeline is still in use, if others have appeared. That marks them as copies.
    * @param isCurrent confirms that no other member has taken over.
-   * @returns the timeline of which this one is a copy.
+   * @returns the timeline of which this one is a copy, or its rival.
    */
   async meetOthers(isCurrent: () => Promise<boolean>, signal?: AbortSignal): Promise<string | undefined> {
     const archive = { ...this.#options, signal };
@@ -204,7 +210,8 @@ export class ArchiveWriter {
       if (other !== this.timeline && !isNoted && (await isCurrent()))
         await writeNote(archive, this.#name, "beside", other);
     }
-    return lineageOf(this.timeline, [...timelines], notes).copyOf;
+    const { copyOf, rivalOf } = lineageOf(this.timeline, [...timelines], notes);
+    return copyOf ?? rivalOf;
   }
 
   /** Applies the retention limits to this timeline. Afterwards `needsBase` and `restorable` also reflect lost objects. */
@@ -218,12 +225,16 @@ export class ArchiveWriter {
       return nowMs - sinceMs;
     };
     const limits = { ...retention, nowMs: this.#clock.wallMs(), knownForMs };
-    const { removed, ranges } = await prune({ ...this.#options, signal }, this.#name, limits);
+    const { listed, removed, ranges } = await prune({ ...this.#options, signal }, this.#name, limits);
     this.#basesKnownMs = known;
+    this.#listedCount = listed;
     this.#restorable = ranges.map(({ from, to }) => ({ from, to }));
     const end = ranges.at(-1)?.to;
     if (this.#base !== base) return { removed };
-    if (end === undefined) this.#base = undefined;
+    const isTruncated = ranges.some(({ bases }) =>
+      bases.some((one) => one.name === base?.name && one.bytes < base.bytes),
+    );
+    if (end === undefined || isTruncated) this.#base = undefined;
     else if (tail !== undefined && end.index < tail.at.index)
       this.#logStart = Math.max(this.#logStart, tail.at.index + 1);
     return { removed };

@@ -44,6 +44,11 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
   if (target.kind === "latest") {
     const lastRange = ({ ranges }: Timeline) => ranges.at(-1) as RestoreRange;
     const chosen = defaultTimeline(timelines) ?? newest;
+    const rival = timelines.find(({ id }) => id === chosen.rivalOf);
+    if (rival !== undefined) {
+      const choices = [chosen, rival].map((timeline) => describeChoice(timeline, lastRange(timeline))).join("; ");
+      throw refuse(`two clusters have used this archive at the same time; choose one: ${choices}`);
+    }
     if (chosen === newest)
       return planOf(newest, lastRange(newest), { kind: "index", value: lastRange(newest).to.index });
     const choices = [newest, chosen].map((timeline) => describeChoice(timeline, lastRange(timeline))).join("; ");

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseKey, readCatalog } from "../../src/index.js";
+import { deleteTimeline, parseKey, readCatalog } from "../../src/index.js";
 import { History, MemoryStore, restore, verify } from "./model.js";
 
 const revision = (value: number) => ({ kind: "revision", value }) as const;
@@ -95,8 +95,36 @@ describe("an archive", () => {
     const successor = await begin("c", 50);
     await copy.uploader.meetOthers(async () => true);
     expect(await restore(store)).toEqual(successor.own.stateAt(4));
+
+    // The copy stays one when the replaced timeline is deleted.
+    await deleteTimeline({ store, key: undefined }, writer.timeline);
+    expect(await copy.uploader.meetOthers(async () => true)).toBe(successor.uploader.timeline);
+    expect(await successor.uploader.meetOthers(async () => true)).toBeUndefined();
+    expect(await restore(store)).toEqual(successor.own.stateAt(4));
     await begin("d", 20);
     await expect(restore(store)).rejects.toThrow("which has later times: a clock was wrong, or both are in use");
+  });
+
+  it("has no default if two timelines without notes are both in use", async () => {
+    const { store, history, writer } = await started();
+    const own = new History(store, "b", 100);
+    const other = await own.open();
+    await own.append(other, 1, 4);
+    await own.base(other, 4);
+    for (const name of [...store.objects.keys()]) if (name.includes("/note/")) store.objects.delete(name);
+    for (const one of [other, writer]) await one.meetOthers(async () => true);
+    expect(await other.meetOthers(async () => true)).toBe(writer.timeline);
+    expect(await writer.meetOthers(async () => true)).toBe(other.timeline);
+    await expect(restore(store)).rejects.toThrow("two clusters have used this archive at the same time");
+    expect(await restore(store, { kind: "latest" }, writer.timeline)).toEqual(history.stateAt(12));
+  });
+
+  it("needs a new base if the newest one is truncated", async () => {
+    const { store, history, writer, base } = await started();
+    store.objects.set(base, Buffer.alloc(0));
+    expect((await history.open()).needsBase).toBe(true);
+    await writer.prune({});
+    expect(writer.needsBase).toBe(true);
   });
 
   it("is not continued in the timeline of a copy that has the same latest request", async () => {

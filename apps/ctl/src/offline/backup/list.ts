@@ -21,8 +21,9 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const timelines = selectTimelines(catalog, timelineId);
-      const latest = defaultTimeline(catalog);
-      const sample = latest?.ranges.at(-1)?.bases.at(-1);
+      const last = defaultTimeline(catalog);
+      const latest = last?.rivalOf === undefined ? last : undefined;
+      const sample = last?.ranges.at(-1)?.bases.at(-1);
       if (archive.key !== undefined && sample !== undefined) await readHead(archive, sample.name);
       const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
       return {
@@ -69,11 +70,13 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
     }),
 });
 
-function linesOf({ id, cluster, ranges, unreachable, bytes, copyOf }: Timeline, isLatest: boolean): string[] {
+function linesOf({ id, cluster, ranges, unreachable, bytes, copyOf, rivalOf }: Timeline, isLatest: boolean): string[] {
   const lines = [
     `timeline ${id} of cluster ${cluster}, ${formatGoBytes(bytes)}${isLatest ? " (latest: restored by default)" : ""}`,
   ];
   if (copyOf !== undefined) lines.push(`  a copy: timeline ${copyOf} was still in use after this one began`);
+  else if (rivalOf !== undefined)
+    lines.push(`  in use at the same time as timeline ${rivalOf}: a restore needs --timeline`);
   ranges.forEach(({ from, to, bases, segments }, n) => {
     if (n > 0) lines.push("  gap: nothing between these ranges can be restored");
     lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segments.length} segment(s)`);

@@ -12,7 +12,7 @@ unset npm_config_global npm_config_prefix npm_config_production npm_config_omit 
 pnpm="npx --yes pnpm@12.21.0"
 # npm has already put the tools at the root into a fresh clone. pnpm puts its own in their place, and does not ask.
 $pnpm install --frozen-lockfile --prefer-offline --reporter=append-only --config.confirm-modules-purge=false
-$pnpm exec turbo run build --filter=@quorate/server --filter=@quorate/ctl --filter=@quorate/console --output-logs=errors-only
+$pnpm exec turbo run build stamp --filter=@quorate/server --filter=@quorate/ctl --filter=@quorate/console --output-logs=errors-only
 
 # `npm install --global` of a git URL prepares this clone with an install that is global too, by mistake
 # (https://github.com/npm/cli/issues/6984). That one has put a link to the clone, which npm deletes at the end, where the

@@ -5,4 +5,4 @@
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
 # In a package's directory turbo builds that package and its dependencies. Suites under tests/ run the programs too.
 case $(basename "$(dirname "$PWD")") in tests) cd ../.. ;; esac
-exec turbo run build --output-logs=errors-only
+exec turbo run build stamp --output-logs=errors-only

@@ -78,6 +78,7 @@ export {
   type TlsMaterial,
   trustedBySystem,
 } from "./tls-files.js";
+export { productVersion } from "./product-version.js";
 export { RealClock } from "./real-clock.js";
 export { IdMap } from "./id-map.js";
 export { ByteSlab } from "./byte-slab.js";

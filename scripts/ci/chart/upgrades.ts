@@ -27,7 +27,13 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   using old = temporaryDirectory();
   const unpack = `git archive ${released} contrib/helm contrib/prometheus | tar -x -C "$0"`;
   await run(["bash", "-o", "pipefail", "-c", unpack, old.path], { cwd: root });
-  await helm("install", "quorate", join(old.path, "contrib/helm/quorate"), "--set", "antiAffinity=preferred");
+  // The tag is pinned, because a new default image would rightly restart the pods.
+  await helm(
+    "install",
+    "quorate",
+    join(old.path, "contrib/helm/quorate"),
+    "--set=antiAffinity=preferred,image.tag=0.1.0",
+  );
   await rollout();
   await ctl("put", "greeting", "hello");
   const before = await podIds();

@@ -1,4 +1,5 @@
 import { collectBackup } from "../../../apps/server/dist/metrics/collect-backup.js";
+import { collectBuild } from "../../../apps/server/dist/metrics/collect-build.js";
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
@@ -53,6 +54,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   const metrics = createMetrics({ grpcMethods: [], isExtensive: true, hasProcessMetrics: true });
   const unused = undefined as never;
   const meter = createMeter(metrics);
+  collectBuild(metrics);
   collectLoad(metrics, unused);
   collectBackup(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });

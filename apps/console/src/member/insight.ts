@@ -69,6 +69,9 @@ type MigrationStatus = Readonly<{
 /** Continuous backup at the member that uploads. */
 export type BackupState = Readonly<{ url?: string; uploader?: boolean; lag_us?: string; archived_revision?: string }>;
 
+/** Silent members, etcd and Quorate 0.1.0 report no version. */
+export type MemberVersion = Readonly<{ member_name?: string; version?: string }>;
+
 const diagnosisMs = 10_000;
 
 /** What Quorate tells beside etcd's API. Members of another kind do not have it. */
@@ -120,11 +123,13 @@ export class Insight {
     }
   }
 
-  /** Problems, and the state of the backup if a member uploads one. */
-  async diagnosis(stop: AbortSignal): Promise<{ findings: readonly Finding[]; backup: BackupState | undefined }> {
-    type Answer = { findings?: Finding[]; members?: { backup?: BackupState }[] };
+  /** Problems, the members' versions, and the state of the backup if a member uploads one. */
+  async diagnosis(
+    stop: AbortSignal,
+  ): Promise<{ findings: readonly Finding[]; members: readonly MemberVersion[]; backup: BackupState | undefined }> {
+    type Answer = { findings?: Finding[]; members?: (MemberVersion & { backup?: BackupState })[] };
     const options = { signal: stop, timeoutMs: diagnosisMs };
     const { findings = [], members = [] } = await this.#connection.ask<Answer>("/quorate/v1/diagnosis", {}, options);
-    return { findings, backup: members.find(({ backup }) => backup?.uploader === true)?.backup };
+    return { findings, members, backup: members.find(({ backup }) => backup?.uploader === true)?.backup };
   }
 }

@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
+import { DiagnoseResponse, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { isLoginFailure } from "../connection/go-error.js";
 import { defineCommand } from "../frame/command.js";
 import type { Forms } from "../output/forms.js";
@@ -48,11 +48,19 @@ function formsOf(answer: DiagnoseResponse): Forms {
       if (findings.length === 0) page.line(`No problems found. Members checked: ${members.length}`);
       for (const one of findings)
         page.line(rowOf(one).slice(0, 2).join("  ")).line(`          ${harmless(one.advice)}`);
+      if (members.some(({ version }) => version !== "")) page.line(`Versions: ${versionsOf(members)}`);
     },
     json: () => messageJson(DiagnoseResponse.name, answer),
     protobuf: () => DiagnoseResponse.encode(answer),
     table: () => ({ header: ["severity", "what", "advice"], rows: findings.map(rowOf) }),
   };
+}
+
+/** Each version with its members. Silent members, etcd and Quorate 0.1.0 report none. */
+function versionsOf(members: readonly MemberCondition[]): string {
+  const groups = Map.groupBy(members, ({ version }) => version || "unknown");
+  const texts = [...groups].map(([version, group]) => `${version} (${group.map((one) => one.memberName).join(", ")})`);
+  return harmless(texts.join(", "));
 }
 
 function rowOf({ severity, sentence, advice }: Finding): string[] {

@@ -1,9 +1,9 @@
+import { productVersion } from "@quorate/common";
 import { defineCommand } from "../frame/command.js";
 
 /** The version of etcd whose command lines these are. */
 export const etcdVersion = "3.7.1";
 export const apiVersion = "3.7";
-export const ownVersion = "0.1.0";
 
 export const version = defineCommand({
   name: "version",
@@ -12,7 +12,7 @@ export const version = defineCommand({
   async run(context) {
     const { programName } = context.world;
     context.printText((page) => {
-      if (programName !== "etcdctl") page.line(`${programName} version: ${ownVersion}`);
+      if (programName !== "etcdctl") page.line(`${programName} version: ${productVersion}`);
       page.line(`etcdctl version: ${etcdVersion}`).line(`API version: ${apiVersion}`);
     });
     return undefined;

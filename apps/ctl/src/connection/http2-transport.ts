@@ -10,7 +10,7 @@ import {
   type Transport,
   type UnaryOutcome,
 } from "@quorate/client";
-import { authorityOf, formatGoDuration } from "@quorate/common";
+import { authorityOf, formatGoDuration, productVersion } from "@quorate/common";
 import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";
@@ -89,7 +89,7 @@ function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel 
     {
       scheme: isTls ? "https" : "http",
       authority: authorityOf(placeOf(endpoint)),
-      userAgent: "quoratectl/0.1.0",
+      userAgent: `quoratectl/${productVersion}`,
       connect: async (signal) => {
         const { place, tls, route } = memberTarget(endpoint, options.tls);
         return openSocket(place, tls, signal, route);

@@ -1,5 +1,6 @@
+import { productVersion } from "@quorate/common";
 import { defineCommand } from "../frame/command.js";
-import { apiVersion, etcdVersion, ownVersion } from "../commands/version.js";
+import { apiVersion, etcdVersion } from "../commands/version.js";
 
 export const version = defineCommand({
   name: "version",
@@ -7,7 +8,7 @@ export const version = defineCommand({
   async run(context) {
     const { programName } = context.world;
     context.printText((page) => {
-      if (programName !== "etcdutl") page.line(`${programName} version: ${ownVersion}`);
+      if (programName !== "etcdutl") page.line(`${programName} version: ${productVersion}`);
       page.line(`etcdutl version: ${etcdVersion}`).line(`API version: ${apiVersion}`);
     });
     return undefined;

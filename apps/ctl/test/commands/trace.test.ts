@@ -149,6 +149,18 @@ describe("diagnose", () => {
     expect((await runFake(["diagnose"], { answers })).stdout).toBe("No problems found. Members checked: 2\n");
   });
 
+  it("lists the members of each version", async () => {
+    const members = [
+      MemberCondition.create({ memberName: "a", version: "0.2.0+0a1b2c3d" }),
+      MemberCondition.create({ memberName: "b" }),
+      MemberCondition.create({ memberName: "c", version: "0.2.0+0a1b2c3d" }),
+    ];
+    const answers = { "/quoratepb.Insight/Diagnose": () => DiagnoseResponse.encode({ members }) };
+    expect((await runFake(["diagnose"], { answers })).stdout).toBe(
+      "No problems found. Members checked: 3\nVersions: 0.2.0+0a1b2c3d (a, c), unknown (b)\n",
+    );
+  });
+
   const refusal = (status: number, message: string) => ({ status, message, wasSent: true });
   const quick = ["diagnose", "--command-timeout=300ms"];
 

@@ -1,10 +1,10 @@
 import { formatGoDuration } from "@quorate/common";
+import { buildVersion } from "../ports/build-version.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { settingGroups, type SettingName, settingOf } from "./settings.js";
 
-/** The versions that are shown: the one of etcd whose API is served, and the one of the product. */
+/** The version of etcd whose API is served. */
 export const serverVersion = "3.7.1";
-export const productVersion = "0.1.0";
 
 /** How the daemon is called; on stderr after every mistake in a flag. */
 export const usageText = `Usage:
@@ -85,7 +85,7 @@ export function goArchitecture({ architecture }: Runtime): string {
 export function versionText(runtime: Runtime): string {
   return [
     `etcd Version: ${serverVersion}`,
-    `Git SHA: quorate-${productVersion}`,
+    `Git SHA: quorate-${buildVersion()}`,
     `Go Version: node-${runtime.version}`,
     `Go OS/Arch: ${runtime.platform}/${goArchitecture(runtime)}`,
     "",

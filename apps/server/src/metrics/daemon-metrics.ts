@@ -2,6 +2,7 @@ import { services } from "@quorate/proto";
 import { createMetrics, type GrpcMethod, type Metrics } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
 import { serverVersion } from "../config/usage.js";
+import { collectBuild } from "./collect-build.js";
 
 /** Services that etcd does not count from the start. */
 const uncounted: ReadonlySet<string> = new Set(["v3lockpb.Lock", "v3electionpb.Election"]);
@@ -16,6 +17,7 @@ export function createDaemonMetrics(config: Config, runtime: string): Metrics {
     isExtensive: config.metrics.isExtensive,
     hasProcessMetrics: true,
   });
+  collectBuild(metrics);
   const { etcd } = metrics;
   etcd.etcd_server_version.with(serverVersion).set(1);
   etcd.etcd_server_go_version.with(`node-${runtime}`).set(1);

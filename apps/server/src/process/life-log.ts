@@ -2,7 +2,8 @@ import type { Logger, MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { Config, ListenerPlan } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
-import { goArchitecture, productVersion, type Runtime, serverVersion } from "../config/usage.js";
+import { goArchitecture, type Runtime, serverVersion } from "../config/usage.js";
+import { buildVersion } from "../ports/build-version.js";
 import type { Directories } from "./data-directory.js";
 
 /** The lines of a member's life that other programs look for, as etcd writes them. */
@@ -23,7 +24,7 @@ export class LifeLog {
     const { version, platform, processors } = this.#runtime;
     this.#logger.info("starting an etcd server", {
       "etcd-version": serverVersion,
-      "git-sha": `quorate-${productVersion}`,
+      "git-sha": `quorate-${buildVersion()}`,
       "go-version": `node-${version}`,
       "go-os": platform,
       "go-arch": goArchitecture(this.#runtime),

@@ -1,3 +1,4 @@
+import { productVersion } from "@quorate/common";
 import { parseInitialCluster } from "@quorate/datadir";
 import { describe, expect, it } from "vitest";
 import type { Config } from "../../src/config/config.js";
@@ -470,7 +471,7 @@ max-snapshots: 0
   it("prints the version", () => {
     expect(read(["--version", "--name=x"])).toMatchObject({
       exitCode: 0,
-      stdout: "etcd Version: 3.7.1\nGit SHA: quorate-0.1.0\nGo Version: node-v24.9.0\nGo OS/Arch: linux/amd64\n",
+      stdout: `etcd Version: 3.7.1\nGit SHA: quorate-${productVersion}\nGo Version: node-v24.9.0\nGo OS/Arch: linux/amd64\n`,
     });
   });
 });

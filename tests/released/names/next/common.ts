@@ -49,3 +49,4 @@ export {
   conversionGrowthMax,
   quotaForConverted,
 } from "@quorate/common";
+export { productVersion } from "@quorate/common";

@@ -1,7 +1,7 @@
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
-import type { BackupState, Finding } from "../../member/insight.js";
+import type { BackupState, Finding, MemberVersion } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { usePolled } from "../../parts/polled.js";
 import { addressOf } from "../../route.js";
@@ -17,8 +17,16 @@ export function Diagnosis() {
     <>
       {value.findings.length === 0 ? undefined : <Findings findings={value.findings} />}
       {value.backup === undefined ? undefined : <BackupLine backup={value.backup} />}
+      <VersionLine members={value.members} />
     </>
   );
+}
+
+function VersionLine({ members }: { members: readonly MemberVersion[] }) {
+  const versions = new Set(members.flatMap(({ version }) => version ?? []));
+  const namesOf = (version: string) => members.filter((one) => one.version === version).map((one) => one.member_name);
+  const texts = [...versions].map((version) => `Quorate ${version} (${namesOf(version).join(", ")})`);
+  return texts.length === 0 ? undefined : <p class="faint">{texts.join(" · ")}</p>;
 }
 
 function BackupLine({ backup }: { backup: BackupState }) {

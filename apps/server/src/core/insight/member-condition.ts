@@ -1,6 +1,7 @@
 import type { Clock, PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
+import { buildVersion } from "../../ports/build-version.js";
 import type { MemberBackup } from "../contract/backup-port.js";
 import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";
@@ -83,6 +84,7 @@ export class MemberConditions {
     return MemberCondition.create({
       memberId: state.member,
       memberName: others.nameOf(state.member),
+      version: buildVersion(),
       leader: leadership.isLeader,
       learner: state.membership.get(state.member)?.isLearner === true,
       raftTerm: BigInt(progress.applied.term),

@@ -1,0 +1,13 @@
+import type { GaugeCell, Metrics } from "@quorate/telemetry";
+import { buildVersion } from "../ports/build-version.js";
+
+/** Publishes the version and the commit as labels, which is Prometheus's convention. */
+export function collectBuild(metrics: Metrics): void {
+  const [version = "", commit = ""] = buildVersion().split("+");
+  const family = metrics.own("quorate_build_info", {
+    type: "gauge",
+    help: "Always 1. The labels are Quorate's version and its commit, which is empty when unknown.",
+    labels: ["version", "commit"],
+  });
+  (family.with(version, commit) as GaugeCell).set(1);
+}

@@ -16,5 +16,5 @@ WORKDIR /var/lib/quorate
 EXPOSE 2379 2380
 # Settings of etcd's image work in the same place: as ETCD_ variables, or after the name of the image, beginning with `etcd`. A variable and a flag of
 # one name are refused together, so the addresses are defaults of variables here, and only of this command.
-# Earlier images had the data at the top of the volume: it is found there.
+# Images of early 0.1.0 builds had the data at the top of the volume: it is found there.
 CMD ["sh", "-c", "if [ -d member ]; then export ETCD_DATA_DIR=${ETCD_DATA_DIR:-$PWD}; fi; export ETCD_LISTEN_CLIENT_URLS=${ETCD_LISTEN_CLIENT_URLS:-http://0.0.0.0:2379} ETCD_ADVERTISE_CLIENT_URLS=${ETCD_ADVERTISE_CLIENT_URLS:-http://localhost:2379} && exec quorate"]

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { LeaseId, MemberId } from "@quorate/common";
-import { entryFromEtcd, entryToEtcd, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
+import { entryFromEtcd, entryToEtcd, readMigration, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
 import {
   InternalRaftRequest,
   MigrationMember_Kind as Kind,
@@ -308,6 +308,33 @@ describe("an entry proposed through etcd", () => {
     harness.member(first).state.compatibility.notePeer(second, { kind: "etcd", version: "3.4.23" });
     await harness.cluster.until(() => stopped.has(first));
     expect(stopped.get(first)).toContain("the key /a of etcd's v2 API");
+  });
+});
+
+describe("a member that has joined empty", () => {
+  it.each([
+    { quotaBytes: 1000, voters: 3, stops: true },
+    { quotaBytes: 1000, voters: 2, stops: false },
+    { quotaBytes: 10_000_000, voters: 3, stops: false },
+  ])("with a quota of $quotaBytes and $voters voters stops: $stops", async ({ quotaBytes, voters, stops }) => {
+    const options = { quotaBytes, quotaShown: quotaBytes };
+    const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true, options });
+    const { cluster } = harness;
+    if (voters === 2) {
+      await cluster.advance(6000);
+      await harness.must(third, "Cluster/MemberRemove", { ID: second });
+      await cluster.finished(cluster.stop(second));
+    }
+    await cluster.finished(cluster.stop(first));
+    const database = (): string => join(cluster.machine(first).directory, "db");
+    writeMigration(database(), { etcdReleases: ["3.5.33"], isQuotaUnchecked: true });
+    await cluster.finished(cluster.start(first));
+    await cluster.until(() => stopped.size > 0 || readMigration(database())?.isQuotaUnchecked === undefined);
+    await cluster.advance(2000);
+    expect([...stopped]).toEqual(stops ? [[first, expect.stringContaining("migration/over-quota")]] : []);
+    // A member that has stopped checks again at its next start.
+    expect(readMigration(database())?.isQuotaUnchecked).toBe(stops ? true : undefined);
+    expect(await harness.must(third, "Maintenance/Alarm", { action: 0 })).toMatchObject({ alarms: [] });
   });
 });
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { LeaseId, MemberId } from "@quorate/common";
+import type { LeaseId, LogIndex, MemberId, Term } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, readMigration, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
 import {
   InternalRaftRequest,
@@ -177,6 +177,7 @@ describe("an entry proposed through etcd", () => {
   type Row = [name: string, older: string, newer: string, request: PlainMessage, alarms?: [number, number][]];
   const [activate, clear, noSpace, corrupt] = [1, 2, 1, 2];
   const full: Row[4] = [[activate, noSpace]];
+  const damaged: Row[4] = [[activate, corrupt]];
   const halfCleared: Row[4] = [...full, [activate, corrupt], [clear, corrupt]];
   const txn = (...success: PlainMessage[]) => ({ txn: { success } });
   const read = (key: string, revision = 0n) => op("requestRange", { key, revision });
@@ -196,8 +197,9 @@ describe("an entry proposed through etcd", () => {
     ["a nested put without permission", "3.5.27", "3.5.28", sneak],
     ["a put without permission for the previous value", "3.6.10", "3.6.11", txn(put("blind", { prevKv: true }))],
     ["a nested put during NOSPACE", "3.7.0", "3.7.1", txn(nested(put("mine/1"))), full],
-    ["a deletion without permission during NOSPACE", "3.5.33", "3.6.0", { deleteRange: { key: "k" } }, full],
+    ["a deletion without permission during NOSPACE", "3.5.35", "3.5.36", { deleteRange: { key: "k" } }, full],
     ["a new role without permission during NOSPACE", "3.5.33", "3.6.0", { authRoleAdd: { name: "r" } }, full],
+    ["a new role without permission during CORRUPT", "3.5.35", "3.5.36", { authRoleAdd: { name: "r" } }, damaged],
     ["a put after one of two alarms is cleared", "3.5.33", "3.6.0", { put: { key: "mine/1" } }, halfCleared],
   ])("%s", (_, older, newer, request, alarms) => {
     it.each([
@@ -218,6 +220,21 @@ describe("an entry proposed through etcd", () => {
     const { harness, stopped, changes } = await changesOf("3.5.16", request, alarms);
     await harness.cluster.advance(12_000);
     expect([changes, stopped.size]).toEqual([0, 0]);
+  });
+
+  it.each<[string, Row[4], boolean]>([
+    ["3.5.35", full, true],
+    ["3.5.35", halfCleared, false],
+    ["3.5.36", full, false],
+  ])("stops a member only if etcd %s stores a name that is not UTF-8 (alarms %j)", async (release, alarms, stops) => {
+    const { harness, stopped, authRevision } = await changesOf(release, txn(), alarms);
+    // The stand-in for etcd cannot read such an entry either, so a migrating member examines it directly.
+    const data = Buffer.from(entryOf({ authRoleAdd: { name: "?" } }, { username: "ann", authRevision }));
+    data[data.length - 1] = 0xff;
+    const entry = { kind: "normal", index: 1000 as LogIndex, term: 1 as Term, data } as const;
+    harness.cluster.enter(first, ({ member }) => void member.core.migration.examine(entry));
+    await harness.cluster.advance(100);
+    expect([...stopped.keys()]).toEqual(stops ? [first] : []);
   });
 
   it("is applied as by 3.7.1 if the etcd members' releases disagree", async () => {

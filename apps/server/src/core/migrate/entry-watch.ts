@@ -7,7 +7,7 @@ import { decodeMemberChanges, findMemberFault } from "../state/member-change.js"
 import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 import { EntryField, signerOf, viewEntry } from "../wire/entry-codec.js";
-import { findDifference, findWaivedChecks } from "./find-difference.js";
+import { findDifference, findWaivedChecks, skipsPermissions } from "./find-difference.js";
 
 /** With more v2 keys than this, further v2 requests are not followed. */
 const v2KeysMax = 100_000;
@@ -111,7 +111,8 @@ export class EntryWatch {
   /** Before 3.7, etcd logs names and passwords that are not UTF-8. Most such requests change nothing. */
   #examineUnreadable({ data, index }: Entry, error: unknown): EtcdRuling | undefined {
     const { state, halt } = this.#parts;
-    if (isIneffective(state, data)) {
+    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.behaviourOf(difference) === "older";
+    if (isIneffective(state, data, skipsPermissions(state, { isOlder, isAlarmHalfCleared: this.isAlarmHalfCleared }))) {
       state.compatibility.noteUnreplayable(index);
       return { refusal: { code: "auth/user-not-found" } };
     }
@@ -125,14 +126,13 @@ export class EntryWatch {
 }
 
 /** Whether an entry is an auth request that stores none of its text. No stored name can match that text. */
-function isIneffective({ auth, alarms, compatibility }: MemberState, data: Uint8Array): boolean {
+function isIneffective({ auth, compatibility }: MemberState, data: Uint8Array, isUnchecked: boolean): boolean {
   try {
     const view = viewEntry(data);
     const { field } = view;
     if (!isAuthField(field)) return false;
     const hasPassword = field === EntryField.userChangePassword && compatibility.needsPlainPasswords;
     if (field !== EntryField.userAdd && field !== EntryField.roleAdd && !hasPassword) return true;
-    const isUnchecked = alarms.isActive(AlarmType.NOSPACE) && compatibility.mayMeet(etcdDifference.noSpacePermission);
     const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
     return !isUnchecked && auth.authorizeAdmin(identity).kind === "refused";
   } catch {

@@ -42,7 +42,7 @@ export function findDifference(
   }
   if (txn !== undefined) return ofTxn(given, txn);
   if ((put ?? leaseGrant) !== undefined) return isFull(state) ? afterClearedAlarm(given, noSpace) : undefined;
-  if (deleteRange !== undefined) return uncheckedWhenFull(given, findDeleteRefusal(state, identity, deleteRange));
+  if (deleteRange !== undefined) return uncheckedDuringAlarm(given, findDeleteRefusal(state, identity, deleteRange));
   if (leaseRevoke !== undefined) return ofRevoke(given, leaseRevoke.ID as LeaseId);
   return ofAuthChange(given, request);
 }
@@ -65,10 +65,16 @@ export function findWaivedChecks(
   return {
     alarms: isCleared || (isCapped && isFree),
     permissions:
-      (isCapped && isOlder(etcdDifference.noSpacePermission)) ||
+      skipsPermissions(state, circumstances) ||
       (unchecked !== undefined && unchecked !== etcdDifference.txnReadPermission),
     grantRange: isOlder(etcdDifference.invalidGrant),
   };
+}
+
+/** Whether an alarm has put the older releases into a mode that checks no permissions. */
+export function skipsPermissions(state: MemberState, { isOlder, isAlarmHalfCleared }: Circumstances): boolean {
+  const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
+  return hasAlarm(state) && !isCleared && isOlder(etcdDifference.noSpacePermission);
 }
 
 function identityOf({ header }: InternalRaftRequest): Identity | undefined {
@@ -87,7 +93,7 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   const fault = state.auth.isEnabled ? findTxnRefusal(state, identity, txn) : undefined;
   if (fault !== undefined) {
     const unchecked = findUncheckedPermission(given, txn);
-    const difference = uncheckedWhenFull(given, fault) ?? (unchecked && { difference: unchecked, fault });
+    const difference = uncheckedDuringAlarm(given, fault) ?? (unchecked && { difference: unchecked, fault });
     return difference && writes() ? difference : undefined;
   }
   if (!given.isOlder(etcdDifference.txnRevision)) return undefined;
@@ -115,7 +121,7 @@ function findUncheckedPermission(given: Case, txn: TxnRequest): EtcdDifference |
 function ofRevoke(given: Case, lease: LeaseId): FoundDifference | undefined {
   const { state, identity } = given;
   const fault = findLeaseRefusal(state, identity, lease);
-  if (fault !== undefined) return uncheckedWhenFull(given, fault);
+  if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
   const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
   if (!isOld || !hasKeys(state, lease)) return undefined;
   if (isFull(state) && given.isOlder(etcdDifference.noSpacePermission)) return undefined;
@@ -138,7 +144,7 @@ function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifferenc
     request.authRoleRevokePermission;
   if (change === undefined) return undefined;
   const fault = faultOf(auth.authorizeAdmin(given.identity));
-  if (fault !== undefined) return uncheckedWhenFull(given, fault);
+  if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
   if (grant?.perm === undefined || auth.role(grant.name) === undefined) return undefined;
   if (isGrantable(keyRangeFromWire(grant.perm.key, grant.perm.rangeEnd))) return undefined;
   return found(given, etcdDifference.invalidGrant, { code: "auth/invalid-range" });
@@ -153,8 +159,8 @@ export function revisionFaultOf({ mvcc }: MemberState, operations: readonly Requ
   return undefined;
 }
 
-function uncheckedWhenFull(given: Case, fault: Fault | undefined): FoundDifference | undefined {
-  return isFull(given.state) ? found(given, etcdDifference.noSpacePermission, fault) : undefined;
+function uncheckedDuringAlarm(given: Case, fault: Fault | undefined): FoundDifference | undefined {
+  return hasAlarm(given.state) ? found(given, etcdDifference.noSpacePermission, fault) : undefined;
 }
 
 function afterClearedAlarm(given: Case, fault: Fault): FoundDifference | undefined {
@@ -166,6 +172,8 @@ function found(given: Case, difference: EtcdDifference, fault: Fault | undefined
 }
 
 const isFull = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
+
+const hasAlarm = (state: MemberState): boolean => isFull(state) || state.alarms.isActive(AlarmType.CORRUPT);
 
 const hasOnlyNestedPuts = (txn: TxnRequest): boolean => txnCost(mapOperations(txn, withoutNested)) === 0;
 

@@ -471,6 +471,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../../packages/common
       '@quorate/tests-compat':
         specifier: workspace:*
         version: link:../compat

@@ -1,4 +1,4 @@
-// Usage: main.js [--peer PATH] [--jobs N] [SCENARIO...]
+// Usage: main.js [--peer PATH] [--jobs N] [--all | SCENARIO...]
 import { fork, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -6,19 +6,36 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { inspect, parseArgs } from "node:util";
 import { makeCertificates } from "@quorate/tests-compat";
-import { differences } from "./differences.js";
+import { differences, jwtFlags } from "./differences.js";
+import { disagreement } from "./disagreement.js";
+import { files } from "./files.js";
 import { features } from "./features.js";
 import { MixedCluster } from "./mixed-cluster.js";
+import { hiddenKeys, quota } from "./obstacles.js";
+import { updatedLearner } from "./updated-learner.js";
 import { finishing, goBack, learner, single, swap } from "./procedures.js";
 
-type Scenario = Readonly<{ run(cluster: MixedCluster, seed: number): Promise<void>; size?: number; hasTls?: true }>;
+type Scenario = Readonly<{
+  /** `directory` is for the scenario's own files. */
+  run(cluster: MixedCluster, seed: number, directory: string): Promise<void>;
+  size?: number;
+  hasTls?: true;
+  /** It takes long, so it runs only by name or with `--all`. */
+  isOptional?: true;
+  flags?(directory: string): readonly string[];
+}>;
 
 const scenarios: Readonly<Record<string, Scenario>> = {
   swap: { run: swap },
   "go-back": { run: goBack },
   features: { run: features },
   "features-tls": { run: features, hasTls: true },
-  differences: { run: differences },
+  differences: { run: differences, flags: jwtFlags },
+  disagreement: { run: disagreement },
+  "updated-learner": { run: updatedLearner, isOptional: true },
+  files: { run: files, size: 1, isOptional: true },
+  quota: { run: quota, size: 1 },
+  "hidden-keys": { run: hiddenKeys, size: 1 },
   learner: { run: learner },
   finish: { run: finishing },
   single: { run: single, size: 1 },
@@ -26,13 +43,20 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(2).filter((word) => word !== "--"),
-  options: { peer: { type: "string" }, jobs: { type: "string", default: "2" }, inner: { type: "string" } },
+  options: {
+    peer: { type: "string" },
+    jobs: { type: "string", default: "2" },
+    all: { type: "boolean", default: false },
+    inner: { type: "string" },
+  },
   allowPositionals: true,
 });
 const given = values.peer ?? "etcd";
 const peer = given.includes("/") ? resolve(process.env.INIT_CWD ?? "", given) : given;
+const version = /^etcd Version: (\S+)/.exec(spawnSync(peer, ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 const seed = Number(process.env.SEED ?? 1);
-const waiting = positionals.length > 0 ? positionals : Object.keys(scenarios);
+const usual = Object.keys(scenarios).filter((name) => values.all || scenarios[name]?.isOptional !== true);
+const waiting = positionals.length > 0 ? positionals : usual;
 const scenarioMs = 500_000;
 const counts = { passed: 0, failed: 0, skipped: 0 };
 
@@ -46,8 +70,9 @@ async function run(name: string): Promise<boolean> {
     mkdirSync(logDirectory);
     const peerTls = scenario.hasTls && makeCertificates(directory);
     {
-      await using cluster = await MixedCluster.start({ peer, size: scenario.size ?? 3, peerTls, logDirectory });
-      await scenario.run(cluster, seed);
+      const given = { size: scenario.size ?? 3, flags: scenario.flags?.(directory), peerTls, logDirectory };
+      await using cluster = await MixedCluster.start({ peer, release: version ?? "", ...given });
+      await scenario.run(cluster, seed, directory);
     }
     rmSync(directory, { recursive: true });
     console.log(`ok ${name} (${Math.round((performance.now() - began) / 1000)} s)`);
@@ -64,7 +89,6 @@ if (values.inner !== undefined) {
   process.exit((await run(values.inner)) ? 0 : 1);
 }
 
-const version = /^etcd Version: (\S+)/.exec(spawnSync(peer, ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 if (version !== undefined) {
   console.log(`migration: etcd ${version}, SEED=${seed}`);
   const work = async (): Promise<void> => {

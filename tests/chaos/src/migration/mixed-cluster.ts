@@ -1,8 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { dirname, join } from "node:path";
 import { type Client, type Credentials, createClient } from "@quorate/client";
+import { type EtcdDifference, fixedIn } from "@quorate/common";
 import { type Certificates, memberBinary } from "@quorate/tests-compat";
+import { programPath, run } from "../backup/tools.js";
 import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
 import { patiently } from "../replace-member.js";
 import { until } from "./until.js";
@@ -12,7 +12,11 @@ export type Kind = "etcd" | "quorate";
 export type MixedOptions = Readonly<{
   /** The etcd program. */
   peer: string;
+  /** Its version, such as `3.4.23`. */
+  release: string;
   size: number;
+  /** For both programs. */
+  flags?: readonly string[] | undefined;
   peerTls?: Certificates | undefined;
   logDirectory: string;
 }>;
@@ -23,16 +27,22 @@ const entriesToOutrun = 6400;
 /** A cluster that starts as etcd, with the steps that an operator takes in a migration. */
 export class MixedCluster implements AsyncDisposable {
   readonly chaos: ChaosCluster;
-  readonly #environment: Record<string, string>;
+  readonly peer: string;
+  readonly release: string;
+  /** Read at each start of a member. etcd ignores the variables that it does not know. */
+  readonly environment: Record<string, string>;
   readonly #quorate = new Set<ChaosMember>();
   readonly #clients = new Map<ChaosMember, Client>();
 
-  private constructor(chaos: ChaosCluster, environment: Record<string, string>) {
+  private constructor(chaos: ChaosCluster, environment: Record<string, string>, { peer, release }: MixedOptions) {
     this.chaos = chaos;
-    this.#environment = environment;
+    this.peer = peer;
+    this.release = release;
+    this.environment = environment;
   }
 
-  static async start({ peer, size, peerTls, logDirectory }: MixedOptions): Promise<MixedCluster> {
+  static async start(options: MixedOptions): Promise<MixedCluster> {
+    const { peer, size, flags = [], peerTls, logDirectory } = options;
     // etcd ignores the variable, so both programs run with the same flags.
     const environment = { ETCD_MIGRATE_FROM_ETCD: "true" };
     const tls = peerTls && [
@@ -47,9 +57,9 @@ export class MixedCluster implements AsyncDisposable {
       environment,
       logDirectory,
       peerScheme: tls === undefined ? "http" : "https",
-      flags: ["--snapshot-count=1000", "--bcrypt-cost=4", ...(tls ?? [])],
+      flags: ["--snapshot-count=1000", "--bcrypt-cost=4", ...(tls ?? []), ...flags],
     });
-    const cluster = new MixedCluster(chaos, environment);
+    const cluster = new MixedCluster(chaos, environment, options);
     await until(
       "the cluster version",
       async () => !(await cluster.page(cluster.one("etcd"), "/version")).includes("not_decided"),
@@ -59,6 +69,11 @@ export class MixedCluster implements AsyncDisposable {
 
   get members(): readonly ChaosMember[] {
     return [...this.chaos.members];
+  }
+
+  /** Whether the etcd release is from before that change, according to the product's table. */
+  isOlder(difference: EtcdDifference): boolean {
+    return fixedIn(difference, this.release) !== undefined;
   }
 
   kindOf(member: ChaosMember): Kind {
@@ -93,7 +108,7 @@ export class MixedCluster implements AsyncDisposable {
 
   /** Later starts have no `ETCD_MIGRATE_FROM_ETCD`. */
   removeSetting(): void {
-    delete this.#environment.ETCD_MIGRATE_FROM_ETCD;
+    delete this.environment.ETCD_MIGRATE_FROM_ETCD;
   }
 
   async lead(member: ChaosMember): Promise<void> {
@@ -114,13 +129,19 @@ export class MixedCluster implements AsyncDisposable {
     equal(await this.idOf(member), id);
   }
 
-  /** Adds an empty learner through a member, and waits until its serializable reads are current. */
-  async addLearner(kind: Kind, through: ChaosMember): Promise<ChaosMember> {
+  /** Adds an empty learner through a member, without starting it. */
+  async announceLearner(kind: Kind, through: ChaosMember): Promise<ChaosMember> {
     const { member } = await this.chaos.prepareNewcomer();
     if (kind === "quorate") this.#runQuorate(member);
     await patiently(() => this.client(through).cluster.add([member.peerUrl], { isLearner: true }));
     // A newcomer asks any member for the member list.
     for (const other of this.chaos.running) await this.chaos.waitUntilServing(other);
+    return member;
+  }
+
+  /** Adds and starts an empty learner, and waits until its serializable reads are current. */
+  async addLearner(kind: Kind, through: ChaosMember): Promise<ChaosMember> {
+    const member = await this.announceLearner(kind, through);
     const { revision } = (await this.client(through).text.read("any")).header;
     member.process.start();
     const ended = member.process.exit.then(() => Promise.reject(new Error(`${member.name} exited while joining`)));
@@ -175,15 +196,16 @@ export class MixedCluster implements AsyncDisposable {
     for (const state of states) deepEqual(state, { ...states[0], revision });
   }
 
+  /** Runs `quoratectl` against one member. */
+  async control(member: ChaosMember, ...words: string[]): Promise<{ code: number; stdout: string; output: string }> {
+    const all = [`--endpoints=${member.process.clientUrl}`, "--command-timeout=20s", ...words];
+    const { code, stdout, stderr } = await run(programPath("quoratectl"), all);
+    return { code, stdout, output: stdout + stderr };
+  }
+
   /** Runs `quoratectl migration` against one member. */
-  migration(member: ChaosMember, ...words: string[]): Promise<{ code: number; stdout: string; output: string }> {
-    const program = join(dirname(memberBinary()), "quoratectl");
-    const all = [`--endpoints=${member.process.clientUrl}`, "--command-timeout=20s", "migration", ...words];
-    return new Promise((resolve) => {
-      execFile(program, all, { timeout: 120_000 }, (error, stdout, stderr) => {
-        resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, output: stdout + stderr });
-      });
-    });
+  migration(member: ChaosMember, ...words: string[]): ReturnType<MixedCluster["control"]> {
+    return this.control(member, "migration", ...words);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

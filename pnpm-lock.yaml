@@ -110,9 +110,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../../packages/proto
-      '@quorate/server':
+      '@quorate/state-machine':
         specifier: workspace:*
-        version: link:../server
+        version: link:../../packages/state-machine
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -167,6 +167,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@quorate/state-machine':
+        specifier: workspace:*
+        version: link:../../packages/state-machine
       '@quorate/telemetry':
         specifier: workspace:*
         version: link:../../packages/telemetry
@@ -357,6 +360,33 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/state-machine:
+    dependencies:
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../auth
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../common
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../datadir
+      '@quorate/lease':
+        specifier: workspace:*
+        version: link:../lease
+      '@quorate/mvcc':
+        specifier: workspace:*
+        version: link:../mvcc
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../proto
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
 
   packages/telemetry:
     dependencies:

@@ -9,15 +9,16 @@ export const root = join(import.meta.dirname, "../..");
 const scope = "@quorate/";
 /** The root package: the programs and the embedded server. It needs no other workspace package. */
 export const product = "quorate";
-/** The folders of `packages/`, which are the packages' names without the scope. */
+/** The folders of `packages/` that are not private, which are the packages' names without the scope. */
 export const libraries = readdirSync(join(root, "packages"), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
+  .filter((entry) => entry.isDirectory() && manifestOf(entry.name).private !== true)
   .map((entry) => entry.name);
 
 type Versions = Record<string, string>;
 type Manifest = {
   name: string;
   version: string;
+  private?: boolean;
   files: string[];
   dependencies?: Versions;
   peerDependencies?: Versions;

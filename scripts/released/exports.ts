@@ -4,6 +4,7 @@ import { appendFileSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { parseSync } from "oxc-parser";
+import { libraries } from "../packs/pack-packages.ts";
 
 const root = join(import.meta.dirname, "../..");
 const lists = join(root, "tests/released/names");
@@ -19,7 +20,7 @@ function exportsOf(file: string): [name: string, isType: boolean][] {
   });
 }
 
-const directories = globSync(["packages/*", "apps/server"], { cwd: root }).sort();
+const directories = ["apps/server", ...libraries.map((name) => `packages/${name}`)].sort();
 let failed = 0;
 for (const directory of directories) {
   const name = basename(directory);

@@ -14,6 +14,7 @@ const everyPackage = [
   "client",
   "telemetry",
   "datadir",
+  "state-machine",
   "testkit",
 ];
 
@@ -32,9 +33,10 @@ export const edges = {
   "packages/client": ["common", "proto"],
   "packages/telemetry": ["common"],
   "packages/datadir": ["common", "proto", "bbolt", "wal", "raft", "mvcc"],
+  "packages/state-machine": ["common", "proto", "raft", "mvcc", "lease", "auth", "datadir", "backup"],
   "packages/testkit": ["common", "wal", "raft", "mvcc"],
   "apps/server": everyPackage.filter((name) => name !== "testkit"),
-  "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir", "backup", "server"],
+  "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir", "backup", "state-machine"],
   "apps/console": ["client"],
 };
 
@@ -76,6 +78,7 @@ export const floors = {
     "mvcc-error.ts",
     "record",
   ],
+  "packages/state-machine/src": ["", "apply", "checks", "state", "wire", "public-errors.ts", "server-fault.ts"],
   "apps/server/src": [
     "main.ts",
     "index.ts",
@@ -124,12 +127,9 @@ export const floors = {
     "core/access",
     "core/contract",
     "core/tracing",
-    "core/state",
     "core/wire",
     "ports",
     "certificates",
-    "public-errors.ts",
-    "server-fault.ts",
   ],
 };
 
@@ -142,7 +142,13 @@ export const outsideDependencies = {
 };
 
 /** Packages that get the world passed in. */
-export const pureDirectories = ["packages/raft", "packages/lease", "packages/auth", "packages/mvcc"];
+export const pureDirectories = [
+  "packages/raft",
+  "packages/lease",
+  "packages/auth",
+  "packages/mvcc",
+  "packages/state-machine",
+];
 
 /** Names that reach for the world behind the ports' back. `Math` and `crypto` are fine apart from these members. */
 export const forbiddenNames = new Map([

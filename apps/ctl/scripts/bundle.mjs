@@ -53,7 +53,6 @@ async function bundleProgram(name, { input, start }) {
   for (const { fileName, code, isEntry, modules } of output) {
     const used = Object.keys(modules).filter((id) => modules[id].renderedLength > 0);
     checkTransport(used);
-    checkServer(used);
     bundled.push(...used);
     if (fileName === helpers?.fileName) continue;
     writeFileSync(
@@ -65,13 +64,6 @@ async function bundleProgram(name, { input, start }) {
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
   const run = `useCodeCache(${cache});\nrequire("./${main.fileName}").run();\n`;
   writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${run}`);
-}
-
-/** `quorateutl` replays backups with the server's state machine, and takes nothing else of the server. */
-function checkServer(modules) {
-  const ofReplay = /\/server\/dist\/(replay\.js|core\/(apply|access|state|wire)\/)/;
-  const strange = modules.filter((id) => id.includes("/apps/server/") && !ofReplay.test(id));
-  if (strange.length > 0) throw new Error(`the bundle has more of the server than apply: ${strange.join(", ")}`);
 }
 
 /** A few lines are not worth a file of their own, which each start would have to find and read. */

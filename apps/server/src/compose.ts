@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { Clock, ClusterId, MemberId, Random, Timer } from "@quorate/common";
 import { Passwords } from "@quorate/auth";
+import type { MemberState } from "@quorate/state-machine";
 import { createMeter } from "@quorate/telemetry";
 import {
   createPeerNetwork,
@@ -17,7 +18,6 @@ import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
 import { differentDataAdvice } from "./core/maintain/origin-check.js";
-import type { MemberState } from "./core/state/replicated-state.js";
 import type { loadMixedNetwork, MixedNetwork } from "./etcd-peers/mixed-network.js";
 import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
 import {

@@ -1,7 +1,7 @@
 export type { Config } from "./config/config.js";
 export { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "./config/read-config.js";
 export { type CoreObserver, silentObserver } from "./core/contract/core-options.js";
-export { EntryField } from "./core/wire/entry-codec.js";
+export { EntryField } from "@quorate/state-machine";
 export type { MemberRecord } from "@quorate/datadir";
 export type { Member } from "./member/member.js";
 export type { InitialMember, MemberPorts } from "./member/member-options.js";

@@ -1,5 +1,5 @@
 import { refusalOf } from "../../../apps/server/dist/gateway/refusals.js";
-import { publicErrors } from "../../../apps/server/dist/public-errors.js";
+import { publicErrors } from "../../../packages/state-machine/dist/index.js";
 import { type MethodDescriptor, services } from "../../../packages/proto/dist/index.js";
 import { Code } from "../../../packages/transport/dist/index.js";
 import { code, codeList, paragraphs, type Sections, sortedEntries, table } from "../markdown.ts";

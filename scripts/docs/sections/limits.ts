@@ -1,8 +1,7 @@
 import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
 import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
-import { txnMessagesMax } from "../../../apps/server/dist/front/kv-checks.js";
-import { type Fault, publicErrors } from "../../../apps/server/dist/public-errors.js";
+import { type Fault, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
 import { defaultLimits } from "../../../packages/transport/dist/index.js";
 import { code, table } from "../markdown.ts";
 import type { Repository } from "../repository.ts";

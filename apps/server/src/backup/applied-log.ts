@@ -1,9 +1,9 @@
 import type { Departures } from "@quorate/backup";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
+import type { DepartureLog } from "@quorate/state-machine";
 import type { ScanPlace } from "@quorate/wal";
 import { readWal } from "../core/snapshot/read-wal.js";
-import type { DepartureLog } from "../core/state/departure-log.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
 

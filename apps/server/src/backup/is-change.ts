@@ -1,6 +1,6 @@
 import { LeaseWork } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
-import { EntryField, viewEntry } from "../core/wire/entry-codec.js";
+import { EntryField, viewEntry } from "@quorate/state-machine";
 
 const withoutEffect: ReadonlySet<number> = new Set([
   EntryField.authenticate,

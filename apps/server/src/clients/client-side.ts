@@ -1,4 +1,5 @@
 import type { Clock, Random, Tracer } from "@quorate/common";
+import { txnMessagesMax } from "@quorate/state-machine";
 import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
 import {
   type ConnectionRoom,
@@ -14,7 +15,6 @@ import type { StartFailure } from "../failure/start-failure.js";
 import type { Front } from "../front/front.js";
 import { registerInterceptors } from "../front/interceptors.js";
 import { logRequestStats } from "../front/request-stats.js";
-import { txnMessagesMax } from "../front/kv-checks.js";
 import { Gateway } from "../gateway/gateway.js";
 import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
 import { CallMetrics } from "../metrics/call-metrics.js";

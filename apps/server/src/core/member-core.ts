@@ -1,6 +1,7 @@
 import type { Disk, LogIndex, MemberId, Term } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
+import type { MemberState } from "@quorate/state-machine";
 import type { Wal } from "@quorate/wal";
 import { Access } from "./access/access.js";
 import { Admission } from "./access/admission.js";
@@ -69,7 +70,6 @@ import { InstallSnapshot } from "./snapshot/install-snapshot.js";
 import { LogCompaction } from "./snapshot/log-compaction.js";
 import { SnapshotReceiver } from "./snapshot/snapshot-receiver.js";
 import { SnapshotSender } from "./snapshot/snapshot-sender.js";
-import type { MemberState } from "./state/replicated-state.js";
 import { layerTracer } from "./tracing/layer-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";

@@ -2,10 +2,16 @@ import { AssertionError, type MemberId } from "@quorate/common";
 import { readFormerRequest, whyUnsafeProposal } from "@quorate/datadir";
 import { DeleteRangeRequest, InternalRaftRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import { decodeConfChange, type ProposedEntry } from "@quorate/raft";
-import { decodeMemberChanges } from "../core/state/member-change.js";
+import {
+  checkDeleteRange,
+  checkPut,
+  checkTxn,
+  decodeMemberChanges,
+  EntryField,
+  type EntryView,
+  viewEntry,
+} from "@quorate/state-machine";
 import { readConfChange } from "../core/wire/conf-change-id.js";
-import { EntryField, type EntryView, viewEntry } from "../core/wire/entry-codec.js";
-import { checkDeleteRange, checkPut, checkTxn } from "../front/kv-checks.js";
 
 /** What a proposal has to fit. An entry that is in a leader's log already may be from an earlier time. */
 export type ClusterFacts = Readonly<{

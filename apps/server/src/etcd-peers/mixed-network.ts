@@ -9,6 +9,7 @@ import {
   type SnapshotSource,
 } from "@quorate/common";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
 import {
   type GrpcPeerNetwork,
   type GrpcServices,
@@ -20,7 +21,6 @@ import {
   type RafthttpOwner,
 } from "@quorate/transport";
 import type { Config } from "../config/config.js";
-import type { MemberState } from "../core/state/replicated-state.js";
 import type { EtcdPages } from "../http/peer-pages.js";
 import type { Member } from "../member/member.js";
 import { appendExpander } from "./append-stream.js";

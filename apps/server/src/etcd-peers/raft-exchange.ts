@@ -2,9 +2,9 @@ import { AssertionError, type Clock, type Logger, type MemberId, type Random } f
 import { DatadirError } from "@quorate/datadir";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
 import type { Envelope, RaftMessage } from "@quorate/raft";
+import type { MemberState } from "@quorate/state-machine";
 import type { MessageWay, Rafthttp } from "@quorate/transport";
 import type { DirectReceiver, DirectRoute } from "../core/peers/direct-route.js";
-import type { MemberState } from "../core/state/replicated-state.js";
 import { checkMessage } from "./check-message.js";
 import { ReadContexts } from "./read-contexts.js";
 import { messageFromEtcd, messageToEtcd } from "./translate-message.js";

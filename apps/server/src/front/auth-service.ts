@@ -17,9 +17,9 @@ import {
   AuthUserListRequest,
   AuthUserRevokeRoleRequest,
 } from "@quorate/proto";
+import { EntryField } from "@quorate/state-machine";
 import type { GrpcServices, UnaryCall } from "@quorate/transport";
 import type { PasswordChange } from "../core/contract/core-link.js";
-import { EntryField } from "../core/wire/entry-codec.js";
 import { callerOf } from "./caller.js";
 import { decodeRequest, type Front } from "./front.js";
 import { propose } from "./kv-service.js";

@@ -1,5 +1,5 @@
+import { type Fault, publicError } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
-import { type Fault, publicError } from "../public-errors.js";
 import type { Front } from "./front.js";
 
 function fail(call: StreamCall, fault: Fault): void {

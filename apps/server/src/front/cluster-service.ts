@@ -7,8 +7,8 @@ import {
   MemberRemoveRequest,
   MemberUpdateRequest,
 } from "@quorate/proto";
+import type { MemberRequest } from "@quorate/state-machine";
 import type { GrpcServices, UnaryCall } from "@quorate/transport";
-import type { MemberRequest } from "../core/state/member-change.js";
 import { callerOf } from "./caller.js";
 import { decodeRequest, type Front } from "./front.js";
 

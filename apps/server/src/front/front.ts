@@ -1,6 +1,7 @@
 import { type Clock, IdMap, type Logger, RefusalLog, type Timer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
+import { type Fault, publicError } from "@quorate/state-machine";
 import { Code, type UnaryCall } from "@quorate/transport";
 import {
   type Caller,
@@ -19,7 +20,6 @@ import {
   responseBoundsOf,
 } from "../core/contract/core-options.js";
 import type { RequestIds } from "../core/wire/request-ids.js";
-import { type Fault, publicError } from "../public-errors.js";
 import { CallRecorder, type RequestMemory } from "./call-recorder.js";
 import { LargeReplies, type PiecewiseCall } from "./large-replies.js";
 import { LeaderStreams } from "./leader-streams.js";

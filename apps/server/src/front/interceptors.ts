@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
+import { publicError, type ServerFault } from "@quorate/state-machine";
 import type { CallInfo, GrpcServices, Status } from "@quorate/transport";
-import { publicError } from "../public-errors.js";
-import type { ServerFault } from "../server-fault.js";
 import { insightPath } from "./call-recorder.js";
 import type { Front } from "./front.js";
 

@@ -1,25 +1,27 @@
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
-import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
-import type { ToCore } from "../core/contract/core-link.js";
-import { putCost, txnCost } from "../core/state/quota.js";
-import { EntryField, encodeEntry } from "../core/wire/entry-codec.js";
-import { rangeQueryFromWire } from "../core/wire/from-wire.js";
-import type { Fault } from "../public-errors.js";
-import type { ServerFault } from "../server-fault.js";
-import { callerOf, clientOf } from "./caller.js";
-import { streamChunks } from "./chunk-stream.js";
-import { decodeRequest, type Front } from "./front.js";
 import {
   checkDeleteRange,
   checkPut,
   checkRange,
   checkRangeStream,
   checkTxn,
-  txnMessagesMax,
+  encodeEntry,
+  EntryField,
+  type Fault,
   isReadOnly,
   isSerializable,
   newestRevisionOf,
-} from "./kv-checks.js";
+  putCost,
+  rangeQueryFromWire,
+  type ServerFault,
+  txnCost,
+  txnMessagesMax,
+} from "@quorate/state-machine";
+import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
+import type { ToCore } from "../core/contract/core-link.js";
+import { callerOf, clientOf } from "./caller.js";
+import { streamChunks } from "./chunk-stream.js";
+import { decodeRequest, type Front } from "./front.js";
 
 const service = "/etcdserverpb.KV/";
 /** Entries that may be committed and not yet applied before requests are refused. */

@@ -1,6 +1,6 @@
+import { lengthOf } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
 import type { CoreLink } from "../core/contract/core-link.js";
-import { lengthOf } from "../core/wire/range-reply.js";
 
 /** A call that can take its response in pieces. */
 export type PiecewiseCall = Pick<UnaryCall, "isOver" | "peer" | "sendPiece" | "onDrain" | "onCancel">;

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/common";
+import type { Fault } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
-import type { Fault } from "../public-errors.js";
 
 /**
  * Looks in a row that find no leader before streams are ended: to open them again costs far more

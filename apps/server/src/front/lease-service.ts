@@ -6,10 +6,8 @@ import {
   LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
 } from "@quorate/proto";
+import { EntryField, type Fault, leaseGrantCost } from "@quorate/state-machine";
 import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
-import { leaseGrantCost } from "../core/state/quota.js";
-import { EntryField } from "../core/wire/entry-codec.js";
-import type { Fault } from "../public-errors.js";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";

@@ -10,9 +10,8 @@ import {
   SnapshotRequest,
   StatusRequest,
 } from "@quorate/proto";
+import { EntryField, requestedRevision } from "@quorate/state-machine";
 import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
-import { EntryField } from "../core/wire/entry-codec.js";
-import { requestedRevision } from "../core/wire/from-wire.js";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";

@@ -10,11 +10,10 @@ import {
   RequestOp,
   TxnRequest,
 } from "@quorate/proto";
+import { lengthOf, viewEntry } from "@quorate/state-machine";
 import { logTime } from "@quorate/telemetry";
 import type { CallInfo } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
-import { viewEntry } from "../core/wire/entry-codec.js";
-import { lengthOf } from "../core/wire/range-reply.js";
 
 /** A unary call that has ended, and when. */
 export type EndedCall = Readonly<{

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { ProtoError, tooManyMessages } from "@quorate/proto";
+import { publicError } from "@quorate/state-machine";
 import { type BodyReader, Code, type HttpCall, type LocalCall, type Status } from "@quorate/transport";
-import { publicError } from "../public-errors.js";
 import { JsonMessages } from "./json-messages.js";
 import type { Route } from "./routes.js";
 

@@ -12,15 +12,15 @@ import {
   entryKindOf,
   type HardState,
 } from "@quorate/raft";
-import type { Recovered, Wal } from "@quorate/wal";
-import { applyToTable } from "../core/apply/apply-conf-change.js";
 import {
+  applyToTable,
   decodeMemberChanges,
   encodeMemberChange,
   findMemberFault,
   type MemberChange,
-} from "../core/state/member-change.js";
-import { Membership } from "../core/state/membership.js";
+  Membership,
+} from "@quorate/state-machine";
+import type { Recovered, Wal } from "@quorate/wal";
 import { readConfChange } from "../core/wire/conf-change-id.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";

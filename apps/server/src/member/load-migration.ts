@@ -1,7 +1,6 @@
 import { readMigration, writeMigration } from "@quorate/datadir";
+import { MigrationStop, type StoredMigration } from "@quorate/state-machine";
 import type { OpenMigration } from "../core/members/migration.js";
-import type { StoredMigration } from "../core/state/compatibility.js";
-import { MigrationStop } from "../core/state/migration-stop.js";
 
 /**
  * Reads the record of a member that takes part in a migration from etcd, or once did.

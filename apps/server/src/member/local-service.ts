@@ -1,8 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
+import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
 import type { OriginRecord } from "../core/maintain/origin-check.js";
-import type { MemberState } from "../core/state/replicated-state.js";
-import { EntryField, fieldOf } from "../core/wire/entry-codec.js";
 
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 

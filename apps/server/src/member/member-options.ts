@@ -2,6 +2,7 @@ import type { TokenProvider } from "@quorate/auth";
 import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
+import type { MemberState } from "@quorate/state-machine";
 import type { BackupSource, MemberBackup } from "../core/contract/backup-port.js";
 import type {
   CallerOptions,
@@ -10,7 +11,6 @@ import type {
   MemoryGauge,
   PasswordWork,
 } from "../core/contract/core-options.js";
-import type { MemberState } from "../core/state/replicated-state.js";
 import type { Turn } from "../ports/turn.js";
 import type { NoteFile } from "../ports/note-file.js";
 

@@ -2,6 +2,7 @@ import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, MemberId } from "@quorate/common";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
+import { loadState, type MemberState } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
 import { RealDisk } from "@quorate/wal";
 import type { BackupSource } from "../core/contract/backup-port.js";
@@ -9,14 +10,8 @@ import type { FromCore } from "../core/contract/core-link.js";
 import { responseBoundsOf } from "../core/contract/core-options.js";
 import { checkpointIntervalMinSeconds, pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
-import { AlarmTable } from "../core/state/alarm-table.js";
-import { Compatibility } from "../core/state/compatibility.js";
-import { Membership } from "../core/state/membership.js";
-import { type MemberState, loadLessor } from "../core/state/replicated-state.js";
-import { loadAuth } from "../core/state/stored-auth.js";
 import type { Watch } from "../core/watch/watch-streams.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
-import { HeaderWriter } from "../core/wire/message-builder.js";
 import { RequestIds } from "../core/wire/request-ids.js";
 import { Front } from "../front/front.js";
 import type { Readiness } from "../front/health-service.js";
@@ -170,21 +165,13 @@ function stateOf(settings: MemberSettings, recovered: RecoveredMember, ports: Me
     { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs, checkpointIntervalMinSeconds },
     leaseSpans,
   );
-  loadLessor(lessor, mvcc);
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
-  auth.restore(loadAuth(mvcc));
-  const membership = new Membership(identity.cluster, mvcc, settings.knownMembers);
-  membership.expel(recovered.expelled);
-  return {
-    ...identity,
-    mvcc,
-    lessor,
-    auth,
-    alarms: new AlarmTable(mvcc),
-    membership,
-    compatibility: new Compatibility(membership, mvcc, loadMigration(settings.databasePath)),
-    headers: new HeaderWriter(identity.cluster, identity.member),
-    authSpans: authTracer && new AuthSpans(authTracer),
-    leaseSpans,
-  };
+  return loadState(
+    { ...identity, mvcc, lessor, auth, authSpans: authTracer && new AuthSpans(authTracer), leaseSpans },
+    {
+      knownMembers: settings.knownMembers,
+      expelled: recovered.expelled,
+      migration: loadMigration(settings.databasePath),
+    },
+  );
 }

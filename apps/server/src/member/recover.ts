@@ -14,10 +14,10 @@ import {
   type RaftStart,
   type Snapshot,
 } from "@quorate/raft";
+import { loadConfState } from "@quorate/state-machine";
 import { openWal, type Recovered, type Wal } from "@quorate/wal";
 import type { OriginRecord } from "../core/maintain/origin-check.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
-import { loadConfState } from "../core/state/conf-state-json.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { adoptReceived } from "./adopt-received.js";

@@ -1,7 +1,7 @@
 import type { Committed } from "@quorate/mvcc";
+import { EntryField } from "@quorate/state-machine";
 import type { EtcdMetrics } from "@quorate/telemetry";
 import type { CoreObserver } from "../core/contract/core-options.js";
-import { EntryField } from "../core/wire/entry-codec.js";
 import type { WatchedPrefixes } from "./watched-prefixes.js";
 
 /** Names of replicated requests as metrics show them. */

@@ -2,8 +2,8 @@ import { dirname } from "node:path";
 import { CodedError, formatGoBytes, quotaForConverted, type TlsFileFault } from "@quorate/common";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
+import type { MigrationFault } from "@quorate/state-machine";
 import type { WalFault } from "@quorate/wal";
-import type { MigrationFault } from "../core/state/migration-stop.js";
 import {
   type AdvisedMember,
   emptyDirectories,

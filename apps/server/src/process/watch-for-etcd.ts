@@ -1,6 +1,6 @@
 import type { Clock, PeerNetwork, Timer } from "@quorate/common";
+import type { MemberState } from "@quorate/state-machine";
 import type { PeerTls } from "@quorate/transport";
-import type { MemberState } from "../core/state/replicated-state.js";
 import { askPeer } from "./ask-peer.js";
 
 const everyMs = 5000;

@@ -1,8 +1,8 @@
 import { AssertionError, type Clock, type Logger } from "@quorate/common";
 import { Mirror, type MirrorPlace, MvccError, recordsNeeded } from "@quorate/mvcc";
+import { encodeRangeReply, lengthOf } from "@quorate/state-machine";
 import type { FromCore, ToCore } from "../core/contract/core-link.js";
 import { isSampled } from "../core/tracing/sampled.js";
-import { encodeRangeReply, lengthOf } from "../core/wire/range-reply.js";
 import { ReadDemand } from "./read-demand.js";
 
 type Range = Extract<ToCore, { kind: "range" }>;

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { ArchiveError, planRestore, readCatalog, restorePoint, type Target } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
+import { openReplica } from "@quorate/state-machine/replay";
 import { expect, it } from "vitest";
-import { openReplica } from "../../src/replay.js";
 import { backedUpCluster, type FakeTarget } from "./backed-up-cluster.js";
 
 const ageMs = 120_000;

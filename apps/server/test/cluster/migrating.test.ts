@@ -7,10 +7,9 @@ import {
   MigrationStatusResponse_Phase as Phase,
   RaftpbEntry,
 } from "@quorate/proto";
+import { encodeMigrationFinish, EntryField, viewEntry } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import { anybody } from "../../src/core/contract/core-link.js";
-import { EntryField, viewEntry } from "../../src/core/wire/entry-codec.js";
-import { encodeMigrationFinish } from "../../src/core/wire/etcd-entries.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { FakeUnary } from "../support/fake-call.js";

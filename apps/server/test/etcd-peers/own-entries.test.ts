@@ -2,11 +2,16 @@ import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { decodeConfChange, type Entry, encodeConfChange } from "@quorate/raft";
+import {
+  decodeMemberChanges,
+  encodeEntry,
+  encodeMemberChange,
+  EntryField,
+  type MemberChange,
+} from "@quorate/state-machine";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeMemberChanges, encodeMemberChange, type MemberChange } from "../../src/core/state/member-change.js";
 import { readConfChange, stampConfChange } from "../../src/core/wire/conf-change-id.js";
-import { EntryField, encodeEntry } from "../../src/core/wire/entry-codec.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const place = { index: 9 as LogIndex, term: 2 as Term };

@@ -3,16 +3,19 @@ import type { MemberId } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd, whyUnsafeProposal } from "@quorate/datadir";
 import { RaftpbEntry } from "@quorate/proto";
 import { decodeConfChange, type Entry, MemoryLog, RaftNode } from "@quorate/raft";
+import {
+  applyConfChange,
+  applyRequest,
+  Compatibility,
+  decodeMemberChanges,
+  encodeV2Attributes,
+  signerOf,
+  viewEntry,
+} from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { applyConfChange } from "../../src/core/apply/apply-conf-change.js";
-import { applyRequest } from "../../src/core/apply/apply-request.js";
 import { EntryWatch } from "../../src/core/migrate/entry-watch.js";
-import { Compatibility } from "../../src/core/state/compatibility.js";
-import { decodeMemberChanges } from "../../src/core/state/member-change.js";
 import { readConfChange } from "../../src/core/wire/conf-change-id.js";
-import { signerOf, viewEntry } from "../../src/core/wire/entry-codec.js";
-import { encodeV2Attributes } from "../../src/core/wire/etcd-entries.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 
 /** These entries are small, so none takes more than one step. */

@@ -9,10 +9,9 @@ import {
   TxnRequest,
   TxnResponse,
 } from "@quorate/proto";
+import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import type { ToCore } from "../../src/core/contract/core-link.js";
-import { EntryField, encodeEntry } from "../../src/core/wire/entry-codec.js";
-import { rangeQueryFromWire } from "../../src/core/wire/from-wire.js";
 import { logRequestStats } from "../../src/front/request-stats.js";
 import { FakeUnary } from "../support/fake-call.js";
 

@@ -1,5 +1,5 @@
+import { HeldTxn } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
-import { HeldTxn } from "../../src/core/apply/held-txn.js";
 import type { MemoryOptions } from "../../src/core/contract/core-options.js";
 import type { MemoryPressure } from "../../src/ports/memory-guard.js";
 import { memoryWith } from "../support/drawn-limits.js";

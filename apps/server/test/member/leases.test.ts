@@ -1,6 +1,6 @@
+import { EntryField } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { EntryField } from "../../src/core/wire/entry-codec.js";
 import type { FakeStream } from "../support/fake-call.js";
 import type { Harness } from "../support/harness.js";
 import { harnesses } from "../support/harnesses.js";

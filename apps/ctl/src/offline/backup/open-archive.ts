@@ -75,7 +75,7 @@ export async function withArchive<T>(
 }
 
 /** The server's state machine is loaded only by the commands that replay. */
-export const loadReplica = async () => (await import("@quorate/server/replay")).openReplica;
+export const loadReplica = async () => (await import("@quorate/state-machine/replay")).openReplica;
 
 export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();
 export const markJson = (mark: Mark) => ({ revision: mark.revision, time: timeText(mark), index: mark.index });

@@ -1,13 +1,22 @@
 import type { Identity } from "@quorate/auth";
 import { assertNever, type LogIndex, type SpanContext } from "@quorate/common";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import {
+  checkPermission,
+  EntryField,
+  type Fault,
+  faultOf,
+  fieldOf,
+  findKeysRefusal,
+  findLeaseKeysRefusal,
+  findLeaseRefusal,
+  findTxnRefusal,
+  type MemberState,
+  signEntry,
+  viewEntry,
+} from "@quorate/state-machine";
 import type { Caller, ClientQuestion } from "../contract/core-link.js";
-import type { MemberState } from "../state/replicated-state.js";
 import { ifSampled } from "../tracing/sampled.js";
-import { EntryField, fieldOf, signEntry, viewEntry } from "../wire/entry-codec.js";
-import { faultOf, findKeysRefusal, findLeaseKeysRefusal, findLeaseRefusal, findTxnRefusal } from "./key-access.js";
-import { checkPermission } from "./traced-check.js";
 
 /**
  * Who somebody is: known by name, nobody in particular, or refused because of a token that is not

@@ -1,10 +1,8 @@
 import type { KeyRange } from "@quorate/mvcc";
+import { type Fault, faultOf, type MemberState, publicError } from "@quorate/state-machine";
 import { Code } from "@quorate/transport";
-import { type Fault, publicError } from "../../public-errors.js";
 import type { Caller } from "../contract/core-link.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { Access } from "./access.js";
-import { faultOf } from "./key-access.js";
 
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
 export class WatchAccess {

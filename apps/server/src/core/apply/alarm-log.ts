@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/common";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
-import type { AlarmTable } from "../state/alarm-table.js";
+import type { AlarmTable } from "@quorate/state-machine";
 
 /** Logs alarms when they begin and end, with etcd's messages. Repeating an active alarm logs nothing. */
 export class AlarmLog {

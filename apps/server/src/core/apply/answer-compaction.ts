@@ -1,7 +1,7 @@
 import { isPassing, type Mvcc } from "@quorate/mvcc";
 import { CompactionRequest } from "@quorate/proto";
+import type { EntryView } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
-import type { EntryView } from "../wire/entry-codec.js";
 
 /** The compaction is applied, and goes on. Only its caller knows how long that may take. */
 const patient = { giveUp: () => {} };

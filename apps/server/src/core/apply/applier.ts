@@ -1,7 +1,23 @@
 import { formatGoDuration, type Wait, type WaitingSteps } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import { decodeConfChange, type Entry, type RaftNode, type MemoryLog } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import {
+  applyConfChange,
+  type ApplyContext,
+  applyRequest,
+  databaseBytesOf,
+  EntryField,
+  type EntryView,
+  type EtcdRuling,
+  type Fault,
+  isAuthField,
+  type KvOutcome,
+  type MemberState,
+  putOverheadBytes,
+  refuse,
+  signerOf,
+  viewEntry,
+} from "@quorate/state-machine";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
@@ -17,26 +33,14 @@ import type { Logins } from "../propose/logins.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
 import { type ResponseParts, respond } from "../respond/responses.js";
-import { databaseBytesOf, putOverheadBytes } from "../state/quota.js";
-import {
-  type ApplyContext,
-  type EtcdRuling,
-  type MemberState,
-  type KvOutcome,
-  refuse,
-} from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { Stages } from "../tracing/stages.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
 import { readConfChange } from "../wire/conf-change-id.js";
-import { EntryField, type EntryView, viewEntry, signerOf } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { whenCompacted } from "./answer-compaction.js";
-import { isAuthField } from "./apply-auth.js";
 import { AlarmLog } from "./alarm-log.js";
-import { applyConfChange } from "./apply-conf-change.js";
 import { ApplyQueue } from "./apply-queue.js";
-import { applyRequest } from "./apply-request.js";
 import { logAuthChange } from "./log-auth-change.js";
 
 /** A request whose entry is being applied, and what was found out before that. */

@@ -11,7 +11,7 @@ import {
   AuthUserRevokeRoleRequest,
   Permission_Type,
 } from "@quorate/proto";
-import { EntryField, type EntryView } from "../wire/entry-codec.js";
+import { EntryField, type EntryView } from "@quorate/state-machine";
 
 type Change = Readonly<{
   message: string;

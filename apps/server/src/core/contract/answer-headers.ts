@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import type { MemberState } from "../state/replicated-state.js";
+import type { MemberState } from "@quorate/state-machine";
 import type { Progress } from "./progress.js";
 
 /**

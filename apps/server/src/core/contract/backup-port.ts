@@ -1,8 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { BackupCondition } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
-import type { DepartureLog } from "../state/departure-log.js";
-import type { MemberState } from "../state/replicated-state.js";
+import type { DepartureLog, MemberState } from "@quorate/state-machine";
 
 /** What continuous backup may use of a core. */
 export type BackupSource = Readonly<{

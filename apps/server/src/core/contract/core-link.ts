@@ -1,8 +1,7 @@
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
 import type { ChangesRequest, TracesRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
-import type { MemberRequest } from "../state/member-change.js";
+import type { Fault, MemberRequest } from "@quorate/state-machine";
 
 /**
  * What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database.

@@ -1,5 +1,5 @@
 import { IdMap } from "@quorate/common";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "@quorate/state-machine";
 import type { FromCore } from "./core-link.js";
 
 /** The part of the core that works on a request, and what it can do before the answer is there. */

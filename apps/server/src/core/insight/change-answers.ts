@@ -1,8 +1,8 @@
 import type { Clock, MemberId } from "@quorate/common";
 import { ChangeNote as WireNote, ChangesRequest, ChangesResponse } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
-import type { MemberState } from "../state/replicated-state.js";
 import { agreedNotes } from "./change-agreement.js";
 import { type ChangeNotes, emptyRevision } from "./change-notes.js";
 import type { ChangeWitness } from "./change-witness.js";

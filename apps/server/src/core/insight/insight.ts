@@ -10,13 +10,12 @@ import {
   type MessageCodec,
   type TraceSummary,
 } from "@quorate/proto";
+import { type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { MemberBackup } from "../contract/backup-port.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 import { findTroubles } from "./find-troubles.js";
 import type { ChangeAnswers } from "./change-answers.js";
 import type { MemberConditions } from "./member-condition.js";

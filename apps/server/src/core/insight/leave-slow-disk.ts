@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId, Timer } from "@quorate/common";
+import type { MemberState } from "@quorate/state-machine";
 import type { MaintenanceOptions } from "../contract/core-options.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { MemberState } from "../state/replicated-state.js";
 import { findBetterLeader } from "./better-leader.js";
 import type { MemberConditions } from "./member-condition.js";
 

@@ -1,6 +1,7 @@
 import type { Clock, PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
+import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
 import type { MemberBackup } from "../contract/backup-port.js";
 import type { Progress } from "../contract/progress.js";
@@ -8,8 +9,6 @@ import type { DiskStall } from "../lead/disk-stall.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
-import { databaseBytesOf } from "../state/quota.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { Stages } from "../tracing/stages.js";
 import { microseconds } from "./entry-part.js";
 import { TickDelays } from "./tick-delays.js";

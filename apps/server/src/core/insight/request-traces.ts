@@ -1,14 +1,13 @@
 import { type Clock, type Logger, type LogIndex, type MemberId, type Timer, formatGoDuration } from "@quorate/common";
 import { EntryPartsRequest, EntryPartsResponse, type TraceSpan, TraceSummary } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
+import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { ToCore } from "../contract/core-link.js";
 import type { Limits } from "../contract/core-options.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
-import type { MemberState } from "../state/replicated-state.js";
 import { type Interruption, interruptionKinds } from "../tracing/interruptions.js";
 import type { Stages } from "../tracing/stages.js";
-import { viewEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import {
   encodablePart,

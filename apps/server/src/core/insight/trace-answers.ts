@@ -7,7 +7,7 @@ import {
   TracesResponse,
   type TraceSummary,
 } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "@quorate/state-machine";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { RequestTraces } from "./request-traces.js";

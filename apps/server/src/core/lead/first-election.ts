@@ -1,9 +1,9 @@
 import type { Clock, PeerNetwork, Timer } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
+import type { MemberState } from "@quorate/state-machine";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { Leadership } from "./leadership.js";
 
 /** How often, and for how long, a starting member looks which peers are there, in milliseconds. */

@@ -1,7 +1,6 @@
+import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { type FromCore, type FrontState, isSameState } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
-import { databaseBytesOf } from "../state/quota.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
 import type { Limits, MemoryGauge } from "../contract/core-options.js";

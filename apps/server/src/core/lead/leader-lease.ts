@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
+import type { Compatibility } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
-import type { Compatibility } from "../state/compatibility.js";
 
 /**
  * The target of a transfer is elected without waiting for an election timeout, and the message that

@@ -8,7 +8,7 @@ import {
   formatGoDuration,
 } from "@quorate/common";
 import type { RaftNode, SoftState } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";

@@ -1,7 +1,7 @@
 import type { Clock, LogIndex, Random, Timer } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
+import type { Fault } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
-import type { Fault } from "../../public-errors.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";

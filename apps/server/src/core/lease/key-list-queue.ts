@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "@quorate/common";
+import { lengthOf } from "@quorate/state-machine";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { ResponseParts } from "../respond/responses.js";
 import { SentBytes } from "../respond/sent-bytes.js";
-import { lengthOf } from "../wire/range-reply.js";
 
 /** After a large list, the next one waits so long at most for clients to take what was sent. */
 const fullMsMax = 5000;

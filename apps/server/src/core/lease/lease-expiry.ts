@@ -2,15 +2,13 @@ import type { Clock, LeaseId, Logger, Span, Timer } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseWork } from "@quorate/proto";
 import type { Entry, RaftNode } from "@quorate/raft";
+import { EntryField, type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
-import { EntryField } from "../wire/entry-codec.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 import { LeaseWorkInFlight } from "./lease-work-in-flight.js";
 import { singleLeaseEntries } from "./single-lease-entries.js";
 

@@ -9,7 +9,7 @@ import {
 } from "@quorate/common";
 import type { LeaseRequestSpan, LeaseSpans } from "@quorate/lease";
 import type { RaftNode } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";

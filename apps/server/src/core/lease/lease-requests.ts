@@ -1,12 +1,11 @@
 import type { Clock, LeaseId, SpanContext } from "@quorate/common";
+import { type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
-import type { MemberState } from "../state/replicated-state.js";
 import { ifSampled } from "../tracing/sampled.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 import type { ResponseParts } from "../respond/responses.js";
 import { KeyListQueue } from "./key-list-queue.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";

@@ -1,7 +1,7 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import type { Entry } from "@quorate/raft";
-import { EntryField, viewEntry } from "../wire/entry-codec.js";
+import { EntryField, viewEntry } from "@quorate/state-machine";
 
 type Effect = "cleared" | "ended";
 /** `index` is set when the entry has been committed. */

@@ -2,8 +2,7 @@ import { rootName } from "@quorate/auth";
 import type { LeaseId } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from "@quorate/proto";
-import { EntryField, encodeEntry, signEntry } from "../wire/entry-codec.js";
-import { timelessRevision } from "../wire/etcd-entries.js";
+import { encodeEntry, EntryField, signEntry, timelessRevision } from "@quorate/state-machine";
 import type { RequestIds } from "../wire/request-ids.js";
 
 /** Signed even while authentication is off: it may be enabled before the entry is applied. */

@@ -1,8 +1,8 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import { LeaseGrantRequest, LeaseRevokeRequest } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
+import { EntryField, viewEntry } from "@quorate/state-machine";
 import type { Progress } from "../contract/progress.js";
-import { EntryField, viewEntry } from "../wire/entry-codec.js";
 
 type Parts = Readonly<{
   raft: Pick<RaftNode, "furthestCommit" | "term">;

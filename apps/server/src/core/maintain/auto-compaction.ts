@@ -1,10 +1,9 @@
 import type { Clock, Logger, Revision, Timer } from "@quorate/common";
 import { CompactionRequest } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { AutoCompactionOptions, MaintenanceOptions } from "../contract/core-options.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
 
 type AutoCompactionParts = Readonly<{
   state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };

@@ -7,13 +7,12 @@ import {
   HashKVRequest,
   HashKVResponse,
 } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { MaintenanceOptions } from "../contract/core-options.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
 
 type CheckIntervals = Pick<MaintenanceOptions, "corruptCheckMs" | "compactHashCheckMs">;
 

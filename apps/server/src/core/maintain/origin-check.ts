@@ -2,11 +2,10 @@ import type { Clock, Logger, LogIndex, MemberId, OriginJudge, Timer } from "@quo
 import type { DataOrigin } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Progress } from "../contract/progress.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
 import { compareData } from "./compare-data.js";
 import { decodeClaim, describeClaim, encodeClaim, generationOf, isConflict, type OriginClaim } from "./origin-claim.js";
 

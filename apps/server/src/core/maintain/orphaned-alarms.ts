@@ -1,10 +1,9 @@
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import type { DataOrigin } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
 
 /** A proposal can be dropped, for example during a leadership transfer. */
 const retryMs = 1000;

@@ -1,17 +1,18 @@
 import type { Clock, Logger, MemberId, PeerNetwork } from "@quorate/common";
 import { type MemberRecord, memberIdOf } from "@quorate/datadir";
 import type { ConfChange } from "@quorate/raft";
-import type { ReconfigOptions } from "../contract/core-options.js";
-import { reachableSinceMs } from "../contract/peer-reach.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
-import type { Proposals } from "../propose/proposals.js";
 import {
   decodeMemberChanges,
   encodeMemberChange,
   type MemberChange,
   type MemberRequest,
-} from "../state/member-change.js";
-import type { MemberState, Outcome } from "../state/replicated-state.js";
+  type MemberState,
+  type Outcome,
+} from "@quorate/state-machine";
+import type { ReconfigOptions } from "../contract/core-options.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
+import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { Proposals } from "../propose/proposals.js";
 import { findObstacle } from "./reconfig-guard.js";
 
 /** A member counts as healthy once it has been connected this long, in milliseconds. */

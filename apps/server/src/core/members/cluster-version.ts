@@ -1,10 +1,9 @@
 import type { Clock, Logger, MemberId, PeerNetwork, Timer } from "@quorate/common";
 import { MembershippbClusterVersionSetRequest as ClusterVersionSetRequest } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
 
 /** How often the leader asks all members for their versions. */
 const lookEveryMs = 4000;

@@ -1,11 +1,10 @@
 import { type LeaseId, PeerError } from "@quorate/common";
 import type { KeyRange, KeyVolume } from "@quorate/mvcc";
 import { LeaseRevokeRequest } from "@quorate/proto";
+import { EntryField, fieldOf, type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions, unknownQuestion } from "../peers/peer-questions.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField, fieldOf, viewEntry } from "../wire/entry-codec.js";
 import { deletionSizeOf, hasManyKeys } from "./deletion-size.js";
 
 /** Disk space that the deletion of a key takes in SQLite's log: its length so many times, and a fixed part. */

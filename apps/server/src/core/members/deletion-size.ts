@@ -1,7 +1,7 @@
 import type { LeaseId } from "@quorate/common";
 import { keyRangeFromWire, type KeyVolume, type Mvcc } from "@quorate/mvcc";
 import { DeleteRangeRequest, TxnRequest } from "@quorate/proto";
-import { EntryField, viewEntry } from "../wire/entry-codec.js";
+import { EntryField, viewEntry } from "@quorate/state-machine";
 
 /** A range or a lease with no more keys counts as empty: small deletions must work on a full disk. */
 const smallKeysMax = 16;

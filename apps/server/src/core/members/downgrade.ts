@@ -3,7 +3,7 @@ import {
   DowngradeRequest_DowngradeAction as DowngradeAction,
   MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
 } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import { encodeDowngradeAnswer, encodeEntry, EntryField, type Fault, type MemberState } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { MaintenanceOptions } from "../contract/core-options.js";
@@ -11,9 +11,6 @@ import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { encodeDowngradeAnswer } from "../wire/downgrade-answer.js";
-import { EntryField, encodeEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ClusterVersion } from "./cluster-version.js";
 

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/common";
+import type { MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
-import type { MemberState } from "../state/replicated-state.js";
 
 /**
  * How long a removed member goes on, so that the others learn that the removal is committed. In

@@ -7,6 +7,7 @@ import {
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
 import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
+import { DepartureLog, type EtcdRuling, type MemberState } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -16,8 +17,6 @@ import type { ReadGate } from "../lead/read-gate.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { Proposals } from "../propose/proposals.js";
-import { DepartureLog } from "../state/departure-log.js";
-import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
 import type { RequestIds } from "../wire/request-ids.js";
 
 type Parts = Readonly<{

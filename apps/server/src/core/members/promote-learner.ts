@@ -1,7 +1,7 @@
 import { type Clock, type Logger, type MemberId, PeerError, type PeerNetwork, type Timer } from "@quorate/common";
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
-import { type Fault, publicError } from "../../public-errors.js";
+import { type Fault, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
 import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
@@ -9,8 +9,6 @@ import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
-import type { MemberState, Outcome } from "../state/replicated-state.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ChangeMembers } from "./change-members.js";
 import { mayPromote } from "./reconfig-guard.js";

@@ -1,11 +1,9 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
 import { MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest } from "@quorate/proto";
+import { encodeV2Attributes, EntryField, type MemberState } from "@quorate/state-machine";
 import type { Limits } from "../contract/core-options.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
-import { encodeV2Attributes } from "../wire/etcd-entries.js";
 
 const retryMs = 1000;
 

@@ -1,7 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import type { Fault } from "../../public-errors.js";
-import type { MemberChange } from "../state/member-change.js";
+import type { Fault, MemberChange } from "@quorate/state-machine";
 
 /** What the guard has to know of the cluster. */
 export type ClusterHealth = Readonly<{

@@ -8,18 +8,21 @@ import {
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import {
+  databaseBytesOf,
+  encodeMigrationFinish,
+  EntryField,
+  type EtcdFacts,
+  type EtcdRuling,
+  type Fault,
+  fieldOf,
+  MigrationStop,
+} from "@quorate/state-machine";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { WaitingRead } from "../lead/read-gate.js";
 import type { MigrationParts, MigrationWork } from "../members/migration.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
-import type { EtcdFacts } from "../state/compatibility.js";
-import { MigrationStop } from "../state/migration-stop.js";
-import { databaseBytesOf } from "../state/quota.js";
-import type { EtcdRuling } from "../state/replicated-state.js";
-import { EntryField, fieldOf } from "../wire/entry-codec.js";
-import { encodeMigrationFinish } from "../wire/etcd-entries.js";
 import { type Comparison, DivergenceCheck } from "./divergence-check.js";
 import { EntryWatch } from "./entry-watch.js";
 import { findObstacle, surveyMembers } from "./migration-survey.js";

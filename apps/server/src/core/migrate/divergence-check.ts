@@ -1,9 +1,9 @@
 import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import { HashKVRequest, HashKVResponse } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
 import type { MemberAnswer, OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
-import type { MemberState } from "../state/replicated-state.js";
 
 const intervalMsMin = 5000;
 /** Every member reads its whole history for a hash, so comparisons get about 2% of the time. */

@@ -2,11 +2,17 @@ import { type EtcdDifference, etcdDifference } from "@quorate/common";
 import { V2Keyspace, whyUnsafeProposal } from "@quorate/datadir";
 import { AlarmType, InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
-import { isAuthField } from "../apply/apply-auth.js";
-import { decodeMemberChanges, findMemberFault } from "../state/member-change.js";
-import type { EtcdRuling, MemberState } from "../state/replicated-state.js";
+import {
+  decodeMemberChanges,
+  EntryField,
+  type EtcdRuling,
+  findMemberFault,
+  isAuthField,
+  type MemberState,
+  signerOf,
+  viewEntry,
+} from "@quorate/state-machine";
 import { readConfChange } from "../wire/conf-change-id.js";
-import { EntryField, signerOf, viewEntry } from "../wire/entry-codec.js";
 import { findDifference, findWaivedChecks, skipsPermissions } from "./find-difference.js";
 
 /** With more v2 keys than this, further v2 requests are not followed. */

@@ -2,13 +2,20 @@ import { type Identity, isGrantable } from "@quorate/auth";
 import { type EtcdDifference, etcdDifference, type LeaseId, runSteps } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
-import { faultOf, findDeleteRefusal, findLeaseRefusal, findTxnRefusal } from "../access/key-access.js";
-import { hasKeys } from "../apply/apply-lease.js";
-import { planTxn, type TxnPlan } from "../apply/txn-plan.js";
-import { findRevisionFault } from "../apply/txn-validate.js";
-import { txnCost } from "../state/quota.js";
-import type { MemberState, WaivedChecks } from "../state/replicated-state.js";
+import {
+  type Fault,
+  faultOf,
+  findDeleteRefusal,
+  findLeaseRefusal,
+  findRevisionFault,
+  findTxnRefusal,
+  hasKeys,
+  type MemberState,
+  planTxn,
+  txnCost,
+  type TxnPlan,
+  type WaivedChecks,
+} from "@quorate/state-machine";
 
 /** A request that an older etcd would apply differently, and the error of the side that refuses it. */
 export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;

@@ -1,8 +1,8 @@
 import type { MemberId } from "@quorate/common";
 import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type MigrationMember } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { Comparison } from "./divergence-check.js";
 
 type SurveyParts = Readonly<{

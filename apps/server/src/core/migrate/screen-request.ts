@@ -7,10 +7,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
-import type { MemberRequest } from "../state/member-change.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { timelessRevision } from "../wire/etcd-entries.js";
+import { type Fault, type MemberRequest, type MemberState, timelessRevision } from "@quorate/state-machine";
 import { type Circumstances, findDifference, revisionFaultOf } from "./find-difference.js";
 
 const unsupported = (reason: string): Fault => ({ code: "server/migrating", reason });

@@ -1,6 +1,6 @@
 import type { Clock, MemberId, PeerNetwork } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
-import type { MemberState } from "../state/replicated-state.js";
+import type { MemberState } from "@quorate/state-machine";
 import { encodeQuestion } from "./peer-questions.js";
 
 /** How long another member has to answer. One that is away must not hold up the others' answers. */

@@ -1,8 +1,8 @@
 import { assert, type Clock, type PeerAddress, type PeerNetwork, type Timer } from "@quorate/common";
 import type { Envelope } from "@quorate/raft";
+import type { MemberState } from "@quorate/state-machine";
 import type { CorePorts } from "../contract/core-options.js";
 import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { DirectReceiver, RoutedNetwork } from "./direct-route.js";
 import { type MailParts, PeerMail } from "./peer-mail.js";
 

@@ -1,8 +1,8 @@
 import { type Clock, IdMap, type Term, type Timer } from "@quorate/common";
 import { decodeConfChange, type ProposedEntry, type RaftInput, type RaftNode } from "@quorate/raft";
+import { viewEntry } from "@quorate/state-machine";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import { readConfChange } from "../wire/conf-change-id.js";
-import { viewEntry } from "../wire/entry-codec.js";
 
 /** Further requests are not tracked, and end with their timeout. */
 const trackedMax = 262_144;

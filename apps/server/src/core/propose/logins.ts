@@ -1,15 +1,13 @@
 import { AuthError, type AuthRevision, findPasswordFault, makeNonce } from "@quorate/auth";
 import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import { encodeEntry, EntryField, type Fault, type MemberState, signEntry } from "@quorate/state-machine";
 import type { Caller, PasswordChange, ToCore, CoreLink } from "../contract/core-link.js";
 import type { Limits, PasswordWork } from "../contract/core-options.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { WaitingRead, ReadGate } from "../lead/read-gate.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
-import { EntryField, encodeEntry, signEntry } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { Proposals } from "./proposals.js";
 

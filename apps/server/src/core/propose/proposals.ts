@@ -1,13 +1,12 @@
 import type { Clock, Span, SpanContext, Timer } from "@quorate/common";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
-import { encodeEntry, type RequestId } from "../wire/entry-codec.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ForwardedProposals } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";

@@ -1,7 +1,6 @@
 import type { Logger } from "@quorate/common";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
-import type { MemberState } from "../state/replicated-state.js";
-import { EntryField } from "../wire/entry-codec.js";
+import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Proposals } from "./proposals.js";
 
 /**

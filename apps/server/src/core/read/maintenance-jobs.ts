@@ -2,6 +2,7 @@ import { type Clock, type Logger, type Revision, formatGoDuration } from "@quora
 import { etcdCopy } from "@quorate/datadir";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
+import { type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore, SnapshotFormat } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
@@ -9,8 +10,6 @@ import type { Progress } from "../contract/progress.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { FrontReport } from "../lead/front-report.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { MemberState } from "../state/replicated-state.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 import { encodeStatus } from "../wire/status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
 

@@ -1,11 +1,9 @@
 import type { Revision, SpanContext, Steps } from "@quorate/common";
 import type { RangeQuery, RangeTotals, Snapshot } from "@quorate/mvcc";
-import type { Fault } from "../../public-errors.js";
+import { encodeRangeReply, type Fault, lengthOf, MessageBuilder } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
 import type { PacedJob } from "../respond/pacer.js";
 import type { ResponseParts } from "../respond/responses.js";
-import { MessageBuilder } from "../wire/message-builder.js";
-import { encodeRangeReply, lengthOf } from "../wire/range-reply.js";
 
 /** Keys in the first chunk. */
 const firstChunkKeys = 10;

@@ -1,12 +1,15 @@
 import type { SpanContext, Steps } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { TxnRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
-import { HeldTxn } from "../apply/held-txn.js";
-import { writeTxnResponse } from "../apply/txn-response.js";
-import { findPlanFault } from "../apply/txn-validate.js";
-import type { MemberState } from "../state/replicated-state.js";
-import type { ResponseBody, ResponseWriter } from "../wire/response-writer.js";
+import {
+  type Fault,
+  findPlanFault,
+  HeldTxn,
+  type MemberState,
+  type ResponseBody,
+  type ResponseWriter,
+  writeTxnResponse,
+} from "@quorate/state-machine";
 
 /**
  * The response to a transaction that only reads. It is a class because V8 gives every generator

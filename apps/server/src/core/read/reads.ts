@@ -1,9 +1,17 @@
 import { type Clock, RefusalLog, type Timer } from "@quorate/common";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import {
+  encodeRangeReply,
+  type Fault,
+  type MemberState,
+  memberToWire,
+  MessageBuilder,
+  openTxnSnapshot,
+  type ResponseWriter,
+  writeRange,
+} from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
-import { openTxnSnapshot } from "../apply/txn-plan.js";
 import { ReadTxnBody } from "./read-txn-body.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
@@ -11,14 +19,9 @@ import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import { type ResponseParts, respond } from "../respond/responses.js";
-import { memberToWire } from "../state/membership.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { ReadSpan, ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
-import { MessageBuilder } from "../wire/message-builder.js";
-import { encodeRangeReply, writeRange } from "../wire/range-reply.js";
-import type { ResponseWriter } from "../wire/response-writer.js";
 import { RangeStream } from "./range-streams.js";
 
 /** What a client reads: keys, or the members. News are what it takes to read keys elsewhere. */

@@ -1,7 +1,7 @@
 import type { Clock, Revision, Timer } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
+import type { Fault } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
-import type { Fault } from "../../public-errors.js";
 import { CostlyPlaces } from "./costly-places.js";
 import type { ResponseMemory } from "./response-memory.js";
 

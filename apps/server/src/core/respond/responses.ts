@@ -1,9 +1,7 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import { type Fault, publicError } from "../../public-errors.js";
+import { type Fault, lengthOf, publicError, type ResponseBody, ResponseWriter } from "@quorate/state-machine";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
-import { lengthOf } from "../wire/range-reply.js";
-import { type ResponseBody, ResponseWriter } from "../wire/response-writer.js";
 import { operationsCostlyFrom, type PacedJob, type Pacer } from "./pacer.js";
 import type { ResponseMemory } from "./response-memory.js";
 

@@ -1,6 +1,5 @@
+import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
-import type { Fault } from "../../public-errors.js";
-import { lengthOf } from "../wire/range-reply.js";
 import type { PacedJob } from "./pacer.js";
 import type { ResponseParts } from "./responses.js";
 

@@ -1,9 +1,9 @@
 import type { Clock, Logger, LogIndex, MemberId, Term } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import { type CompactedEntries, type Entry, entryBytes, type MemoryLog, type RaftNode } from "@quorate/raft";
+import type { Compatibility } from "@quorate/state-machine";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
-import type { Compatibility } from "../state/compatibility.js";
 import type { CompactedLog } from "./compacted-log.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 

@@ -1,11 +1,11 @@
 import type { Logger } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { Snapshot } from "@quorate/raft";
+import { type MemberState, reloadState } from "@quorate/state-machine";
 import type { Applier } from "../apply/applier.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { Peers } from "../peers/peers.js";
-import { type MemberState, reloadState } from "../state/replicated-state.js";
 import type { Watch, WatchStreams } from "../watch/watch-streams.js";
 import type { LogCompaction } from "./log-compaction.js";
 import { receivedPath } from "./received-file.js";

@@ -13,8 +13,8 @@ import {
 } from "@quorate/common";
 import type { Backup, Mvcc } from "@quorate/mvcc";
 import { type ConfState, type Envelope, isMember } from "@quorate/raft";
+import { loadConfState } from "@quorate/state-machine";
 import type { Inbox } from "../contract/inbox.js";
-import { loadConfState } from "../state/conf-state-json.js";
 import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js";
 
 /**

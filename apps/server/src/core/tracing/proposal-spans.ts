@@ -2,7 +2,7 @@ import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, t
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Committed, LargeCommit } from "@quorate/mvcc";
 import { type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
-import { type EntryView, viewEntry } from "../wire/entry-codec.js";
+import { type EntryView, viewEntry } from "@quorate/state-machine";
 import { FollowerSpans } from "./follower-spans.js";
 import { isSampled } from "./sampled.js";
 

@@ -1,7 +1,7 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { LogIndex } from "@quorate/common";
 import type { RaftSpans } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "@quorate/state-machine";
 import { isSampled } from "./sampled.js";
 
 /** Reads traced at once. Further ones are not traced. */

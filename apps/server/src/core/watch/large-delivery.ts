@@ -1,9 +1,8 @@
 import type { Revision } from "@quorate/common";
 import type { LargeBatch } from "@quorate/mvcc";
-import type { Fault } from "../../public-errors.js";
+import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { PacedJob, Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
-import { lengthOf } from "../wire/range-reply.js";
 
 /** The watch stream that a large revision has to itself until all its events are sent. */
 export interface LargeOutlet {

@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
+import { MessageBuilder } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
-import { MessageBuilder } from "../wire/message-builder.js";
 
 const field = { watchId: 2, created: 3, canceled: 4, compactRevision: 5, cancelReason: 6, fragment: 7 } as const;
 

@@ -2,7 +2,7 @@ import type { Revision } from "@quorate/common";
 import { compareBytes } from "@quorate/common";
 import { type KeyRange, keyRangeFromWire } from "@quorate/mvcc";
 import { WatchCreateRequest_FilterType as FilterType, type WatchCreateRequest } from "@quorate/proto";
-import { requestedRevision } from "../wire/from-wire.js";
+import { requestedRevision } from "@quorate/state-machine";
 
 const zero = new Uint8Array([0]);
 

@@ -20,7 +20,7 @@ import type {
   KeyRange,
 } from "@quorate/mvcc";
 import { WatchRequest, type WatchCreateRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -35,9 +35,7 @@ import {
 import { HeapShare } from "../contract/heap-share.js";
 import type { Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
-import type { MemberState } from "../state/replicated-state.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
-import { lengthOf } from "../wire/range-reply.js";
 import { LargeDelivery } from "./large-delivery.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";

@@ -1,5 +1,5 @@
 import type { ConfChange } from "@quorate/raft";
-import { two32, type RequestId } from "./entry-codec.js";
+import { type RequestId, two32 } from "@quorate/state-machine";
 
 /**
  * The first byte of a context that has a request id in front. A founder's context is JSON, which

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { RequestId } from "./entry-codec.js";
+import type { RequestId } from "@quorate/state-machine";
 
 const serialBits = 48n;
 const serialSpan = 2 ** 48;

@@ -1,7 +1,7 @@
 import type { MemberId, Term } from "@quorate/common";
 import type { StoreSize } from "@quorate/mvcc";
 import { type AlarmMember, AlarmType, DowngradeInfo } from "@quorate/proto";
-import { MessageBuilder } from "./message-builder.js";
+import { MessageBuilder } from "@quorate/state-machine";
 
 /** What `Status` tells besides the store and the alarms. `header` is field 1 of the answer. */
 export type StatusFacts = Readonly<{

@@ -14,8 +14,8 @@ import {
   ResignResponse,
   type ResponseHeader,
 } from "@quorate/proto";
+import type { Fault } from "@quorate/state-machine";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
-import type { Fault } from "../../public-errors.js";
 import { decodeRequest } from "../front.js";
 import { type OwnClient, RefusedError } from "./own-client.js";
 import { deletion, endOf, everyKey, findOwner, ifStill, joinQueue, waitForTurn } from "./owner-keys.js";

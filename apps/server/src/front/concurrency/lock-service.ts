@@ -1,6 +1,6 @@
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "@quorate/proto";
+import type { Fault } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
-import type { Fault } from "../../public-errors.js";
 import { decodeRequest } from "../front.js";
 import type { OwnClient } from "./own-client.js";
 import { deletion, joinQueue, waitForTurn } from "./owner-keys.js";

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from "@quorate/common";
+import type { Fault } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
-import type { Fault } from "../../public-errors.js";
 import type { Front } from "../front.js";
 import { registerKv } from "../kv-service.js";
 import { registerLease } from "../lease-service.js";

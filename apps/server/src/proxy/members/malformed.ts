@@ -1,6 +1,6 @@
 import { ProtoError } from "@quorate/proto";
+import { publicErrors } from "@quorate/state-machine";
 import type { Status } from "@quorate/transport";
-import { publicErrors } from "../../public-errors.js";
 
 const { status: code, message } = publicErrors["server/malformed-request"];
 

@@ -1,7 +1,7 @@
 import { Passwords } from "@quorate/auth";
 import { AuthUserAddRequest } from "@quorate/proto";
+import { encodeEntry, EntryField } from "@quorate/state-machine";
 import { expect, it } from "vitest";
-import { EntryField, encodeEntry } from "../../../src/core/wire/entry-codec.js";
 import { harnesses } from "../../support/harnesses.js";
 
 const mustStart = harnesses();

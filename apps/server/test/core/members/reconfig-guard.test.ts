@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
+import type { MemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import { findObstacle, mayPromote } from "../../../src/core/members/reconfig-guard.js";
-import type { MemberChange } from "../../../src/core/state/member-change.js";
 import type { MemberRecord } from "@quorate/datadir";
 
 /** `1` is a member that has started, `1?` one that has not, `1L` a learner; `1!` is not connected. */

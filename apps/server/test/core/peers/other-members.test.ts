@@ -1,9 +1,9 @@
 import { type MemberId, type PeerNetwork, RealClock } from "@quorate/common";
 import { HashKVResponse } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
 import { expect, it } from "vitest";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
 import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";
-import type { MemberState } from "../../../src/core/state/replicated-state.js";
 
 it("leaves out members that are away, and those whose answers cannot be read", async () => {
   const [own, good, garbled, away] = [1n, 2n, 3n, 4n] as MemberId[];

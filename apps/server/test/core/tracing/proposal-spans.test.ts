@@ -2,8 +2,8 @@ import { TraceFlags } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import type { Entry, RaftMessage } from "@quorate/raft";
+import { encodeEntry, EntryField } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { EntryField, encodeEntry } from "../../../src/core/wire/entry-codec.js";
 import { ProposalSpans } from "../../../src/core/tracing/proposal-spans.js";
 
 const here = 7;

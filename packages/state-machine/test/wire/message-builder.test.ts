@@ -1,7 +1,7 @@
 import { LeaseKeepAliveResponse } from "@quorate/proto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MessageBuilder } from "../../../src/core/wire/message-builder.js";
+import { MessageBuilder } from "../../src/wire/message-builder.js";
 
 describe("MessageBuilder", () => {
   it("encodes 64-bit numbers as the protobuf codec does", () => {

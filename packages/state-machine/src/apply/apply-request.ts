@@ -15,8 +15,8 @@ import {
   PutRequest,
   TxnRequest,
 } from "@quorate/proto";
-import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../access/key-access.js";
-import { checkPermission } from "../access/traced-check.js";
+import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../checks/key-access.js";
+import { checkPermission } from "../checks/traced-check.js";
 import { txnCost } from "../state/quota.js";
 import { type ApplyContext, type KvOutcome, type MemberState, refuse } from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";

@@ -1,13 +1,14 @@
 import type { AuthSpans, AuthStore, Identity } from "@quorate/auth";
 import type { ClusterId, LogIndex, MemberId, Revision, SpanContext, Term } from "@quorate/common";
+import type { MemberRecord } from "@quorate/datadir";
 import type { LeaseSpans, Lessor } from "@quorate/lease";
 import type { Committed, LargeCommit, Mvcc, ReadMemory, WriteOptions } from "@quorate/mvcc";
-import type { Fault } from "../../public-errors.js";
-import type { HeaderWriter } from "../wire/message-builder.js";
+import type { Fault } from "../public-errors.js";
+import { HeaderWriter } from "../wire/message-builder.js";
 import type { ResponseBody } from "../wire/response-writer.js";
-import type { AlarmTable } from "./alarm-table.js";
-import type { Compatibility } from "./compatibility.js";
-import type { Membership } from "./membership.js";
+import { AlarmTable } from "./alarm-table.js";
+import { Compatibility, type StoredMigration } from "./compatibility.js";
+import { Membership } from "./membership.js";
 import { loadAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
 
@@ -93,14 +94,36 @@ export function headerAt(state: MemberState, revision: Revision, term: Term): Ui
   return state.headers.field(revision, term);
 }
 
-/** Fills the lease table from the database. Which keys are attached to a lease, only the store knows. */
-export function loadLessor(lessor: Lessor, mvcc: Mvcc): void {
+/** What a start knows beyond the database. */
+type StartFacts = Readonly<{
+  /** The members to assume until the log has named them. */
+  knownMembers?: readonly MemberRecord[] | undefined;
+  expelled?: readonly MemberId[];
+  migration?: StoredMigration | undefined;
+}>;
+
+/** Reads the state from the database, and fills the empty `lessor` and `auth`. */
+export function loadState(
+  parts: Omit<MemberState, "alarms" | "membership" | "compatibility" | "headers">,
+  { knownMembers, expelled = [], migration }: StartFacts = {},
+): MemberState {
+  const { cluster, member, mvcc, lessor, auth } = parts;
   lessor.restore(loadLeases(mvcc));
+  auth.restore(loadAuth(mvcc));
+  const membership = new Membership(cluster, mvcc, knownMembers);
+  membership.expel(expelled);
+  return {
+    ...parts,
+    alarms: new AlarmTable(mvcc),
+    membership,
+    compatibility: new Compatibility(membership, mvcc, migration),
+    headers: new HeaderWriter(cluster, member),
+  };
 }
 
 /** A snapshot has replaced the database: everything that is kept in memory of it is read again. */
 export function reloadState({ mvcc, lessor, auth, alarms, membership, compatibility }: MemberState): void {
-  loadLessor(lessor, mvcc);
+  lessor.restore(loadLeases(mvcc));
   auth.restore(loadAuth(mvcc));
   alarms.reload(mvcc);
   membership.reload(mvcc);

@@ -1,6 +1,6 @@
 import { assert, free, type Steps, varintLength } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
 
 /** A response that is read from a snapshot of the store. Whoever sends it closes the snapshot. */

@@ -3,7 +3,7 @@ import type { AuthRevision } from "@quorate/auth";
 import { InternalRaftRequest, PutRequest } from "@quorate/proto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { EntryField, encodeEntry, signEntry, signerOf, viewEntry } from "../../../src/core/wire/entry-codec.js";
+import { EntryField, encodeEntry, signEntry, signerOf, viewEntry } from "../../src/wire/entry-codec.js";
 
 const serials = fc.oneof(fc.integer({ min: 0, max: 2 ** 48 - 1 }), fc.integer({ min: 0, max: 300 }));
 const members = fc.integer({ min: 0, max: 0xffff });

@@ -1,7 +1,7 @@
 import type { Revision } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { PutRequest, RangeRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { clampedRevision, requestedLease } from "../wire/from-wire.js";
 import type { TxnPlan } from "./txn-plan.js";

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { memberFromJson, type MemberRecord, memberToJson } from "@quorate/datadir";
 import type { ConfChange } from "@quorate/raft";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { Membership } from "./membership.js";
 
 /** What a client asks to be changed. URLs are checked, and sorted as etcd sorts them. */

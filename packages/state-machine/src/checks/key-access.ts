@@ -2,7 +2,7 @@ import type { Decision, Identity } from "@quorate/auth";
 import type { LeaseId } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "@quorate/proto";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { requestedLease } from "../wire/from-wire.js";
 

@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "@quorate/proto";
-import { requestedRevision } from "../core/wire/from-wire.js";
+import { requestedRevision } from "../wire/from-wire.js";
 import type { ServerFault } from "../server-fault.js";
 import { findOverlap } from "./txn-overlap.js";
 

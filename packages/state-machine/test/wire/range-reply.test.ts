@@ -1,6 +1,6 @@
 import { KeyValue, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { encodeRangeReply } from "../../../src/core/wire/range-reply.js";
+import { encodeRangeReply } from "../../src/wire/range-reply.js";
 
 const header = Buffer.concat([
   Buffer.from([10, 2]),

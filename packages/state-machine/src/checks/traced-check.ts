@@ -1,5 +1,5 @@
 import type { Identity } from "@quorate/auth";
-import type { Fault } from "../../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { ApplyContext, MemberState } from "../state/replicated-state.js";
 
 /**

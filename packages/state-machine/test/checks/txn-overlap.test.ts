@@ -2,7 +2,7 @@ import { compareBytes } from "@quorate/common";
 import { RequestOp } from "@quorate/proto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { findOverlap } from "../../src/front/txn-overlap.js";
+import { findOverlap } from "../../src/checks/txn-overlap.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const put = (key: string): RequestOp =>

@@ -8,8 +8,8 @@ import {
   isReadOnly,
   isSerializable,
   newestRevisionOf,
-} from "../../src/front/kv-checks.js";
-import { putCost, txnCost } from "../../src/core/state/quota.js";
+} from "../../src/checks/kv-checks.js";
+import { putCost, txnCost } from "../../src/state/quota.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const put = (key: string): RequestOp => ({

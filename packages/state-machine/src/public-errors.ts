@@ -1,8 +1,8 @@
 import type { AuthFault } from "@quorate/auth";
+import { grpcCodes as Code } from "@quorate/common";
 import type { LeaseFault } from "@quorate/lease";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
-import { Code } from "@quorate/transport";
 import type { ServerFault } from "./server-fault.js";
 
 /** Everything that can be refused. Each package's union joins here. */

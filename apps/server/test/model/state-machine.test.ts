@@ -1,0 +1,170 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { AuthStore, SimpleTokens } from "@quorate/auth";
+import {
+  awaitSteps,
+  type ClusterId,
+  type LogIndex,
+  type MemberId,
+  RealClock,
+  runSteps,
+  type Term,
+} from "@quorate/common";
+import { Lessor } from "@quorate/lease";
+import { openMvcc } from "@quorate/mvcc";
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@quorate/proto";
+import {
+  applyRequest,
+  checkDeleteRange,
+  checkPut,
+  checkTxn,
+  EntryField,
+  encodeEntry,
+  type Fault,
+  loadState,
+  type MemberState,
+  publicError,
+  type ResponseBody,
+  ResponseWriter,
+  viewEntry,
+} from "@quorate/state-machine";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { type Answer, codecsOf, decodeResponse, encodeRequest } from "../support/method-codec.js";
+import type { PlainMessage } from "../support/plain.js";
+import { Model } from "./model.js";
+import { histories, type Operation, type RelativeRevision } from "./operations.js";
+
+const runs = Number(process.env.RUNS ?? 60);
+const [cluster, member, term] = [7n as ClusterId, 9n as MemberId, 2 as Term];
+const clock = new RealClock();
+
+/** The entry of each method, and the check that a request has passed before it is proposed. */
+const methods = {
+  "KV/Put": { field: EntryField.put, check: (request: unknown) => checkPut(request as PutRequest) },
+  "KV/DeleteRange": {
+    field: EntryField.deleteRange,
+    check: (request: unknown) => checkDeleteRange(request as DeleteRangeRequest),
+  },
+  "KV/Txn": { field: EntryField.txn, check: (request: unknown) => checkTxn(request as TxnRequest, 128) },
+  "KV/Compact": { field: EntryField.compaction, check: () => undefined },
+  "Lease/LeaseGrant": { field: EntryField.leaseGrant, check: () => undefined },
+  "Lease/LeaseRevoke": { field: EntryField.leaseRevoke, check: () => undefined },
+};
+type Method = keyof typeof methods;
+
+/** The state machine on a database of its own. */
+class Machine {
+  state: MemberState;
+  readonly #options;
+
+  constructor(path: string, transactionBytes: number | undefined) {
+    this.#options = { path, storeThread: false, compactionSleepMs: 0, ...(transactionBytes && { transactionBytes }) };
+    this.state = this.#open();
+  }
+
+  async reopen(): Promise<void> {
+    await this.state.mvcc.close();
+    this.state = this.#open();
+  }
+
+  async apply(method: Method, request: PlainMessage, isAwaited: boolean): Promise<Answer | undefined> {
+    const { field, check } = methods[method];
+    const body = encodeRequest(method, request);
+    const invalid = check(codecsOf(method).request.decode(body));
+    if (invalid !== undefined) return errorOf(invalid);
+    const { mvcc } = this.state;
+    const index = (mvcc.applied.index + 1) as LogIndex;
+    const entry = encodeEntry(field, body, { proposer: 1, serial: index });
+    const context = { index, term, nowMs: 0, isAwaited, identity: undefined, isReplay: false };
+    const result = applyRequest(this.state, entry, viewEntry(entry), context);
+    const outcome = "kind" in result ? result : await awaitSteps(result);
+    if (outcome.kind === "refused") {
+      mvcc.markApplied({ index, term });
+      return errorOf(outcome.fault);
+    }
+    const reply = outcome.reply instanceof Uint8Array ? outcome.reply : bytesOf(outcome.reply);
+    await mvcc.whenCompacted();
+    return isAwaited ? { ok: decodeResponse(method, reply) } : undefined;
+  }
+
+  #open(): MemberState {
+    const mvcc = openMvcc(this.#options, { clock, fatal: (error) => expect.unreachable(error.message) });
+    const auth = new AuthStore({ tokens: new SimpleTokens({}, { clock }) });
+    return loadState({ cluster, member, mvcc, lessor: new Lessor({ minTtlSeconds: 2 }), auth });
+  }
+}
+
+function errorOf(fault: Fault): Answer {
+  const { status, message } = publicError(fault);
+  return { error: { code: status, message } };
+}
+
+function bytesOf(body: ResponseBody): Uint8Array {
+  const out = new ResponseWriter();
+  expect(runSteps(body.write(out))).toBeUndefined();
+  out.endStep();
+  const bytes = Buffer.concat(out.take());
+  body.snapshot.close();
+  return bytes;
+}
+
+/** Runs an operation on the model. Ranges become transactions; time, watches and crashes belong to a member. */
+function* requestsOf(model: Model, operation: Operation): Generator<[Method, PlainMessage, Answer]> {
+  const revisionOf = ({ from, by }: RelativeRevision) =>
+    BigInt({ now: model.store.revision, compacted: model.store.compacted, zero: 0 }[from]) + BigInt(by);
+  switch (operation.kind) {
+    case "put":
+    case "crash-in-flight":
+      return yield ["KV/Put", operation.request, model.put(operation.request)];
+    case "delete":
+      return yield ["KV/DeleteRange", operation.request, model.deleteRange(operation.request)];
+    case "txn":
+      return yield ["KV/Txn", operation.request, model.txn(operation.request)];
+    case "range": {
+      const value = { ...operation.request, revision: operation.revision ? revisionOf(operation.revision) : 0n };
+      const request = { success: [{ request: { kind: "requestRange", value } }] } as const;
+      return yield ["KV/Txn", request, model.txn(request)];
+    }
+    case "compact": {
+      const request = { revision: revisionOf(operation.revision) };
+      return yield ["KV/Compact", request, model.compact(request)];
+    }
+    case "grant": {
+      const request = { ID: operation.ID === 0n ? 99n : operation.ID, TTL: operation.TTL };
+      return yield ["Lease/LeaseGrant", request, model.leaseGrant(request, request.ID)];
+    }
+    case "revoke":
+      return yield ["Lease/LeaseRevoke", { ID: operation.ID }, model.leaseRevoke(operation)];
+    case "burst":
+      for (const write of operation.writes) yield* requestsOf(model, write);
+  }
+}
+
+it("the state machine answers as the model does, and a replica with other limits stays equal", async () => {
+  let applied = 0;
+  const property = fc.asyncProperty(histories, async (history) => {
+    const directory = mkdtempSync(join(tmpdir(), "quorate-model-"));
+    const proposer = new Machine(join(directory, "a"), undefined);
+    const replica = new Machine(join(directory, "b"), 200);
+    const model = new Model({ clusterId: cluster, memberId: member });
+    model.lead(term, 0);
+    try {
+      for (const operation of history) {
+        if (operation.kind === "restart") await proposer.reopen();
+        for (const [method, request, expected] of requestsOf(model, operation)) {
+          expect(await proposer.apply(method, request, true)).toEqual(expected);
+          expect(await replica.apply(method, request, false)).toEqual("error" in expected ? expected : undefined);
+          applied++;
+        }
+      }
+      expect(await replica.state.mvcc.hash()).toBe(await proposer.state.mvcc.hash());
+    } finally {
+      await Promise.all([proposer.state.mvcc.close(), replica.state.mvcc.close()]);
+      rmSync(directory, { recursive: true });
+    }
+  });
+  await fc.assert(property, { numRuns: runs, endOnFailure: true });
+  expect(applied).toBeGreaterThan(runs * 15);
+});

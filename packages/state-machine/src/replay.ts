@@ -1,0 +1,108 @@
+// The entry point of `quorateutl backup`: the state machine alone, without Raft, network or threads.
+import { createHash } from "node:crypto";
+import { AuthStore, SimpleTokens } from "@quorate/auth";
+import type { OpenReplica } from "@quorate/backup";
+import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
+import { Lessor } from "@quorate/lease";
+import { openMvcc } from "@quorate/mvcc";
+import { applyRequest } from "./apply/apply-request.js";
+import { type KvOutcome, loadState } from "./state/replicated-state.js";
+import { signerOf, viewEntry } from "./wire/entry-codec.js";
+
+const mebibyte = 1 << 20;
+/** The side tables that a restore keeps. */
+const restoredTables = ["alarm", "auth", "authRoles", "authUsers", "lease"];
+
+/** Opens a copy of a member's database and applies log entries to it as the member did. */
+export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
+  const clock = new RealClock();
+  const mvcc = openMvcc(
+    {
+      path,
+      storeThread: false,
+      cacheBytes: 32 * mebibyte,
+      headBytesMax: 16 * mebibyte,
+      flushBytes: 8 * mebibyte,
+      compactionBatchLimit: 10_000,
+      compactionSleepMs: 0,
+    },
+    // A failure of the store also rejects whatever waits for it.
+    { clock, fatal: () => {} },
+  );
+  const state = loadState({
+    cluster: 0n as ClusterId,
+    member: 0n as MemberId,
+    mvcc,
+    lessor: new Lessor({ minTtlSeconds: minLeaseTtlSeconds }),
+    auth: new AuthStore({ tokens: new SimpleTokens({}, { clock }) }),
+  });
+  /** The rest of an entry that takes more than one step. */
+  let unfinished: Promise<void> | undefined;
+  return {
+    get revision() {
+      return mvcc.revision;
+    },
+    get index() {
+      return mvcc.applied.index;
+    },
+    get isFull() {
+      return unfinished !== undefined || mvcc.isHeadFull();
+    },
+    apply({ index, term, kind, data }, revisionMax, departures) {
+      // A restored cluster has new members, so changes of the membership do not matter.
+      if (kind !== "normal" || data.length === 0 || departures?.includes("refused")) {
+        return mvcc.markApplied({ index, term });
+      }
+      const waived = departures && {
+        alarms: departures.includes("alarms"),
+        permissions: departures.includes("permissions"),
+        grantRange: departures.includes("grantRange"),
+      };
+      const view = viewEntry(data);
+      const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
+      const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax, waived };
+      const finish = ({ kind }: KvOutcome): void => {
+        if (kind === "refused") mvcc.markApplied({ index, term });
+      };
+      const outcome = applyRequest(state, data, view, context);
+      if ("kind" in outcome) return finish(outcome);
+      const first = outcome.next();
+      if (first.done === true) return finish(first.value);
+      const resumed = first.value === undefined ? Promise.resolve() : new Promise<void>(first.value);
+      unfinished = resumed.then(() => awaitSteps(outcome)).then(finish);
+    },
+    async settle() {
+      // The store would wait for free space without end.
+      let timer = clock.after(0, () => {});
+      const diskFull = new Promise<never>((_, reject) => {
+        const look = (): void => {
+          if (mvcc.isDiskFull()) reject(new Error(`${path}: no space left on device`));
+          else timer = clock.after(200, look);
+        };
+        look();
+      });
+      const written = Promise.resolve(unfinished)
+        .then(() => mvcc.flush())
+        .then(() => mvcc.whenCompacted());
+      unfinished = undefined;
+      await Promise.race([diskFull, written]).finally(() => timer.cancel());
+    },
+    async hashKv(revision) {
+      if (revision < (mvcc.compactedRevision ?? 0)) return undefined;
+      // By its number, the revision of a compaction would give the hash that was taken before it.
+      const { hash, compactRevision } = await mvcc.hashKv(
+        revision === mvcc.revision ? undefined : (revision as Revision),
+      );
+      return { revision, compactRevision, hash };
+    },
+    tablesDigest() {
+      const digest = createHash("sha256");
+      for (const name of restoredTables) {
+        const table = [...mvcc.bucket(name)].sort(([a], [b]) => (a < b ? -1 : 1));
+        for (const [key, value] of table) digest.update(`${name}/${key}/${value.length}/`).update(value);
+      }
+      return digest.digest("hex");
+    },
+    close: () => mvcc.close(),
+  };
+};

@@ -60,7 +60,7 @@ export const testEdges = {
 
 /**
  * Folders of a package, from the top floor to the ground: a file may import from its own folder and from those below it.
- * A file that is named here stands on a floor of its own.
+ * A file that is named here stands on a floor of its own. Folders that share a floor may not import from each other.
  */
 export const floors = {
   "packages/mvcc/src": [
@@ -104,8 +104,9 @@ export const floors = {
     "gateway",
     "http",
     "listen",
-    "backup",
     "member",
+    "features",
+    ["features/backup", "features/diagnosis", "features/maintenance", "features/migration"],
     "front/concurrency",
     "front",
     "failure",
@@ -113,10 +114,8 @@ export const floors = {
     "core",
     "core/read",
     "core/snapshot",
-    "core/migrate",
     "core/apply",
-    "core/maintain",
-    "core/insight",
+    "core/condition",
     "core/members",
     "core/lease",
     "core/peers",

@@ -17,7 +17,7 @@ import {
 import { ClientSide } from "./clients/client-side.js";
 import type { Config, ListenerPlan } from "./config/config.js";
 import { serverVersion } from "./config/usage.js";
-import { differentDataAdvice } from "./core/maintain/origin-check.js";
+import { differentDataAdvice } from "./features/maintenance/origin-check.js";
 import type { loadMixedNetwork, MixedNetwork } from "./etcd-peers/mixed-network.js";
 import { addMember, emptyDirectories, repairPath, replaceMember } from "./failure/advice.js";
 import {
@@ -158,7 +158,8 @@ class ServingMember implements RunningMember {
     const { config, metrics, life } = this.#context;
     const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     const createBackup =
-      config.backup && (await import("./backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
+      config.backup &&
+      (await import("./features/backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;

@@ -9,8 +9,8 @@ export function checkFolders({ facts }, report) {
   for (const [root, order] of Object.entries(floors)) {
     for (const [file, fact] of facts) {
       if (!file.startsWith(`${root}/`)) continue;
-      const own = floorOf(file.slice(root.length + 1), order);
-      if (own < 0) {
+      const own = placeOf(file.slice(root.length + 1), order);
+      if (own === undefined) {
         report(file, 1, "folder-edge", `${folderOf(file)} is not in the table of folders`);
         continue;
       }
@@ -18,19 +18,20 @@ export function checkFolders({ facts }, report) {
         if (!specifier.startsWith(".")) continue;
         const target = resolveRelative(file, specifier);
         if (!target.startsWith(`${root}/`)) continue; // reported as a way out of the package
-        const other = floorOf(target.slice(root.length + 1).replace(/\.js$/, ".ts"), order);
-        if (other >= 0 && other < own) {
-          report(file, line, "folder-edge", `${order[own]} may not use ${order[other]}, which is above it`);
-        }
+        const other = placeOf(target.slice(root.length + 1).replace(/\.js$/, ".ts"), order);
+        if (other === undefined || other.name === own.name || other.floor > own.floor) continue;
+        const where = other.floor === own.floor ? "beside" : "above";
+        report(file, line, "folder-edge", `${own.name} may not use ${other.name}, which is ${where} it`);
       }
     }
   }
 }
 
 /** Which floor a file is on: its own name is looked for first, then its folder's. */
-function floorOf(path, order) {
-  const named = order.indexOf(path);
-  return named >= 0 ? named : order.indexOf(folderOf(path));
+function placeOf(path, order) {
+  return [path, folderOf(path)]
+    .map((name) => ({ name, floor: order.findIndex((names) => [names].flat().includes(name)) }))
+    .find(({ floor }) => floor >= 0);
 }
 
 function folderOf(path) {

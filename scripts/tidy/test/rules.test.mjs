@@ -69,6 +69,14 @@ const bad = [
     ["apps/server/src/core/a.ts:2: folder-edge", "apps/server/src/core/a.ts:3: folder-edge"],
   ],
   [
+    "a kernel that knows a feature, and a feature that knows another",
+    {
+      "apps/server/src/core/a.ts": 'import "../features/backup/b.js";\n',
+      "apps/server/src/features/backup/a.ts": 'import "../migration/b.js";\nimport "../../core/b.js";\n',
+    },
+    ["apps/server/src/core/a.ts:1: folder-edge", "apps/server/src/features/backup/a.ts:1: folder-edge"],
+  ],
+  [
     "a folder that the table does not have",
     { "apps/server/src/misty/a.ts": "" },
     ["apps/server/src/misty/a.ts:1: folder-edge"],

@@ -1,6 +1,6 @@
 import { decodeConfChange, type Entry, type RaftNode, type SoftState } from "@quorate/raft";
-import type { MemberBackup } from "./contract/backup-port.js";
 import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js";
+import type { FeatureSet } from "./contract/feature-set.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
 import type { DiskStall } from "./lead/disk-stall.js";
@@ -10,9 +10,8 @@ import type { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import type { LeaderLease } from "./lead/leader-lease.js";
 import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
-import type { StalledLeader } from "./lead/stalled-leader.js";
+import type { StalledLeader } from "./condition/stalled-leader.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
-import type { OrphanedAlarms } from "./maintain/orphaned-alarms.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
@@ -38,13 +37,12 @@ type MilestoneParts = Readonly<{
   proposals: Proposals;
   forwarded: ForwardedProposals;
   spaceAlarm: SpaceAlarm;
-  orphanedAlarms: OrphanedAlarms;
   leaseExpiry: LeaseExpiry;
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
   logCompaction: LogCompaction;
   catchUp: CatchUp;
-  backup: MemberBackup | undefined;
+  features: FeatureSet;
 }>;
 
 /**
@@ -72,7 +70,7 @@ export class Milestones {
     if (stall.isProlonged) gate.stalled();
     stalledLeader.ticked();
     leaderLease.ticked();
-    if (this.#isUpToDate()) this.#parts.orphanedAlarms.check();
+    if (this.#isUpToDate()) this.#parts.features.upToDate();
     this.#parts.catchUp.ticked();
   }
 
@@ -113,7 +111,7 @@ export class Milestones {
     const { inbox, firstElection, logCompaction } = this.#parts;
     inbox.push({ kind: "applied", index: entry.index });
     firstElection.applied();
-    this.#parts.backup?.applied();
+    this.#parts.features.applied();
     logCompaction.applied(entry.index);
     this.#goOn();
   }
@@ -143,13 +141,13 @@ export class Milestones {
    * member tell the others of itself.
    */
   #lookWhetherUpToDate(): void {
-    const { leadership, leaseExpiry, clusterVersion, orphanedAlarms, publishMember } = this.#parts;
+    const { leadership, leaseExpiry, clusterVersion, features, publishMember } = this.#parts;
     if (!this.#isUpToDate()) return;
     if (leadership.isLeader && !leaseExpiry.isLeading) {
       clusterVersion.look();
       leaseExpiry.lead(this.#leaseExtensionMs);
     }
-    orphanedAlarms.check(); // first, so that they are disarmed before clients are served
+    features.upToDate(); // first, so that orphaned alarms are disarmed before clients are served
     publishMember.joined();
   }
 

@@ -2,7 +2,6 @@ import type { Clock } from "@quorate/common";
 import type { TraceSpan } from "@quorate/proto";
 import { type CallInfo, Code, Metadata } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
-import type { EndedCall } from "../core/insight/request-traces.js";
 
 /** Metadata by which a client asks for the stages of its request in the trailers of the answer. */
 const askKey = "quorate-trace";
@@ -10,6 +9,23 @@ const askKey = "quorate-trace";
 export const insightPath = "/quoratepb.Insight/";
 /** Calls whose stages are asked for at once. More of them go without. */
 const askedMax = 10_000;
+
+/** A client's call that has ended and is to be kept. Times are monotonic milliseconds. */
+export type EndedCall = Readonly<{
+  path: string;
+  /** What the core was asked, if it was. */
+  question: ToCore | undefined;
+  startMs: number;
+  endMs: number;
+  /** The code of gRPC. */
+  code: number;
+  /** What the client was told of the failure. */
+  refusal: string;
+  /** The id of the trace that the client has begun, or an empty text. */
+  clientTrace: string;
+  /** The client has asked for its stages. */
+  isAsked: boolean;
+}>;
 
 /** What remembers requests. */
 export interface RequestMemory {

@@ -1,6 +1,6 @@
 import type { CallInfo, PeerInfo } from "@quorate/transport";
+import { clientText } from "../core/contract/client-text.js";
 import { anybody, type Caller } from "../core/contract/core-link.js";
-import { clientText } from "../core/insight/change-notes.js";
 import type { Front } from "./front.js";
 
 /**

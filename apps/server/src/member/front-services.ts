@@ -1,5 +1,6 @@
 import type { Clock, Logger } from "@quorate/common";
 import type { GrpcServices } from "@quorate/transport";
+import { featureRpcs } from "../features/feature-rpcs.js";
 import { registerAbsent } from "../front/absent-services.js";
 import { registerAuth } from "../front/auth-service.js";
 import { registerCluster } from "../front/cluster-service.js";
@@ -8,11 +9,10 @@ import { registerLock } from "../front/concurrency/lock-service.js";
 import { WaitingCalls } from "../front/concurrency/waiting-calls.js";
 import type { Front } from "../front/front.js";
 import { HealthService, type Readiness } from "../front/health-service.js";
-import { registerInsight } from "../front/insight-service.js";
 import { registerKv } from "../front/kv-service.js";
 import { registerLease } from "../front/lease-service.js";
 import { registerMaintenance } from "../front/maintenance-service.js";
-import { registerMigration } from "../front/migration-service.js";
+import { registerRpcs } from "../front/register-rpcs.js";
 import { registerWatch } from "../front/watch-service.js";
 
 /** All services that clients call, answered by way of one front. */
@@ -38,8 +38,7 @@ export class FrontServices {
     registerLock(services, waiting);
     registerElection(services, waiting);
     this.#health.register(services);
-    registerInsight(services, front);
-    registerMigration(services, front);
+    registerRpcs(services, front, featureRpcs);
     registerAbsent(services);
   }
 

@@ -11,7 +11,7 @@ import {
   writeOrigin,
 } from "@quorate/datadir";
 import type { Recovered } from "@quorate/wal";
-import type { OriginRecord } from "../core/maintain/origin-check.js";
+import type { OriginRecord } from "../features/maintenance/origin-check.js";
 
 /**
  * Finds out where the data of a member comes from. Call it before the database is opened, which

@@ -1,7 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
-import type { OriginRecord } from "../core/maintain/origin-check.js";
+import type { OriginRecord } from "../features/maintenance/origin-check.js";
 
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 

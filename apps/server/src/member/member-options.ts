@@ -3,7 +3,7 @@ import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Rand
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import type { BackupSource, MemberBackup } from "../core/contract/backup-port.js";
+import type { CreateBackup } from "../features/backup/backup-port.js";
 import type {
   CallerOptions,
   CoreObserver,
@@ -46,13 +46,6 @@ export type MemberSettings = CoreOptions &
 export type ConfirmForce = (
   found: Readonly<{ cluster: ClusterId; others: readonly MemberRecord[] }>,
 ) => Promise<boolean>;
-
-/** Creates a member's continuous backup. */
-export type CreateBackup = (
-  source: BackupSource,
-  member: Readonly<{ databasePath: string; walDirectory: string; minLeaseTtlSeconds: number; startsTimeline: boolean }>,
-  ports: Readonly<{ clock: Clock; logger: Logger }>,
-) => MemberBackup;
 
 /** The world of a member. */
 export type MemberPorts = Readonly<{

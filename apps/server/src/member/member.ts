@@ -5,19 +5,21 @@ import { isDamage, WatchHub } from "@quorate/mvcc";
 import { loadState, type MemberState } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
 import { RealDisk } from "@quorate/wal";
-import type { BackupSource } from "../core/contract/backup-port.js";
+import type { BackupSource } from "../features/backup/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
 import { responseBoundsOf } from "../core/contract/core-options.js";
+import { openKernel } from "../core/kernel.js";
 import { checkpointIntervalMinSeconds, pauseMs } from "../core/lease/lease-expiry.js";
 import { MemberCore } from "../core/member-core.js";
 import type { Watch } from "../core/watch/watch-streams.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { RequestIds } from "../core/wire/request-ids.js";
+import { type FeatureAccess, openFeatures } from "../features/open-features.js";
 import { Front } from "../front/front.js";
 import type { Readiness } from "../front/health-service.js";
 import { FrontRouter } from "./front-router.js";
 import { FrontServices } from "./front-services.js";
-import { importMigration, loadMigration } from "./load-migration.js";
+import { importMigration, loadMigration } from "../features/migration/load-migration.js";
 import { canServeLocally } from "./local-service.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { noteDamage } from "./damaged-database.js";
@@ -31,7 +33,7 @@ export type Member = Readonly<{
   id: MemberId;
   cluster: ClusterId;
   state: MemberState;
-  core: MemberCore;
+  core: MemberCore & FeatureAccess;
   /** The front in this thread. */
   front: Front;
   /** When this member was started, in milliseconds since the Unix epoch. Request ids begin with it. */
@@ -96,12 +98,14 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
   // A WAL with a thread of its own writes to the real disk, whatever the port is.
   const disk = (settings.hasLogThread ? undefined : ports.disk) ?? new RealDisk();
-  const core = new MemberCore(
-    { ...recovered, state, hub, ids, openMigration, walDirectory: settings.walDirectory, disk },
+  const kernel = openKernel(
+    { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk },
     settings,
-    { ...ports, network, hasRoom, backup, passwords: ports.passwords ?? new Passwords() },
+    { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),
   );
+  const { features, access } = openFeatures(kernel, { origin: recovered.origin, openMigration, createBackup: backup });
+  const core = Object.assign(new MemberCore(kernel, features), access);
   const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
   router.join(0, (message) => front.receive(message));
   const clients = new FrontServices(front, ports);

@@ -16,7 +16,7 @@ import {
 } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
 import { openWal, type Recovered, type Wal } from "@quorate/wal";
-import type { OriginRecord } from "../core/maintain/origin-check.js";
+import type { OriginRecord } from "../features/maintenance/origin-check.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";

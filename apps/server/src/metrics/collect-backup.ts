@@ -1,6 +1,6 @@
 import type { BackupCondition } from "@quorate/proto";
 import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
-import type { MemberBackup } from "../core/contract/backup-port.js";
+import type { MemberBackup } from "../features/backup/backup-port.js";
 
 type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;
 

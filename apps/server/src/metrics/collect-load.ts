@@ -1,5 +1,5 @@
 import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry";
-import type { PeerLoad } from "../core/insight/core-load.js";
+import type { PeerLoad } from "../core/condition/core-load.js";
 import type { Member } from "../member/member.js";
 
 /** Ids in hex under the label that etcd's families about peers have, so that both can be joined. */

@@ -16,7 +16,7 @@ import type { LogLine } from "../config/log-line.js";
 import type { LogSettings } from "../config/log-settings.js";
 import { withoutSecrets } from "../config/secrets.js";
 import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../config/read-config.js";
-import { backupStopMsMax } from "../core/contract/backup-port.js";
+import { backupStopMsMax } from "../features/backup/backup-port.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import { createDaemonMetrics } from "../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "./data-directory.js";

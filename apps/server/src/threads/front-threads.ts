@@ -2,7 +2,7 @@ import type { Clock } from "@quorate/common";
 import type { AppLogger, CounterCell, Family, Metrics } from "@quorate/telemetry";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
 import type { Config, ListenerPlan } from "../config/config.js";
-import type { EndedCall } from "../core/insight/request-traces.js";
+import type { EndedCall } from "../front/call-recorder.js";
 import { listenFailed } from "../failure/listen-failure.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import type { Readiness } from "../front/health-service.js";

@@ -1,7 +1,6 @@
 import type { ToCore } from "../core/contract/core-link.js";
-import { type EndedRequest, RequestShelves } from "../core/insight/request-shelves.js";
-import type { EndedCall } from "../core/insight/request-traces.js";
-import type { RequestMemory, RequestStages } from "../front/call-recorder.js";
+import { type EndedRequest, RequestShelves } from "../features/diagnosis/request-shelves.js";
+import type { EndedCall, RequestMemory, RequestStages } from "../front/call-recorder.js";
 
 const noBytes = new Uint8Array(0);
 

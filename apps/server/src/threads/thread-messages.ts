@@ -3,12 +3,11 @@ import type { MirrorPlace } from "@quorate/mvcc";
 import type { Counts, LineFacts } from "@quorate/telemetry";
 import type { HttpInfo, RoomSize } from "@quorate/transport";
 import type { Config, ListenerPlan } from "../config/config.js";
-import type { EndedCall } from "../core/insight/request-traces.js";
+import type { EndedCall, RequestStages } from "../front/call-recorder.js";
 import type { FrontPlace } from "../core/wire/request-ids.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import type { Readiness } from "../front/health-service.js";
 import type { ClientLoad } from "../metrics/collect-traffic.js";
-import type { RequestStages } from "../front/call-recorder.js";
 
 /** What a front thread starts with. */
 export type FrontThreadData = Readonly<{

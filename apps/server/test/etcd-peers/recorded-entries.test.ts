@@ -14,7 +14,7 @@ import {
 } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { EntryWatch } from "../../src/core/migrate/entry-watch.js";
+import { EntryWatch } from "../../src/features/migration/entry-watch.js";
 import { readConfChange } from "../../src/core/wire/conf-change-id.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 

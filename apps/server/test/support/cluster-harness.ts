@@ -15,7 +15,8 @@ import { type CoreObserver, silentObserver } from "../../src/core/contract/core-
 import { registerInterceptors } from "../../src/front/interceptors.js";
 import type { Member } from "../../src/member/member.js";
 import { openMember, type MemberOptions } from "../../src/member/open-member.js";
-import type { CreateBackup, InitialMember } from "../../src/member/member-options.js";
+import type { CreateBackup } from "../../src/features/backup/backup-port.js";
+import type { InitialMember } from "../../src/member/member-options.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { clusterId, defaultOptions } from "./harness.js";
 import { type Answer, answerOf, encodeRequest, pathOf } from "./method-codec.js";

@@ -4,7 +4,7 @@ import { writeMigration } from "@quorate/datadir";
 import { InternalRaftRequest, RequestHeader, Writer } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { anybody } from "../../src/core/contract/core-link.js";
-import { importMigration } from "../../src/member/load-migration.js";
+import { importMigration } from "../../src/features/migration/load-migration.js";
 import type { MemberOptions } from "../../src/member/open-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "./cluster-harness.js";
 import { messageOf, type PlainMessage } from "./plain.js";

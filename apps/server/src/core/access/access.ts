@@ -16,6 +16,7 @@ import {
   viewEntry,
 } from "@quorate/state-machine";
 import type { Caller, ClientQuestion } from "../contract/core-link.js";
+import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /**
@@ -34,9 +35,14 @@ const anonymous: Identified = { identity: undefined };
  */
 export class Access {
   readonly #state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">;
+  readonly #permissionOf: (path: string) => Permission;
 
-  constructor(state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">) {
+  constructor(
+    state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">,
+    permissionOf: (path: string) => Permission,
+  ) {
     this.#state = state;
+    this.#permissionOf = permissionOf;
   }
 
   /** While this is false nobody is asked for anything. */
@@ -134,21 +140,11 @@ export class Access {
       }
       case "lease-time-to-live": // its keys are looked at in the answer, which may come from another member
       case "member-list":
-      case "status":
         return faultOf(auth.authorizeAnyUser(identity));
-      case "hash":
-      case "hash-kv":
-      case "defragment":
-      case "snapshot":
+      case "rpc":
+        return findRoleRefusal(this.#state, identity, this.#permissionOf(question.path));
       case "downgrade":
       case "move-leader":
-      case "traces":
-      case "trace":
-      case "changes":
-      case "diagnose":
-      case "migration-status":
-      case "migration-finish":
-      case "backup":
       case "member-change":
       case "set-password":
         return faultOf(auth.authorizeAdmin(identity));

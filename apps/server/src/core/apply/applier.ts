@@ -19,14 +19,12 @@ import {
   viewEntry,
 } from "@quorate/state-machine";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
+import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
-import { type ChangeNotes, endOfLease } from "../insight/change-notes.js";
-import type { ChangeWitness } from "../insight/change-witness.js";
 import type { FirstElection } from "../lead/first-election.js";
 import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
-import type { Migration } from "../members/migration.js";
 import type { Peers } from "../peers/peers.js";
 import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { Logins } from "../propose/logins.js";
@@ -70,8 +68,7 @@ type ApplierParts = Readonly<{
   forwarded: ForwardedProposals;
   spans: ProposalSpans;
   stages: Stages;
-  notes: ChangeNotes;
-  witness: ChangeWitness;
+  changes: ChangeRecorder;
   watches: WatchStreams;
   spaceAlarm: SpaceAlarm;
   logins: Logins;
@@ -79,7 +76,7 @@ type ApplierParts = Readonly<{
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
-  migration: Pick<Migration, "delayOf" | "examine">;
+  logGuard: Pick<LogGuard, "delayOf" | "examine">;
   milestones: {
     /** All entries up to this one are applied. Called once for a run of entries. */
     applied(entry: Entry): void;
@@ -148,7 +145,7 @@ export class Applier {
   }
 
   #apply(entry: Entry): WaitingSteps<void> | undefined {
-    const delay = this.#parts.migration.delayOf(entry);
+    const delay = this.#parts.logGuard.delayOf(entry);
     return delay === undefined ? this.#applyNow(entry) : this.#applyAfter(delay, entry);
   }
 
@@ -158,7 +155,7 @@ export class Applier {
   }
 
   #applyNow(entry: Entry): WaitingSteps<void> | undefined {
-    const ruling = this.#parts.migration.examine(entry);
+    const ruling = this.#parts.logGuard.examine(entry);
     if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, ruling);
     const applied = { index: entry.index, term: entry.term };
     this.#parts.progress.applied = applied;
@@ -240,9 +237,9 @@ export class Applier {
   }
 
   #finish({ entry, view, context, span, revisionBefore, isOverQuota }: Applying, outcome: KvOutcome): void {
-    const { state, watches, stages, notes, witness, spaceAlarm, progress, responses } = this.#parts;
+    const { state, watches, stages, changes, spaceAlarm, progress, responses } = this.#parts;
     const { observe, clock } = this.#ports;
-    const { index, term, nowMs, isAwaited, identity, isReplay } = context;
+    const { index, term, nowMs, isAwaited } = context;
     progress.applied = { index, term };
     const tookMs = clock.monotonicMs() - nowMs;
     observe.applied(view.field, tookMs / 1000, outcome.kind === "done");
@@ -263,17 +260,7 @@ export class Applier {
     if (committed !== undefined && committed.revision > revisionBefore) {
       if ("changes" in committed) observe.changed(committed);
       else observe.changedLarge?.(committed);
-      // What is applied after a start or while catching up was made at another time.
-      const wallMs = clock.wallMs();
-      if (!isReplay && witness.isTimely(term, nowMs + tookMs, wallMs)) {
-        const client = view.field === EntryField.leaseWork ? endOfLease : isAwaited ? notes.clientOf(view.serial) : "";
-        const by = { user: identity?.user ?? "", client };
-        notes.clockRead(nowMs + tookMs, wallMs);
-        // An entry that ends several leases makes a revision for each.
-        for (let revision = revisionBefore + 1; revision <= committed.revision; revision++) {
-          notes.changed(revision, wallMs, by);
-        }
-      }
+      changes.changed(view, context, revisionBefore, committed.revision, nowMs + tookMs);
       if (span === undefined || watches.streamCount === 0) watches.publish(committed);
       else span.watch((delivered) => watches.publish(committed, delivered));
       if (watches.streamCount > 0) stages.delivered(nowMs + tookMs);

@@ -1,12 +1,6 @@
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
-import type { ChangesRequest, TracesRequest } from "@quorate/proto";
 import type { Fault, MemberRequest } from "@quorate/state-machine";
-
-/**
- * What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database.
- */
-export type SnapshotFormat = "etcd" | "sqlite";
 
 /**
  * Who a client is, as far as a front can tell. The core finds out what a token is worth; a name
@@ -82,27 +76,12 @@ export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: 
     | { kind: "lease-time-to-live"; lease: LeaseId; keys: boolean }
     | { kind: "lease-list" }
     | { kind: "member-list"; linearizable: boolean }
-    | { kind: "status" }
-    | { kind: "hash" }
-    | { kind: "hash-kv"; revision: Revision | undefined; echo: bigint }
-    | { kind: "defragment" }
-    | { kind: "snapshot"; format: SnapshotFormat }
+    /** An RPC of a feature, with its decoded request. */
+    | { kind: "rpc"; path: string; request: unknown; metadata: string | undefined }
     /** `action` is a number of `DowngradeRequest_DowngradeAction`. */
     | { kind: "downgrade"; action: number; version: string }
     /** Hands leadership to another voter; answered with an empty message when that one leads. */
     | { kind: "move-leader"; to: MemberId }
-    /** Requests that members remember. */
-    | { kind: "traces"; request: TracesRequest }
-    | { kind: "trace"; id: string }
-    /** When revisions were made, and by whom. */
-    | { kind: "changes"; request: ChangesRequest }
-    /** What is wrong in the cluster. */
-    | { kind: "diagnose" }
-    /** The state of a migration from etcd, and its end. */
-    | { kind: "migration-status"; comparesHashes: boolean }
-    | { kind: "migration-finish" }
-    /** The state of continuous backup, after starting a base snapshot if `isNow`. */
-    | { kind: "backup"; isNow: boolean }
     /**
      * Changes the members; answered when the change is applied here, with the encoded answer, or
      * refused. Waits as long as its caller does.

@@ -3,7 +3,6 @@ import type { Change, Committed, LargeCommit } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
 import type { NoteFile } from "../../ports/note-file.js";
 import type { Turn } from "../../ports/turn.js";
-import type { BackupSource, MemberBackup } from "./backup-port.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
 
 /** How much history is kept without anybody asking for a compaction. */
@@ -236,8 +235,6 @@ export type CorePorts = Readonly<{
   memoryGauge?: MemoryGauge | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
-  /** Creates continuous backup. Absent: the member has none. */
-  backup?: ((source: BackupSource) => MemberBackup) | undefined;
   observe: CoreObserver;
   fatal: (error: Error) => void;
 }>;

@@ -1,0 +1,51 @@
+// What a feature gives to the kernel. The kernel knows features only by these types.
+import type { MemberId, OriginJudge, Wait } from "@quorate/common";
+import type { Entry } from "@quorate/raft";
+import type { ApplyContext, EntryView, EtcdRuling } from "@quorate/state-machine";
+import type { ToCore } from "./core-link.js";
+import type { Route } from "./rpc.js";
+
+/** A feature's RPCs and lifecycle. The kernel calls each hook for all features, in their order. */
+export interface Feature {
+  readonly routes: readonly Route[];
+  start(): void;
+  /** The member has applied an entry of the current term. Called at each tick and after each run of entries. */
+  upToDate?(): void;
+  /** A run of entries has been applied, and is still in the log in memory. */
+  applied?(): void;
+  /** The member is about to hand over leadership and stop. */
+  prepareStop?(): void;
+  /** Finishes work while the kernel still runs. It has a time limit of its own, and never rejects. */
+  drain?(): Promise<void>;
+  stop?(): void;
+}
+
+/** Can refuse peers, and keep clients waiting, because of this member's data. */
+export interface OriginGuard extends OriginJudge {
+  /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
+  passedAfter(caughtUp: Promise<void>): Promise<void>;
+}
+
+/** Can refuse, change or delay requests and entries, so that the log stays safe for etcd members. */
+export interface LogGuard {
+  /** @returns the message to carry out; undefined if the guard has responded. */
+  admit(message: ToCore): ToCore | undefined;
+  delayOf(entry: Entry): Wait | undefined;
+  examine(entry: Entry): EtcdRuling | undefined;
+  snapshotDelivered(to: MemberId): void;
+}
+
+/** Records who makes each revision, and when. Called for every write. */
+export interface ChangeRecorder {
+  proposed(serial: number, client: string): void;
+  /** An entry has made the revisions after `before` up to `revision`, at `nowMs` on the monotonic clock. */
+  changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void;
+}
+
+/** The features of a member, and the three roles in which the request path calls one directly. */
+export type Features = Readonly<{
+  all: readonly Feature[];
+  origins: OriginGuard;
+  logGuard: LogGuard;
+  changes: ChangeRecorder;
+}>;

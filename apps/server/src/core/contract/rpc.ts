@@ -1,0 +1,55 @@
+import type { MessageCodec } from "@quorate/proto";
+import type { Fault } from "@quorate/state-machine";
+import type { AnswerHeaders } from "./answer-headers.js";
+import type { Requests } from "./requests.js";
+
+/** Who may call an RPC while authentication is enabled: any user, or those with the root role. */
+export type Permission = "user" | "admin";
+
+/** A gRPC method of a feature. A front decodes its request, and the kernel checks the permission. */
+export type Rpc = Readonly<{
+  path: string;
+  request: Pick<MessageCodec<unknown>, "decode">;
+  permission: Permission;
+  /** Absent: the request timeout applies. "long": only the caller's deadline does. "stream": also, and it has many responses. */
+  duration?: "long" | "stream";
+  /** The key of the one metadata value that the handler gets. */
+  metadataKey?: string;
+}>;
+
+export type Rpcs = Readonly<Record<string, Rpc>>;
+
+/** A permitted call. The handler ends it through `Requests`, by its serial. */
+export type RpcCall<Request> = Readonly<{ serial: number; request: Request; metadata: string | undefined }>;
+
+export type Route = Pick<Rpc, "path" | "permission"> & Readonly<{ handle(call: RpcCall<unknown>): void }>;
+
+type Handlers<Declared extends Rpcs> = {
+  readonly [Name in keyof Declared]: (call: RpcCall<ReturnType<Declared[Name]["request"]["decode"]>>) => void;
+};
+
+/** Pairs RPCs with their handlers. One without a handler does not compile. */
+export function routesOf<Declared extends Rpcs>(rpcs: Declared, handlers: Handlers<NoInfer<Declared>>): Route[] {
+  return Object.entries(rpcs).map(([name, { path, permission }]) => ({
+    path,
+    permission,
+    handle: handlers[name] as Route["handle"],
+  }));
+}
+
+/** A response without its header, or why there is none. */
+export type Told<T> = { readonly answer: T } | { readonly fault: Fault };
+
+/** A handler that sends the result of `work`, after the usual header. `work` must not reject. */
+export function responding<Request, Response>(
+  { requests, headers }: Readonly<{ requests: Requests; headers: AnswerHeaders }>,
+  codec: Pick<MessageCodec<Response>, "encode">,
+  work: (request: Request) => Promise<Told<Partial<Response>>>,
+): (call: RpcCall<Request>) => void {
+  return ({ serial, request }) => {
+    void work(request).then((told) => {
+      if ("fault" in told) requests.fail(serial, told.fault);
+      else requests.reply(serial, [Buffer.concat([headers.now(), codec.encode(told.answer)])]);
+    });
+  };
+}

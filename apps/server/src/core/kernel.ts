@@ -1,0 +1,185 @@
+import type { Disk, LogIndex } from "@quorate/common";
+import type { WatchHub } from "@quorate/mvcc";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
+import type { MemberState } from "@quorate/state-machine";
+import type { Wal } from "@quorate/wal";
+import { ChangeWitness } from "./condition/change-witness.js";
+import { MemberConditions } from "./condition/member-condition.js";
+import { AnswerHeaders } from "./contract/answer-headers.js";
+import type { FromCore } from "./contract/core-link.js";
+import type { CoreOptions, CorePorts } from "./contract/core-options.js";
+import { Inbox } from "./contract/inbox.js";
+import { Progress } from "./contract/progress.js";
+import { Requests } from "./contract/requests.js";
+import { DiskStall } from "./lead/disk-stall.js";
+import { Failover } from "./lead/failover.js";
+import { FirstElection } from "./lead/first-election.js";
+import { FrontReport } from "./lead/front-report.js";
+import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
+import { LeaderLease } from "./lead/leader-lease.js";
+import { Leadership } from "./lead/leadership.js";
+import { ReadGate } from "./lead/read-gate.js";
+import { LeaseExpiry } from "./lease/lease-expiry.js";
+import { DeletionGuard } from "./members/deletion-guard.js";
+import { PublishMember } from "./members/publish-member.js";
+import { OtherMembers } from "./peers/other-members.js";
+import { PeerQuestions } from "./peers/peer-questions.js";
+import { VoteDelay } from "./peers/vote-delay.js";
+import { ForwardedProposals } from "./propose/forwarded-proposals.js";
+import { Proposals } from "./propose/proposals.js";
+import { layerTracer } from "./tracing/layer-tracer.js";
+import { ProposalSpans } from "./tracing/proposal-spans.js";
+import { ReadSpans } from "./tracing/read-spans.js";
+import { Stages } from "./tracing/stages.js";
+import type { Watch } from "./watch/watch-streams.js";
+import type { RequestIds } from "./wire/request-ids.js";
+
+/**
+ * What a core is built on: the state, and the consensus core with its log, as a start has found
+ * them.
+ */
+export type CoreParts = Readonly<{
+  state: MemberState;
+  raft: RaftNode;
+  log: MemoryLog;
+  wal: Wal;
+  /** Where the files of `wal` are read. */
+  walDirectory: string;
+  disk: Disk;
+  hub: WatchHub<Watch>;
+  ids: RequestIds;
+  /** The last snapshot that the log has a record of; 0 when there is none. */
+  markedIndex: LogIndex;
+}>;
+
+/** The parts of a core that exist before its features, and that features may use. */
+export type Kernel = CoreParts &
+  Readonly<{
+    options: CoreOptions;
+    ports: CorePorts;
+    emit: (message: FromCore) => void;
+    inbox: Inbox;
+    progress: Progress;
+    requests: Requests;
+    headers: AnswerHeaders;
+    spans: ProposalSpans;
+    readSpans: ReadSpans;
+    stages: Stages;
+    report: FrontReport;
+    gate: ReadGate;
+    leadership: Leadership;
+    leaderLease: LeaderLease;
+    voteDelay: VoteDelay;
+    failover: Failover;
+    stall: DiskStall;
+    heartbeats: HeartbeatWatch;
+    firstElection: FirstElection;
+    proposals: Proposals;
+    forwarded: ForwardedProposals;
+    questions: PeerQuestions;
+    others: OtherMembers;
+    publishMember: PublishMember;
+    deletions: DeletionGuard;
+    leaseExpiry: LeaseExpiry;
+    witness: ChangeWitness;
+    conditions: MemberConditions;
+  }>;
+
+/** What one feature uses of the kernel. Each has the options and the ports. */
+export type KernelView<Name extends keyof Kernel> = Pick<Kernel, Name | "options" | "ports">;
+
+/** Builds leadership, reads, proposals and the member's condition. Nothing runs before `MemberCore.start`. */
+export function openKernel(
+  given: CoreParts,
+  options: CoreOptions,
+  ports: CorePorts,
+  emit: (message: FromCore) => void,
+): Kernel {
+  const { state, raft, log, hub, ids } = given;
+  const { member } = state;
+
+  const inbox = new Inbox(ports);
+  const progress = new Progress(state.mvcc.applied, ports);
+  const requests = new Requests(emit);
+  const headers = new AnswerHeaders({ state, progress });
+  const spans = new ProposalSpans(
+    ports.tracer,
+    { proposer: ids.proposer },
+    { id: member, tracer: layerTracer(ports, "raft") },
+  );
+  const readSpans = new ReadSpans(ports.tracer, spans.raft);
+  const stages = new Stages(ports);
+
+  const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
+  const transferring = (): void => leaseExpiry.transferring();
+  const leadership = new Leadership({ member, raft, inbox, transferring }, options, ports);
+  const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
+  const questions = new PeerQuestions();
+  const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);
+  const failover = new Failover({ raft, log, inbox, voteDelay }, options.raft, ports);
+  const forwarded: ForwardedProposals = new ForwardedProposals(
+    { raft, lost: (serial) => proposals.lost(serial) },
+    options.raft,
+    ports,
+  );
+  const stall = new DiskStall({ progress }, options.raft, ports);
+  const heartbeats = new HeartbeatWatch(options.raft, ports);
+  const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
+  const report = new FrontReport(
+    { state, progress, leadership, stall, emit },
+    { ...options.limits, quotaBytes: options.store.quotaBytes },
+    ports,
+  );
+
+  const proposals = new Proposals(
+    { ids, inbox, requests, leadership, spans, forwarded },
+    { ...options.limits, heldBytes: options.memory?.requestBytes },
+    ports,
+  );
+  const others = new OtherMembers(state, ports);
+  const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
+  const deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
+  const leaseExpiry = new LeaseExpiry(
+    { state, raft, progress, proposals, spans, leaderLease, deletions },
+    options.limits,
+    ports,
+  );
+  const witness = new ChangeWitness({ raft, gate }, ports);
+  const conditions = new MemberConditions(
+    { state, progress, leadership, stall, stages, questions, others, hub },
+    options,
+    ports,
+  );
+
+  return {
+    ...given,
+    options,
+    ports,
+    emit,
+    inbox,
+    progress,
+    requests,
+    headers,
+    spans,
+    readSpans,
+    stages,
+    report,
+    gate,
+    leadership,
+    leaderLease,
+    voteDelay,
+    failover,
+    stall,
+    heartbeats,
+    firstElection,
+    proposals,
+    forwarded,
+    questions,
+    others,
+    publishMember,
+    deletions,
+    leaseExpiry,
+    witness,
+    conditions,
+  };
+}

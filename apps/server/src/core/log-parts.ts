@@ -1,0 +1,171 @@
+import { Applier } from "./apply/applier.js";
+import { LeaveSlowDisk } from "./condition/leave-slow-disk.js";
+import { StalledLeader } from "./condition/stalled-leader.js";
+import type { FeatureSet } from "./contract/feature-set.js";
+import type { Features } from "./contract/feature.js";
+import { Driver } from "./driver.js";
+import type { Kernel } from "./kernel.js";
+import { Milestones } from "./milestones.js";
+import { Peers } from "./peers/peers.js";
+import { DeferredProposals } from "./propose/deferred-proposals.js";
+import type { RequestParts } from "./request-parts.js";
+import { CatchUp } from "./snapshot/catch-up.js";
+import { CompactedLog } from "./snapshot/compacted-log.js";
+import { InstallSnapshot } from "./snapshot/install-snapshot.js";
+import { LogCompaction } from "./snapshot/log-compaction.js";
+import { SnapshotReceiver } from "./snapshot/snapshot-receiver.js";
+import { SnapshotSender } from "./snapshot/snapshot-sender.js";
+
+export type LogParts = Readonly<{
+  snapshotSender: SnapshotSender;
+  snapshotReceiver: SnapshotReceiver;
+  catchUp: CatchUp;
+  logCompaction: LogCompaction;
+  installSnapshot: InstallSnapshot;
+  peers: Peers;
+  leaveSlowDisk: LeaveSlowDisk;
+  stalledLeader: StalledLeader;
+  milestones: Milestones;
+  applier: Applier;
+  driver: Driver;
+}>;
+
+/** Builds what replicates and applies the log. The driver, which empties the inbox, comes last. */
+export function openLogParts(kernel: Kernel, served: RequestParts, roles: Features, features: FeatureSet): LogParts {
+  const { state, raft, log, wal, hub, ids, markedIndex, options, ports, inbox, progress, requests, spans } = kernel;
+  const { stages, report, gate, leadership, leaderLease, voteDelay, failover, stall, heartbeats } = kernel;
+  const { firstElection, proposals, forwarded, questions, publishMember, leaseExpiry, conditions } = kernel;
+  const { responses, logins, spaceAlarm, watches, changeMembers, leaveCluster, clusterVersion } = served;
+  const { origins, logGuard, changes } = roles;
+
+  const compacted = new CompactedLog(kernel, { runBytes: options.memory?.logTailBytes }, ports);
+  const snapshotSender = new SnapshotSender(
+    { state, log: compacted, raft, inbox, delivered: (to) => logGuard.snapshotDelivered(to) },
+    ports,
+  );
+  const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
+  const catchUp = new CatchUp({ state, raft, log, inbox, compacted, snapshotSender }, options.raft, ports);
+  raft.useCompactedEntries(catchUp);
+  const logCompaction = new LogCompaction(
+    { state, wal, log, raft, markedIndex, compacted, catchUp },
+    options.raft,
+    ports,
+    options.memory,
+  );
+  const peers = new Peers(
+    {
+      state,
+      raft,
+      inbox,
+      proposals,
+      questions,
+      origins,
+      spans,
+      heartbeats,
+      failover,
+      snapshotSender,
+      snapshotReceiver,
+    },
+    ports,
+  );
+  const leaveSlowDisk = new LeaveSlowDisk({ state, leadership, conditions }, options, ports);
+  const stalledLeader = new StalledLeader({ raft, stall, leadership, conditions }, options.raft, ports);
+
+  const milestones = new Milestones(
+    {
+      raft,
+      inbox,
+      progress,
+      spans,
+      gate,
+      leadership,
+      leaderLease,
+      stall,
+      stalledLeader,
+      heartbeats,
+      firstElection,
+      report,
+      proposals,
+      forwarded,
+      spaceAlarm,
+      leaseExpiry,
+      publishMember,
+      clusterVersion,
+      logCompaction,
+      catchUp,
+      features,
+    },
+    options.raft,
+  );
+  const applier = new Applier(
+    {
+      state,
+      raft,
+      log,
+      ids,
+      progress,
+      requests,
+      responses,
+      proposals,
+      forwarded,
+      spans,
+      stages,
+      changes,
+      watches,
+      spaceAlarm,
+      logins,
+      firstElection,
+      peers,
+      changeMembers,
+      leaveCluster,
+      logGuard,
+      milestones,
+    },
+    options,
+    ports,
+  );
+  const installSnapshot = new InstallSnapshot(
+    { state, progress, hub, applier, watches, peers, logCompaction, snapshotReceiver, milestones },
+    options,
+    ports,
+  );
+  const driver = new Driver(
+    {
+      inbox,
+      raft,
+      log,
+      wal,
+      progress,
+      spans,
+      stages,
+      gate,
+      leaderLease,
+      voteDelay,
+      failover,
+      forwarded,
+      deferred: new DeferredProposals(options.memory?.deferredBytes),
+      stall,
+      proposals,
+      peers,
+      applier,
+      installSnapshot,
+      logCompaction,
+      milestones,
+    },
+    ports,
+  );
+
+  return {
+    snapshotSender,
+    snapshotReceiver,
+    catchUp,
+    logCompaction,
+    installSnapshot,
+    peers,
+    leaveSlowDisk,
+    stalledLeader,
+    milestones,
+    applier,
+    driver,
+  };
+}

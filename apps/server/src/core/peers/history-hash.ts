@@ -1,0 +1,36 @@
+// HashKV of this member and of others, for the checks that compare their data.
+import type { MemberId, Revision } from "@quorate/common";
+import type { Mvcc } from "@quorate/mvcc";
+import { HashKVRequest, HashKVResponse } from "@quorate/proto";
+import type { AskOptions, OtherMembers } from "./other-members.js";
+import { PeerQuestion } from "./peer-questions.js";
+
+/** A hash of the history up to one revision. `compacted` is -1 before the first compaction. */
+export type HistoryHash = Readonly<{ hash: number; compacted: number }>;
+
+/** Only etcd members state `newestRevision`; it is 0 for others. */
+export type PeerHash = HistoryHash & Readonly<{ member: MemberId; newestRevision: number }>;
+
+/** @throws MvccError if the revision is compacted or not yet reached. */
+export async function ownHash(mvcc: Pick<Mvcc, "hashKv">, revision: Revision): Promise<HistoryHash> {
+  const { hash, compactRevision } = await mvcc.hashKv(revision);
+  return { hash, compacted: compactRevision ?? -1 };
+}
+
+/** Members that are silent or do not have the revision are left out. */
+export async function peerHashes(others: OtherMembers, revision: Revision, options: AskOptions): Promise<PeerHash[]> {
+  const question = HashKVRequest.encode({ revision: BigInt(revision) });
+  const answers = await others.ask(PeerQuestion.hashKv, question, HashKVResponse, options);
+  return answers.map(({ member, answer: { hash, compactRevision, header } }) => ({
+    member,
+    hash,
+    compacted: Number(compactRevision),
+    newestRevision: Number(header?.revision ?? 0n),
+  }));
+}
+
+/** Histories that were compacted at different revisions have different hashes, so these prove nothing. */
+export function compareHashes(one: HistoryHash, other: HistoryHash): "equal" | "different" | "incomparable" {
+  if (one.compacted !== other.compacted) return "incomparable";
+  return one.hash === other.hash ? "equal" : "different";
+}

@@ -1,0 +1,109 @@
+import { Access } from "./access/access.js";
+import { Admission } from "./access/admission.js";
+import type { CoreLink } from "./contract/core-link.js";
+import type { FeatureSet } from "./contract/feature-set.js";
+import type { Kernel } from "./kernel.js";
+import { LeaseForwarding } from "./lease/lease-forwarding.js";
+import { LeaseRequests } from "./lease/lease-requests.js";
+import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
+import { ChangeMembers } from "./members/change-members.js";
+import { ClusterVersion } from "./members/cluster-version.js";
+import { Downgrade } from "./members/downgrade.js";
+import { LeaveCluster } from "./members/leave-cluster.js";
+import { PromoteLearner } from "./members/promote-learner.js";
+import { Logins } from "./propose/logins.js";
+import { SpaceAlarm } from "./propose/space-alarm.js";
+import { Reads } from "./read/reads.js";
+import { Pacer } from "./respond/pacer.js";
+import { ResponseMemory } from "./respond/response-memory.js";
+import type { ResponseParts } from "./respond/responses.js";
+import { WatchStreams } from "./watch/watch-streams.js";
+
+export type RequestParts = Readonly<{
+  responses: ResponseParts;
+  admission: Admission;
+  logins: Logins;
+  spaceAlarm: SpaceAlarm;
+  leaseForwarding: LeaseForwarding;
+  leaseRequests: LeaseRequests;
+  watches: WatchStreams;
+  reads: Reads;
+  changeMembers: ChangeMembers;
+  promoteLearner: PromoteLearner;
+  leaveCluster: LeaveCluster;
+  clusterVersion: ClusterVersion;
+  downgrade: Downgrade;
+}>;
+
+/** Builds what takes the requests of clients. @param core takes those that have had to wait. */
+export function openRequestParts(kernel: Kernel, features: FeatureSet, core: CoreLink): RequestParts {
+  const { state, raft, log, hub, ids, options, ports, emit, progress, requests, headers, readSpans, stages } = kernel;
+  const { gate, leadership, leaderLease, stall, proposals, forwarded, questions, leaseExpiry } = kernel;
+  const { member } = state;
+
+  const memory = new ResponseMemory(options, ports);
+  const pacer = new Pacer({ memory, mvcc: state.mvcc }, ports);
+  const responses = { requests, memory, pacer };
+  const access = new Access(state, (path) => features.routeOf(path).permission);
+  const admission = new Admission({ access, progress, requests, core }, options);
+  const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core }, options, ports);
+  const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
+
+  const changeMembers = new ChangeMembers({ state, proposals, requests }, options.bootstrap, ports);
+  const promoteLearner = new PromoteLearner(
+    { state, raft, ids, progress, requests, leadership, questions, changeMembers, forwarded },
+    options,
+    ports,
+  );
+  const leaveCluster = new LeaveCluster({ state, leadership }, options.raft, ports);
+  const clusterVersion = new ClusterVersion({ state, proposals, leadership, questions }, options, ports);
+  const downgrade = new Downgrade(
+    { state, ids, requests, gate, headers, leadership, proposals, clusterVersion },
+    options,
+    ports,
+  );
+
+  const revocations = new UnappliedRevocations({ raft, log, progress });
+  const leaseForwarding = new LeaseForwarding(
+    {
+      member,
+      raft,
+      progress,
+      leadership,
+      leaderLease,
+      stall,
+      revocations,
+      leaseExpiry,
+      questions,
+      spans: state.leaseSpans,
+    },
+    { ...options.limits, leaseKeysBytes: memory.bounds.leaseKeysBytes },
+    ports,
+  );
+  const leaseRequests = new LeaseRequests(
+    { state, progress, requests, headers, leaseForwarding, access, responses },
+    ports,
+  );
+  const watches = new WatchStreams({ hub, state, headers, access, memory, pacer, emit }, options.limits, ports);
+  const reads = new Reads(
+    { state, gate, requests, responses, headers, access, stages, spans: readSpans },
+    options,
+    ports,
+  );
+
+  return {
+    responses,
+    admission,
+    logins,
+    spaceAlarm,
+    leaseForwarding,
+    leaseRequests,
+    watches,
+    reads,
+    changeMembers,
+    promoteLearner,
+    leaveCluster,
+    clusterVersion,
+    downgrade,
+  };
+}

@@ -1,0 +1,63 @@
+import type { ArchiveKey, ObjectStore, WriterCheckpoint } from "@quorate/backup";
+import type { Clock, Disk, Logger } from "@quorate/common";
+import type { BackupSettings } from "../../config/backup-settings.js";
+import type { BackupSource } from "./backup-port.js";
+import type { AppliedLog } from "./applied-log.js";
+import type { Journal } from "./journal.js";
+
+export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEveryMs" | "retention"> &
+  Readonly<{
+    key: ArchiveKey | undefined;
+    walDirectory: string;
+    minLeaseTtlSeconds: number;
+    /** After `--force-new-cluster` or on copied data: the old cluster may still exist, so its timeline is left to it. */
+    startsTimeline: boolean;
+    /** Called once the cluster has the timeline that `startsTimeline` asked for. */
+    onOwnTimeline?(): void;
+    /** Entries that the uploader holds in memory. Beyond this it reads the WAL. */
+    heldBytesMax: number;
+  }>;
+
+export type BackupPorts = Readonly<{ clock: Clock; logger: Logger; disk: Disk; store: ObjectStore }>;
+
+/** What a member remembers of the archive, from its own uploads or from the leader. */
+export type Knowledge = {
+  checkpoint: WriterCheckpoint | undefined;
+  /** When the checkpoint was current, on the monotonic clock. */
+  checkpointMs: number;
+  /** The last entry that can be restored; 0 if that is unknown. */
+  restorable: number;
+  startsTimeline: boolean;
+  gap: { afterRevision: number; beforeRevision: number } | undefined;
+};
+
+/** What the parts of continuous backup share. */
+export type BackupContext = Readonly<{
+  source: BackupSource;
+  options: BackupOptions;
+  ports: BackupPorts;
+  journal: Journal;
+  log: AppliedLog;
+  known: Knowledge;
+  totals: { bytes: number; segments: number; bases: number; failures: number; gaps: number };
+}>;
+
+/** Takes note of where the uploader, this member or another, stood at `atMs`. */
+export function learn({ known, journal, options }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
+  known.checkpoint = checkpoint;
+  known.checkpointMs = atMs;
+  if (known.startsTimeline) options.onOwnTimeline?.();
+  known.startsTimeline = false;
+  if (checkpoint.needsBase) return;
+  known.restorable = checkpoint.tail.at.index;
+  journal.forget(known.restorable);
+}
+
+/** Counts the failures of a job, and logs each different one and the recovery. */
+export function reporter({ ports, options, totals }: BackupContext, step: string) {
+  return (error: string | undefined, isRepeated: boolean): void => {
+    if (error === undefined) return ports.logger.info("backup has recovered", { step, url: options.url });
+    totals.failures++;
+    if (!isRepeated) ports.logger.warn("backup failed; retrying", { step, url: options.url, error });
+  };
+}

@@ -1,0 +1,43 @@
+import type { Clock, Logger, MemberId } from "@quorate/common";
+import type { BackupCondition } from "@quorate/proto";
+import type { MemoryLog } from "@quorate/raft";
+import type { DepartureLog, MemberState } from "@quorate/state-machine";
+
+/** What continuous backup may use of a core. */
+export type BackupSource = Readonly<{
+  state: MemberState;
+  log: MemoryLog;
+  departures: DepartureLog;
+  leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
+  /** Resolves to true once everything committed by now is applied, to false without a quorum. */
+  catchUp(): Promise<boolean>;
+  /** Calls `MemberBackup.answer` at another member. Undefined: it is silent, or has no backup. */
+  ask(member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined>;
+}>;
+
+/** Continuous backup, as a core drives it. The implementation is loaded only with `--backup-url`. */
+export interface MemberBackup {
+  start(): void;
+  /** A run of entries has been applied, and is still in the log in memory. */
+  applied(): void;
+  answer(question: Uint8Array): Uint8Array;
+  /** Asks the uploader, whichever member that is, for a base snapshot. False: there is no uploader. */
+  requestBase(): Promise<boolean>;
+  condition(): BackupCondition;
+  /** Counters since the start of the process. */
+  readonly totals: Readonly<{ bytes: number; segments: number; bases: number; failures: number; gaps: number }>;
+  /** The member is about to stop: it goes on uploading even if it loses leadership. */
+  prepareStop(): void;
+  /** Uploads the rest, within a time limit. It never rejects. */
+  stop(): Promise<void>;
+}
+
+/** Creates a member's continuous backup. */
+export type CreateBackup = (
+  source: BackupSource,
+  member: Readonly<{ databasePath: string; walDirectory: string; minLeaseTtlSeconds: number; startsTimeline: boolean }>,
+  ports: Readonly<{ clock: Clock; logger: Logger }>,
+) => MemberBackup;
+
+/** The longest that an upload delays a stop. The whole stop then fits into the usual grace period of 30 seconds. */
+export const backupStopMsMax = 20_000;

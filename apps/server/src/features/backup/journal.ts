@@ -1,0 +1,185 @@
+import type { Mark } from "@quorate/backup";
+import type { Clock, LogIndex } from "@quorate/common";
+import type { Entry } from "@quorate/raft";
+import type { BackupSource } from "./backup-port.js";
+import { isChange } from "./is-change.js";
+
+/** The state after a run of applied entries. */
+export type Point = Mark &
+  Readonly<{
+    term: number;
+    /** Size of all entries since the member started. */
+    bytes: number;
+    /** The last entry up to here that is worth an upload, or may be. */
+    changed: number;
+    monotonicMs: number;
+    /** The entries since the point before may have been acknowledged much earlier than `timeMs`. */
+    isUntimed: boolean;
+  }>;
+
+/** What an entry takes in memory besides its data. */
+export const entryOverheadBytes = 160;
+/** At this many points the older half is thinned out: times get coarser, and no entry is lost. */
+const pointsMax = 16_384;
+/** Thinning keeps a point after this many bytes, because a segment can end only at a point. */
+const pointEveryBytes = 1_048_576;
+/** A point's time is trusted if it is known to be late by no more than this. */
+const lateMsMax = 2500;
+/** A larger difference between the two clocks, from one point to the next, is a jump of the wall clock. */
+const jumpMsMin = 1000;
+
+/**
+ * Records the revision and time of what a member applies. Every member does so, to be able to take
+ * over. The uploader also holds the entries themselves, up to a limit.
+ */
+export class Journal {
+  /** Entries up to here are known to need no upload, although `changed` may say so. */
+  quietThrough = 0;
+  readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
+  readonly #clock: Clock;
+  #points: Point[];
+  /** The last two positions of the leader that this member has heard of. */
+  #heard: Readonly<{ index: number; monotonicMs: number }>[] = [];
+  #held: Entry[] = [];
+  #heldBytes = 0;
+  #heldBytesMax = 0;
+
+  constructor(source: Pick<BackupSource, "state" | "log" | "leadership">, ports: { clock: Clock }) {
+    this.#source = source;
+    this.#clock = ports.clock;
+    this.#points = [this.#pointNow(0, source.state.mvcc.applied.index, true)];
+  }
+
+  get last(): Point {
+    return this.#points.at(-1) as Point;
+  }
+
+  applied(): void {
+    const { log, state } = this.#source;
+    const last = this.last;
+    const { index } = state.mvcc.applied;
+    if (index <= last.index) return;
+    const first = Math.max(last.index + 1, log.firstIndex);
+    // A snapshot has taken the place of the entries before the first.
+    let changed = first > last.index + 1 ? first - 1 : last.changed;
+    let bytes = 0;
+    const isHeld = this.#heldBytes < this.#heldBytesMax && (this.#held.at(-1)?.index ?? first - 1) === first - 1;
+    for (let at = index; at >= first; at--) {
+      const entry = log.at(at as LogIndex) as Entry;
+      bytes += entry.data.length + entryOverheadBytes;
+      if (changed < at && isChange(entry)) changed = at;
+    }
+    if (isHeld) {
+      for (let at = first; at <= index; at++) this.#held.push(log.at(at as LogIndex) as Entry);
+      this.#heldBytes += bytes;
+    }
+    const isTimed = first === last.index + 1 && this.#isRecent(first);
+    const now = this.#pointNow(last.bytes + bytes, changed, !isTimed);
+    const hasJumped = Math.abs(now.timeMs - last.timeMs - (now.monotonicMs - last.monotonicMs)) > jumpMsMin;
+    const before = this.#points.at(-2);
+    const isSameMs = before !== undefined && now.timeMs === last.timeMs && now.bytes - before.bytes < pointEveryBytes;
+    if (isSameMs) this.#points.pop();
+    const point = hasJumped || (isSameMs && last.isUntimed) ? { ...now, isUntimed: true } : now;
+    if (this.#points.push(point) >= pointsMax) this.#thin();
+  }
+
+  /** The leader had applied no entry after `index` at that time on the monotonic clock. */
+  heard(index: number, monotonicMs: number): void {
+    this.#heard = [...this.#heard.slice(-1), { index, monotonicMs }];
+  }
+
+  /** Holds entries from now on, up to this size. With 0 it drops them. */
+  hold(bytesMax: number): void {
+    this.#heldBytesMax = bytesMax;
+    if (bytesMax === 0) this.release(Number.POSITIVE_INFINITY);
+  }
+
+  /** Drops the entries up to `index`. */
+  release(index: number): void {
+    const count = Math.max(0, index + 1 - (this.#held[0]?.index ?? 0));
+    for (const { data } of this.#held.splice(0, count)) this.#heldBytes -= data.length + entryOverheadBytes;
+  }
+
+  /** Drops the points before entry `index`, which can be restored from the archive. */
+  forget(index: number): void {
+    this.#points.splice(0, Math.max(0, this.#search((point) => point.index > index) - 1));
+    this.#points[0] = { ...(this.#points[0] as Point), isUntimed: true };
+  }
+
+  /** An applied entry, if it is in memory. */
+  at(index: number): Entry | undefined {
+    if (index > this.last.index) return undefined;
+    const { log } = this.#source;
+    const held = this.#held[index - (this.#held[0]?.index ?? 0)];
+    return held ?? (index < log.firstIndex ? undefined : log.at(index as LogIndex));
+  }
+
+  /** The points after entry `index` that span about `bytesMax`; at least one, if there is any. */
+  pointsAfter(index: number, bytesMax: number): readonly Point[] {
+    const first = this.#search((point) => point.index > index);
+    const bytes = (this.#points[Math.max(0, first - 1)] as Point).bytes + bytesMax;
+    return this.#points.slice(
+      first,
+      Math.max(
+        first + 1,
+        this.#search((point) => point.bytes > bytes),
+      ),
+    );
+  }
+
+  /** Size of the entries after `index`, as far as they were applied since the start. */
+  bytesAfter(index: number): number {
+    const before = Math.max(0, this.#search((point) => point.index > index) - 1);
+    return this.last.bytes - (this.#points[before] as Point).bytes;
+  }
+
+  /** The point at which the first change after entry `index` was applied. */
+  firstChangeAfter(index: number): Point | undefined {
+    const after = Math.max(index, this.quietThrough);
+    return this.#points[this.#search(({ changed }) => changed > after)];
+  }
+
+  /** False for an entry that is replayed after a restart, or that comes late to a member that was behind. */
+  #isRecent(index: number): boolean {
+    const { log, leadership } = this.#source;
+    if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return true;
+    const nowMs = this.#clock.monotonicMs();
+    return this.#heard.some((heard) => heard.index < index && nowMs - heard.monotonicMs <= lateMsMax);
+  }
+
+  #pointNow(bytes: number, changed: number, isUntimed: boolean): Point {
+    const { applied, revision } = this.#source.state.mvcc;
+    const [timeMs, monotonicMs] = [Math.floor(this.#clock.wallMs()), this.#clock.monotonicMs()];
+    return { index: applied.index, term: applied.term, revision, timeMs, monotonicMs, bytes, changed, isUntimed };
+  }
+
+  /** The position of the first point that passes a test which all later ones pass, too. */
+  #search(passes: (point: Point) => boolean): number {
+    let [low, high] = [0, this.#points.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (passes(this.#points[middle] as Point)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  #thin(): void {
+    const older = this.#points.slice(0, pointsMax / 2);
+    // Keeps about a thousand points evenly over the time, and those that bound a segment's size.
+    const everyMs = ((older.at(-1) as Point).monotonicMs - (older[0] as Point).monotonicMs) / 1024;
+    const kept = older.slice(0, 1);
+    let isUntimed = false;
+    for (const [n, point] of older.entries()) {
+      const { bytes, monotonicMs } = kept.at(-1) as Point;
+      isUntimed ||= n > 0 && point.isUntimed;
+      const isLast = n === older.length - 1;
+      if (!isLast && point.bytes - bytes < pointEveryBytes && point.monotonicMs - monotonicMs <= everyMs) continue;
+      const hasAbsorbed = (older[n - 1]?.monotonicMs ?? 0) > monotonicMs;
+      kept.push({ ...point, isUntimed: isUntimed || (hasAbsorbed && point.monotonicMs - monotonicMs > lateMsMax) });
+      isUntimed = false;
+    }
+    const [oldest, ...rest] = kept.slice(-pointsMax / 4);
+    this.#points = [{ ...(oldest as Point), isUntimed: true }, ...rest, ...this.#points.slice(pointsMax / 2)];
+  }
+}

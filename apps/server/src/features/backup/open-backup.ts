@@ -1,0 +1,40 @@
+import { readFileSync } from "node:fs";
+import { openObjectStore, parseKey, parseS3Endpoint } from "@quorate/backup";
+import { RealDisk } from "@quorate/wal";
+import type { BackupSettings } from "../../config/backup-settings.js";
+import type { MemoryBudget } from "../../config/memory-budget.js";
+import { reasonOf } from "../../failure/system-error.js";
+import type { CreateBackup } from "./backup-port.js";
+import { ContinuousBackup } from "./continuous-backup.js";
+import { readDataLocation } from "./data-location.js";
+
+/**
+ * Checks the settings and reads the key, without contacting the target.
+ * @returns the reason if a setting is wrong.
+ */
+export function openBackup(
+  settings: BackupSettings,
+  { backupBytes: heldBytesMax }: MemoryBudget,
+  peerUrls: readonly string[],
+): CreateBackup | string {
+  const { url, keyFile, s3 } = settings;
+  let flag = "--backup-s3-endpoint";
+  try {
+    if (s3.endpoint !== undefined) parseS3Endpoint(s3.endpoint);
+    flag = "--backup-url";
+    const store = openObjectStore(url, s3);
+    flag = `--backup-key-file ${keyFile}`;
+    const key = keyFile === undefined ? undefined : parseKey(readFileSync(keyFile));
+    return (source, { databasePath, ...member }, { clock, logger }) => {
+      const location = readDataLocation(databasePath, peerUrls, logger);
+      const startsTimeline = member.startsTimeline || location.hasChanged;
+      return new ContinuousBackup(
+        source,
+        { ...settings, ...member, key, heldBytesMax, startsTimeline, onOwnTimeline: location.confirm },
+        { clock, logger, store, disk: new RealDisk() },
+      );
+    };
+  } catch (error) {
+    return `${flag}: ${"errno" in (error as Error) ? reasonOf(error) : (error as Error).message}`;
+  }
+}

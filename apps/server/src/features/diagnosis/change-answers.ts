@@ -1,0 +1,101 @@
+import type { Clock, MemberId } from "@quorate/common";
+import { ChangeNote as WireNote, ChangesRequest, ChangesResponse } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
+import type { Told } from "../../core/contract/rpc.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { agreedNotes } from "./change-agreement.js";
+import { type ChangeNotes, emptyRevision } from "./change-notes.js";
+import type { ChangeWitness } from "../../core/condition/change-witness.js";
+import type { KeepNotes } from "./keep-notes.js";
+
+const revisionsMax = 10_000;
+
+type ChangeAnswerParts = Readonly<{
+  state: Pick<MemberState, "mvcc">;
+  notes: ChangeNotes;
+  keepNotes: KeepNotes;
+  witness: ChangeWitness;
+  others: OtherMembers;
+  questions: PeerQuestions;
+}>;
+
+/** The answers of this member and of others, and which of the others gave one. */
+type Gathered = Readonly<{ answers: readonly ChangesResponse[]; heard: readonly MemberId[] }>;
+
+/** Tells when revisions were made, and by whom, from what all members have noted. */
+export class ChangeAnswers {
+  readonly #parts: ChangeAnswerParts;
+  readonly #clock: Clock;
+
+  constructor(parts: ChangeAnswerParts, ports: { clock: Clock }) {
+    this.#parts = parts;
+    this.#clock = ports.clock;
+    parts.questions.register(PeerQuestion.changes, async (body) =>
+      ChangesResponse.encode(this.#own(ChangesRequest.decode(body))),
+    );
+  }
+
+  async tell(request: ChangesRequest): Promise<Told<ChangesResponse>> {
+    const { state, others, witness } = this.#parts;
+    const newest = request.atUs > 0n && (await witness.catchUp()) ? BigInt(state.mvcc.revision) : undefined;
+    const asked = request.local ? [] : others.ids;
+    const gathered = await this.#gather(request, asked);
+    return {
+      answer: ChangesResponse.create({
+        changes: [...agreedNotes(gathered.answers).values()],
+        revisionAt: await this.#verifiedRevision(request.atUs, gathered, newest),
+        silentMembers: asked.filter((id) => !gathered.heard.includes(id)),
+        nowUs: BigInt(Math.floor(this.#clock.wallMs())) * 1000n,
+      }),
+    };
+  }
+
+  /**
+   * Each member names the last revision that it saw before the time, but it may have missed later
+   * ones. A revision was the newest only if the next one is known to be later, or does not exist.
+   * @param newest the newest revision of the cluster before the members were asked, if known.
+   * @returns 0n when that cannot be shown of any.
+   */
+  async #verifiedRevision(atUs: bigint, { answers, heard }: Gathered, newest: bigint | undefined): Promise<bigint> {
+    const candidates = [...new Set(answers.map(({ revisionAt }) => revisionAt))].filter((revision) => revision > 0n);
+    if (candidates.length === 0) return 0n;
+    const revisions = candidates.flatMap((revision) => [revision, revision + 1n]);
+    const notes = agreedNotes((await this.#gather(ChangesRequest.create({ revisions }), heard)).answers);
+    const wasNewest = (revision: bigint): boolean => {
+      // The empty store has no note: it precedes every time.
+      const madeUs = revision === BigInt(emptyRevision) ? 0n : notes.get(revision)?.timeUs;
+      if (madeUs === undefined || madeUs > atUs) return false;
+      if (newest !== undefined && revision >= newest) return true;
+      return (notes.get(revision + 1n)?.timeUs ?? 0n) > atUs;
+    };
+    return candidates.find(wasNewest) ?? 0n;
+  }
+
+  async #gather(request: ChangesRequest, members: readonly MemberId[]): Promise<Gathered> {
+    const body = ChangesRequest.encode(request);
+    const told = await this.#parts.others.ask(PeerQuestion.changes, body, ChangesResponse, { members });
+    return {
+      answers: [this.#own(request), ...told.map(({ answer }) => answer)],
+      heard: told.map(({ member }) => member),
+    };
+  }
+
+  #own({ revisions, atUs }: ChangesRequest): ChangesResponse {
+    const { state, notes, keepNotes } = this.#parts;
+    const known = revisions
+      .slice(0, revisionsMax)
+      .map(Number)
+      .map((revision) => (revision >= notes.first ? notes : keepNotes.read()).find(revision));
+    const changes = known
+      .filter((note) => note !== undefined)
+      .map(({ revision, timeMs, ...by }) =>
+        WireNote.create({ ...by, revision: BigInt(revision), timeUs: BigInt(timeMs) * 1000n }),
+      );
+    if (atUs <= 0n) return ChangesResponse.create({ changes });
+    notes.clockRead(this.#clock.monotonicMs(), this.#clock.wallMs());
+    const isEmpty = state.mvcc.revision === emptyRevision;
+    const revisionAt = isEmpty ? emptyRevision : notes.revisionAt(Number(atUs / 1000n), keepNotes.read());
+    return ChangesResponse.create({ changes, revisionAt: BigInt(revisionAt ?? 0) });
+  }
+}

@@ -1,0 +1,24 @@
+import { AlarmType, DiagnoseResponse, TracesRequest } from "@quorate/proto";
+import type { Told } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { findTroubles } from "./find-troubles.js";
+import type { TraceAnswers } from "./trace-answers.js";
+
+/** Requests that took this long are mentioned in a diagnosis, for so many minutes. */
+const slowRequestUs = 300_000n;
+const mentionedMs = 600_000;
+
+/** Asks all members for their condition and their slow requests, and says what is wrong. */
+export async function diagnose(
+  { state, leadership, conditions, options, ports }: KernelView<"state" | "leadership" | "conditions">,
+  traces: TraceAnswers,
+): Promise<Told<DiagnoseResponse>> {
+  const slow = TracesRequest.create({ minDurationUs: slowRequestUs, limit: 1000n });
+  const [members, told] = await Promise.all([conditions.all(), traces.list(slow)]);
+  const sinceUs = (ports.clock.wallMs() - mentionedMs) * 1000;
+  const slowRequests = "fault" in told ? [] : told.answer.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
+  const alarms = state.alarms.list(AlarmType.NONE);
+  const hasLeader = leadership.leader !== undefined;
+  const findings = findTroubles({ members, hasLeader, alarms, heartbeatMs: options.raft.heartbeatMs, slowRequests });
+  return { answer: DiagnoseResponse.create({ findings, members: [...members] }) };
+}

@@ -1,0 +1,93 @@
+import type { LogIndex, MemberId } from "@quorate/common";
+import { EntryPart, type Fact, TraceSpan } from "@quorate/proto";
+import { microseconds } from "../../core/tracing/microseconds.js";
+import type { EntryStages } from "../../core/tracing/stages.js";
+
+/** A span before it has a place in a tree. Times are monotonic milliseconds of the member that shows it. */
+export type Piece = Readonly<{
+  name: string;
+  startMs: number;
+  /** Undefined while it goes on. */
+  endMs: number | undefined;
+  facts?: readonly Fact[];
+}>;
+
+/** What one member did for an entry. Each piece has another name. */
+export type MemberPart = Readonly<{
+  member: MemberId;
+  isLeader: boolean;
+  pieces: readonly Piece[];
+  /** When the member learned that the entry was committed. Known of this member only. */
+  committedMs?: number | undefined;
+}>;
+
+/**
+ * What this member did for an entry, in the pieces that `ProposalSpans` and `FollowerSpans` make for
+ * requests that are sampled. `test/cluster/insight.test.ts` holds the two against each other.
+ * @param isAlone there is nobody to replicate to.
+ * @returns undefined when nothing is known of it any more.
+ */
+export function partOf(
+  stages: EntryStages,
+  { member, index, isAlone }: { member: MemberId; index: LogIndex; isAlone: boolean },
+): MemberPart | undefined {
+  const { write, committed, applied } = stages;
+  if (write === undefined) return undefined;
+  const facts = [{ name: "raft.index", value: String(index) }];
+  const { arrivedMs, handedMs, persistedMs, toldMs, isLeader } = write;
+  const pieces: Piece[] = [];
+  if (isLeader) {
+    const endMs = earliest(persistedMs, applied?.atMs);
+    pieces.push({ name: "core.propose", startMs: arrivedMs, endMs, facts });
+    const quorum =
+      committed?.by === undefined ? [] : [{ name: "raft.quorum.member", value: committed.by.toString(16) }];
+    if (!isAlone) pieces.push({ name: "core.replicate", startMs: handedMs, endMs: committed?.atMs, facts: quorum });
+  } else {
+    pieces.push({ name: "core.receive", startMs: arrivedMs, endMs: handedMs, facts });
+    pieces.push({ name: "core.sync", startMs: handedMs, endMs: persistedMs, facts });
+    if (persistedMs !== undefined)
+      pieces.push({ name: "core.acknowledge", startMs: persistedMs, endMs: toldMs, facts });
+  }
+  if (applied !== undefined) {
+    const { atMs, tookMs, watchMs } = applied;
+    const doneMs = atMs + tookMs;
+    pieces.push({ name: "core.apply", startMs: atMs, endMs: doneMs + (watchMs ?? 0), facts });
+    if (watchMs !== undefined) pieces.push({ name: "core.watch", startMs: doneMs, endMs: doneMs + watchMs });
+  }
+  return { member, isLeader, pieces, committedMs: committed?.atMs };
+}
+
+/** A part as it travels to the member that asked for it: its times count from now. */
+export function encodablePart({ isLeader, pieces }: MemberPart, index: LogIndex, nowMs: number): EntryPart {
+  const spans = pieces.map((piece) => encodablePiece(piece, nowMs));
+  return EntryPart.create({ index: BigInt(index), led: isLeader, spans });
+}
+
+export function encodablePiece({ name, startMs, endMs, facts = [] }: Piece, nowMs: number): TraceSpan {
+  return TraceSpan.create({
+    name,
+    offsetUs: microseconds(startMs - nowMs),
+    durationUs: microseconds((endMs ?? nowMs) - startMs),
+    open: endMs === undefined,
+    attributes: [...facts],
+  });
+}
+
+/** @param nowMs the moment of this member's clock at which the other one has answered. */
+export function receivedPart({ led, spans }: EntryPart, member: MemberId, nowMs: number): MemberPart {
+  return { member, isLeader: led, pieces: spans.map((span) => receivedPiece(span, nowMs)) };
+}
+
+export function receivedPiece({ name, offsetUs, durationUs, open, attributes }: TraceSpan, nowMs: number): Piece {
+  const startMs = nowMs + Number(offsetUs) / 1000;
+  return { name, startMs, endMs: open ? undefined : startMs + Number(durationUs) / 1000, facts: attributes };
+}
+
+export function pieceNamed(part: MemberPart | undefined, name: string): Piece | undefined {
+  return part?.pieces.find((piece) => piece.name === name);
+}
+
+function earliest(one: number | undefined, other: number | undefined): number | undefined {
+  if (one === undefined || other === undefined) return one ?? other;
+  return Math.min(one, other);
+}

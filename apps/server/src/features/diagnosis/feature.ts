@@ -1,0 +1,51 @@
+import { ChangesResponse, DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
+import type { ChangeRecorder, Feature } from "../../core/contract/feature.js";
+import { responding, routesOf } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { ChangeAnswers } from "./change-answers.js";
+import { ChangeNotes } from "./change-notes.js";
+import { diagnose } from "./diagnose.js";
+import { KeepNotes } from "./keep-notes.js";
+import { NoteTaker } from "./note-taker.js";
+import { RequestTraces } from "./request-traces.js";
+import { diagnosisRpcs } from "./rpcs.js";
+import { TraceAnswers } from "./trace-answers.js";
+
+type Kernel = KernelView<
+  | "state"
+  | "log"
+  | "ids"
+  | "requests"
+  | "headers"
+  | "leadership"
+  | "stages"
+  | "witness"
+  | "conditions"
+  | "questions"
+  | "others"
+>;
+
+/** Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. */
+export function openDiagnosis(kernel: Kernel): Feature & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
+  const { options, ports } = kernel;
+  const traces = new RequestTraces(kernel, options.limits, ports);
+  const traceAnswers = new TraceAnswers({ ...kernel, traces });
+  const notes = new ChangeNotes();
+  const keepNotes = new KeepNotes(notes, ports);
+  const changeAnswers = new ChangeAnswers({ ...kernel, notes, keepNotes }, ports);
+  return {
+    traces,
+    changes: new NoteTaker({ notes, witness: kernel.witness }, ports),
+    routes: routesOf(diagnosisRpcs, {
+      traces: responding(kernel, TracesResponse, (request) => traceAnswers.list(request)),
+      trace: responding(kernel, TraceResponse, ({ id }) => traceAnswers.show(id)),
+      changes: responding(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
+      diagnose: responding(kernel, DiagnoseResponse, () => diagnose(kernel, traceAnswers)),
+    }),
+    start: () => keepNotes.start(),
+    stop() {
+      traces.stop();
+      keepNotes.stop();
+    },
+  };
+}

@@ -1,0 +1,40 @@
+import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
+import { slowSyncUs } from "../../core/condition/better-leader.js";
+import { duration } from "./explain-request.js";
+import { finding } from "./finding.js";
+
+/** Whether the main threads at the ends of a link account for its round-trip time. */
+export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
+  // A probe waits for each thread more than once, and ticks sample only some of the delays.
+  return 3n * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
+}
+
+/** Whether a member's syncs look slow because its main thread learns late that they are complete. */
+export function isSyncCpuBound({ syncMedianUs, delayMedianUs }: MemberCondition): boolean {
+  return syncMedianUs >= slowSyncUs && 2n * delayMedianUs >= syncMedianUs;
+}
+
+/** Names the members whose lack of CPU time would otherwise be reported as a slow link or disk. */
+export function findCpuShortage(members: readonly MemberCondition[], heartbeatMs: number): Finding[] {
+  const delaysLink = (member: MemberCondition, other: MemberCondition): boolean => {
+    const isSlow = ({ connected, roundTripUs }: PeerCondition): boolean =>
+      connected && roundTripUs >= heartbeatMs * 1000 && isRoundTripCpuBound(roundTripUs, member, other);
+    const ends = [
+      ...member.peers.filter(({ memberId }) => memberId === other.memberId),
+      ...other.peers.filter(({ memberId }) => memberId === member.memberId),
+    ];
+    // The member with much the smaller delay only waits for the other one.
+    return 2n * member.delayMaxUs >= other.delayMaxUs && ends.some(isSlow);
+  };
+  return members
+    .filter((member) => isSyncCpuBound(member) || members.some((other) => delaysLink(member, other)))
+    .map(({ memberId, memberName: name, delayMedianUs, delayMaxUs }) => {
+      const delay = duration(Math.max(Number(delayMaxUs), Number(delayMedianUs)) / 1000);
+      const sentence = `Member ${name} is short of CPU time: its main thread runs up to ${delay} late, which inflates its round-trip and fsync times.`;
+      const advice = "Give it more CPU, raise its CPU limit, or reduce the load on it and on its machine.";
+      return finding(
+        { severity: Severity.WARNING, kind: "cpu-saturated", sentence, advice, about: [memberId] },
+        { member: name, delayMedianUs, delayMaxUs },
+      );
+    });
+}

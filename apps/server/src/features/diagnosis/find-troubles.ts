@@ -1,0 +1,219 @@
+import {
+  type AlarmMember,
+  AlarmType,
+  type Finding,
+  Finding_Severity as Severity,
+  type MemberCondition,
+  type PeerCondition,
+  type TraceSummary,
+} from "@quorate/proto";
+import { findBetterLeader, slowSyncUs } from "../../core/condition/better-leader.js";
+import { duration } from "./explain-request.js";
+import { findLeaderless, findSilent, isAway } from "./find-absent.js";
+import { findBackupTroubles } from "./find-backup-troubles.js";
+import { findCpuShortage, isRoundTripCpuBound, isSyncCpuBound } from "./find-cpu-shortage.js";
+import { finding } from "./finding.js";
+
+/** What a diagnosis is made from. */
+export type Evidence = Readonly<{
+  /** All members, the one that was asked first. */
+  members: readonly MemberCondition[];
+  hasLeader: boolean;
+  alarms: readonly AlarmMember[];
+  heartbeatMs: number;
+  /** Slow requests of the last minutes, the slowest first. */
+  slowRequests: readonly TraceSummary[];
+}>;
+
+/** One sync this long is worth a word, whatever the others do. */
+const stuckSyncUs = 1_000_000;
+const clockDifferenceUsMax = 1_000_000;
+const busyUsMax = 1_000_000;
+/** The part of the quota that may be used before it is mentioned. */
+const quotaShare = 0.8;
+const behindMax = 5000;
+const pendingEventsMax = 1000;
+
+/** What is wrong in a cluster, the worst first. It only judges what it is given. */
+export function findTroubles(evidence: Evidence): Finding[] {
+  const { members } = evidence;
+  const findings = [
+    ...findLeaderless(members, evidence.hasLeader),
+    ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, members)),
+    ...findSilent(members),
+    ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
+    ...findCpuShortage(members, evidence.heartbeatMs),
+    ...findLinks(evidence),
+    ...findBackupTroubles(members),
+    ...findSlowLeader(members),
+    ...findSlowRequests(evidence.slowRequests),
+  ];
+  return findings.sort((a, b) => b.severity - a.severity);
+}
+
+function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCondition[]): Finding[] {
+  const name = members.find(({ memberId }) => memberId === memberID)?.memberName ?? memberID.toString(16);
+  const about = memberID === 0n ? [] : [memberID];
+  if (alarm === AlarmType.NOSPACE) {
+    const sentence = `The database quota is exceeded: member ${name} has raised the NOSPACE alarm, and writes are rejected.`;
+    const advice =
+      "Delete unneeded keys, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members.";
+    return [finding({ severity: Severity.CRITICAL, kind: "quota-reached", sentence, advice, about }, { member: name })];
+  }
+  if (alarm !== AlarmType.CORRUPT) return [];
+  const who =
+    memberID === 0n
+      ? "The members' data is inconsistent, and no majority agrees"
+      : `The data of member ${name} is inconsistent with the other members`;
+  const advice =
+    memberID === 0n
+      ? "Stop writing, take a snapshot of each member, and compare them before one is restored."
+      : `Remove member ${name}, delete its data, and add it again: it receives a consistent copy. If the alarm remains, run: alarm disarm.`;
+  const sentence = `${who}: the CORRUPT alarm blocks all writes.`;
+  return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
+}
+
+function judgeMember(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
+  const { memberName: name, memberId } = member;
+  const found: Finding[] = [];
+  const tell = (
+    severity: number,
+    kind: string,
+    [sentence, advice]: readonly [string, string],
+    facts: Readonly<Record<string, string | number | bigint>>,
+  ): void => {
+    found.push(finding({ severity, kind, sentence, advice, about: [memberId] }, { member: name, ...facts }));
+  };
+  const { syncMedianUs, syncMaxUs, databaseBytes, quotaBytes } = member;
+  const syncs = { syncMedianUs, syncMaxUs };
+  if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member)) {
+    const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
+    const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
+    tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
+  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs) {
+    // A sync during which the whole process was stalled says nothing about the disk.
+    const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
+    tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
+  }
+  if (member.diskWaitUs >= stuckSyncUs) {
+    const { diskWaitUs } = member;
+    const sentence = `The disk of member ${name} is stalled: the member has been waiting for it for ${shown(diskWaitUs)}.`;
+    const advice = "Check the device and its free space; the member recovers by itself.";
+    tell(Severity.CRITICAL, "disk-stalled", [sentence, advice], { diskWaitUs });
+  }
+  if (member.diskFull) {
+    const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
+    tell(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
+  }
+  if (quotaBytes > 0n && Number(databaseBytes) >= Number(quotaBytes) * quotaShare) {
+    const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));
+    const sentence = `The database of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
+    const advice = "Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes.";
+    tell(Severity.WARNING, "near-quota", [sentence, advice], { databaseBytes, quotaBytes });
+  }
+  if (member.pendingEvents >= pendingEventsMax) {
+    const { slowWatchers, pendingEvents } = member;
+    const sentence = `${slowWatchers} watchers of member ${name} cannot keep up: ${pendingEvents} events are pending.`;
+    const advice = "Their clients read too slowly. Watch fewer keys, or process events asynchronously.";
+    tell(Severity.NOTE, "slow-watcher", [sentence, advice], { slowWatchers, pendingEvents });
+  }
+  if (member.busyMaxUs >= busyUsMax) {
+    const sentence = `Member ${name} was stalled for ${shown(member.busyMaxUs)}, which delayed its requests.`;
+    const advice = "Give it more CPU time, or read fewer keys per request.";
+    tell(Severity.WARNING, "busy-member", [sentence, advice], { busyMaxUs: member.busyMaxUs });
+  }
+  const newest = Math.max(...members.map(({ committedIndex }) => Number(committedIndex)));
+  const behind = newest - Number(member.appliedIndex);
+  // An etcd member reports no position.
+  if (behind >= behindMax && member.committedIndex > 0n) {
+    const sentence = `Member ${name} is ${behind} entries behind.`;
+    const advice = "If the replication lag does not shrink, check the member's disk and network latency.";
+    tell(Severity.WARNING, "member-behind", [sentence, advice], { behind });
+  }
+  return found;
+}
+
+/** Both members of a link tell of it; one finding of a kind is enough. */
+function findLinks({ members, heartbeatMs }: Evidence): Finding[] {
+  const found = new Map<string, Finding>();
+  for (const member of members) {
+    for (const peer of member.peers) {
+      for (const one of judgeLink(member, peer, members, heartbeatMs)) {
+        const name = `${one.kind} ${one.memberIds}`;
+        if (!found.has(name)) found.set(name, one);
+      }
+    }
+  }
+  return [...found.values()];
+}
+
+function judgeLink(
+  member: MemberCondition,
+  peer: PeerCondition,
+  members: readonly MemberCondition[],
+  heartbeatMs: number,
+): Finding[] {
+  const about = [member.memberId, peer.memberId].sort((a, b) => (a < b ? -1 : 1));
+  const at = members.find(({ memberId }) => memberId === peer.memberId);
+  if (at === undefined) return [];
+  const [one, other] = about.map((id) => (id === at.memberId ? at : member).memberName) as [string, string];
+  const { roundTripUs, clockDifferenceUs } = peer;
+  const make = (kind: string, sentence: string, advice: string): Finding =>
+    finding(
+      { severity: Severity.WARNING, kind, sentence, advice, about },
+      { one, other, roundTripUs, clockDifferenceUs },
+    );
+  if (!peer.connected) {
+    if (isAway(at, members)) return [];
+    const sentence = `Members ${one} and ${other} cannot reach each other, although both are running.`;
+    return [make("cut-link", sentence, "Check the network and the firewalls between their peer URLs.")];
+  }
+  const found: Finding[] = [];
+  if (Number(roundTripUs) >= heartbeatMs * 1000 && !isRoundTripCpuBound(roundTripUs, member, at)) {
+    const sentence = `The link between members ${one} and ${other} is slow: the round-trip time is ${shown(roundTripUs)}.`;
+    const advice = "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout.";
+    found.push(make("slow-link", sentence, advice));
+  }
+  const apart = clockDifferenceUs < 0n ? -clockDifferenceUs : clockDifferenceUs;
+  // The estimate is off by up to half of the round trip that measured it.
+  if (apart - roundTripUs / 2n >= clockDifferenceUsMax) {
+    const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
+    found.push(make("clocks-apart", sentence, "Synchronize both clocks with NTP."));
+  }
+  return found;
+}
+
+function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
+  const better = findBetterLeader(members);
+  if (better === undefined || isSyncCpuBound(better[0])) return [];
+  const [leader, best] = better;
+  const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
+  const advice = `Transfer leadership to member ${best.memberName}: move-leader ${best.memberId.toString(16)}`;
+  const about = [leader.memberId, best.memberId];
+  const facts = { leader: leader.memberName, better: best.memberName, betterId: best.memberId.toString(16) };
+  return [finding({ severity: Severity.WARNING, kind: "leader-should-move", sentence, advice, about }, facts)];
+}
+
+/** The slowest one speaks for all. */
+function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
+  const [slowest] = requests.filter(({ explanation }) => explanation !== "");
+  if (slowest === undefined) return [];
+  const { id, memberId, explanation } = slowest;
+  const more = requests.length > 1 ? ` It was the slowest of ${requests.length} slow requests.` : "";
+  const words = {
+    severity: Severity.NOTE,
+    kind: "slow-request",
+    sentence: `${explanation}.${more}`,
+    advice: `Show its spans: trace ${id}`,
+    about: [memberId],
+  };
+  return [finding(words, { id })];
+}
+
+function shown(us: bigint): string {
+  return duration(Number(us) / 1000);
+}
+
+function megabytes(bytes: bigint): string {
+  return `${Math.round(Number(bytes) / 1_048_576)} MiB`;
+}

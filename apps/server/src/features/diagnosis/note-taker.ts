@@ -1,0 +1,35 @@
+import type { Clock } from "@quorate/common";
+import { type ApplyContext, EntryField, type EntryView } from "@quorate/state-machine";
+import type { ChangeWitness } from "../../core/condition/change-witness.js";
+import type { ChangeRecorder } from "../../core/contract/feature.js";
+import { type ChangeNotes, endOfLease } from "./change-notes.js";
+
+/** Notes the time and the author of each revision that this member applies as it is committed. */
+export class NoteTaker implements ChangeRecorder {
+  readonly #notes: ChangeNotes;
+  readonly #witness: ChangeWitness;
+  readonly #clock: Clock;
+
+  constructor(parts: { notes: ChangeNotes; witness: ChangeWitness }, ports: { clock: Clock }) {
+    this.#notes = parts.notes;
+    this.#witness = parts.witness;
+    this.#clock = ports.clock;
+  }
+
+  proposed(serial: number, client: string): void {
+    this.#notes.proposed(serial, client);
+  }
+
+  changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void {
+    const notes = this.#notes;
+    const { term, isReplay, isAwaited, identity } = context;
+    // What is applied after a start or while catching up was made at another time.
+    const wallMs = this.#clock.wallMs();
+    if (isReplay || !this.#witness.isTimely(term, nowMs, wallMs)) return;
+    const client = view.field === EntryField.leaseWork ? endOfLease : isAwaited ? notes.clientOf(view.serial) : "";
+    const by = { user: identity?.user ?? "", client };
+    notes.clockRead(nowMs, wallMs);
+    // An entry that ends several leases makes a revision for each.
+    for (let made = before + 1; made <= revision; made++) notes.changed(made, wallMs, by);
+  }
+}

@@ -1,0 +1,312 @@
+import { type Clock, type Logger, type LogIndex, type MemberId, type Timer, formatGoDuration } from "@quorate/common";
+import { EntryPartsRequest, EntryPartsResponse, type TraceSpan, TraceSummary } from "@quorate/proto";
+import type { MemoryLog } from "@quorate/raft";
+import { type MemberState, viewEntry } from "@quorate/state-machine";
+import type { ToCore } from "../../core/contract/core-link.js";
+import type { Limits } from "../../core/contract/core-options.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { type Interruption, interruptionKinds } from "../../core/tracing/interruptions.js";
+import type { Stages } from "../../core/tracing/stages.js";
+import type { RequestIds } from "../../core/wire/request-ids.js";
+import { microseconds } from "../../core/tracing/microseconds.js";
+import type { EndedCall } from "../../front/call-recorder.js";
+import {
+  encodablePart,
+  encodablePiece,
+  type MemberPart,
+  partOf,
+  pieceNamed,
+  receivedPart,
+  receivedPiece,
+} from "./entry-part.js";
+import { explainRequest } from "./explain-request.js";
+import type { KeptRequest, Work } from "./kept-request.js";
+import { RequestShelves } from "./request-shelves.js";
+import { spansOf } from "./span-tree.js";
+
+/** Members forget what they did for an entry within seconds, so they are asked this soon. */
+const gatherAfterMs = 250;
+/** Requests about which the others are asked at once. */
+const gatheredMax = 64;
+/** Requests that wait to be asked about; with more, the oldest stay without the others' parts. */
+const pendingMax = 256;
+/** Entries at the end of the log that are looked through for requests that were never applied. */
+const tailMax = 10_000;
+/** Shortest time between two log lines about slow requests. */
+const complainEveryMs = 1000;
+
+type Parts = Readonly<{
+  state: MemberState;
+  log: MemoryLog;
+  ids: RequestIds;
+  stages: Stages;
+  others: OtherMembers;
+  questions: PeerQuestions;
+}>;
+
+/**
+ * Remembers requests that are worth a look, with what every member did for them. Nothing is sampled
+ * beforehand: stages are noted for all requests (`Stages`), and a request is picked out when it has
+ * ended and is known to be slow or to have failed.
+ */
+export class RequestTraces {
+  readonly #parts: Parts;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #slowMs: number;
+  readonly #shelves = new RequestShelves<KeptRequest>();
+  #pending: KeptRequest[] = [];
+  #timer: Timer | undefined;
+  #complainedMs = Number.NEGATIVE_INFINITY;
+  #isStopped = false;
+
+  constructor(
+    parts: Parts,
+    { slowRequestMs = Number.POSITIVE_INFINITY }: Pick<Limits, "slowRequestMs">,
+    ports: { clock: Clock; logger: Logger },
+  ) {
+    this.#parts = parts;
+    this.#slowMs = slowRequestMs;
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+    parts.questions.register(PeerQuestion.entryParts, (body) => this.#answerParts(EntryPartsRequest.decode(body)));
+  }
+
+  /** Whether a call that went well is among the slowest of its method. Asked for every call. */
+  isSlow(path: string, endMs: number, tookMs: number): boolean {
+    return this.#shelves.isSlow(path, endMs, tookMs);
+  }
+
+  keep(call: EndedCall): void {
+    if (this.#isStopped) return;
+    const request = this.#requestOf(call);
+    if (call.isAsked) this.#shelves.addAsked(request);
+    if (request.hasFailed || this.isSlow(call.path, call.endMs, request.tookMs)) this.#shelves.add(request);
+    if (request.work.kind === "none") return;
+    this.#pending.push(request);
+    if (this.#pending.length > pendingMax) this.#pending.shift();
+    this.#timer ??= this.#clock.after(gatherAfterMs, () => void this.#gatherPending());
+  }
+
+  /**
+   * The stages of a request that is being answered, for the trailers of its answer: its own spans at
+   * this member.
+   */
+  stagesNow(call: EndedCall, take: (stages: { id: string; spans: readonly TraceSpan[] }) => void): void {
+    const request = this.#requestOf(call);
+    take({ id: request.id, spans: spansOf(request, this.#parts.state.member, this.#parts.others.nameOf) });
+  }
+
+  /** Asks at once about the requests that ended a moment ago. */
+  async settle(): Promise<void> {
+    const requests = this.#pending.slice(-gatheredMax);
+    this.#locate(requests);
+    await this.#gather(requests);
+  }
+
+  /** All that are kept here. */
+  list(): readonly KeptRequest[] {
+    return this.#shelves.list(this.#clock.monotonicMs());
+  }
+
+  /** @param id of the request, or of the trace that its client has begun. */
+  find(id: string): KeptRequest | undefined {
+    const all = this.list();
+    return all.find((request) => request.id === id) ?? all.findLast(({ clientTrace }) => clientTrace === id);
+  }
+
+  /**
+   * Asks the members whose part of a request is missing or was not over. A follower applies an entry
+   * when it next hears of the leader, so those of a request that has just ended are asked once more.
+   */
+  async complete(request: KeptRequest): Promise<void> {
+    await this.#gather([request]);
+    const ageMs = this.#clock.monotonicMs() - request.endMs;
+    if (request.work.kind !== "write" || ageMs > gatherAfterMs || isComplete(request, this.#members)) return;
+    await new Promise<void>((resolve) => void this.#clock.after(gatherAfterMs - ageMs, resolve));
+    await this.#gather([request]);
+  }
+
+  summaryOf(request: KeptRequest): TraceSummary {
+    const { member } = this.#parts.state;
+    const { id, clientTrace, path, startWallMs, tookMs, code } = request;
+    return TraceSummary.create({
+      id,
+      clientTrace,
+      method: path.slice(1),
+      memberId: member,
+      memberName: this.#parts.others.nameOf(member),
+      startUs: microseconds(startWallMs),
+      durationUs: microseconds(tookMs),
+      code,
+      explanation: explainRequest(request, member, this.#parts.others.nameOf),
+    });
+  }
+
+  spansOf(request: KeptRequest): TraceSpan[] {
+    return spansOf(request, this.#parts.state.member, this.#parts.others.nameOf);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  get #members(): readonly MemberId[] {
+    return [this.#parts.state.member, ...this.#parts.others.ids];
+  }
+
+  #requestOf(call: EndedCall): KeptRequest {
+    const { path, question, startMs, endMs, code, refusal, clientTrace } = call;
+    const { state, ids } = this.#parts;
+    const serial = question !== undefined && "serial" in question ? question.serial : ids.next();
+    const id = state.member.toString(16).padStart(16, "0") + ids.hexOf(serial);
+    const tookMs = endMs - startMs;
+    const startWallMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - startMs);
+    const work = this.#workOf(question);
+    const request = { id, clientTrace, path, startMs, endMs, tookMs, startWallMs, code, refusal, work };
+    const own = work.kind === "write" && work.index !== undefined ? this.#ownPart(work.index) : undefined;
+    return {
+      ...request,
+      hasFailed: code !== 0,
+      parts: own === undefined ? [] : [own],
+      silent: [],
+      interruptions: new Map(),
+    };
+  }
+
+  #workOf(question: ToCore | undefined): Work {
+    if (question?.kind === "range" || question?.kind === "read-txn") {
+      const servedMs = this.#parts.stages.findServed(question.serial)?.atMs;
+      const isTxn = question.kind === "read-txn";
+      const isAlone = this.#parts.others.ids.length === 0;
+      return { kind: "read", isLinearizable: !question.serializable, isTxn, isAlone, servedMs };
+    }
+    if (question?.kind !== "propose") return { kind: "none" };
+    const { serial } = question;
+    return { kind: "write", serial, index: this.#parts.stages.findServed(serial)?.index as LogIndex | undefined };
+  }
+
+  #ownPart(index: LogIndex): MemberPart | undefined {
+    const { state, stages } = this.#parts;
+    const { member, membership } = state;
+    return partOf(stages.entry(index), { member, index, isAlone: membership.list().length < 2 });
+  }
+
+  async #gatherPending(): Promise<void> {
+    const requests = this.#pending.splice(0, gatheredMax);
+    this.#locate(requests);
+    await this.#gather(requests);
+    this.#explainSlowest(requests);
+    this.#timer = undefined;
+    if (this.#pending.length === 0 || this.#isStopped) return;
+    this.#timer = this.#clock.after(gatherAfterMs, () => void this.#gatherPending());
+  }
+
+  /** Finds the entries of requests that failed before they were applied. */
+  #locate(requests: readonly KeptRequest[]): void {
+    const lost = new Map(
+      requests.flatMap(({ work }) => (work.kind === "write" && work.index === undefined ? [[work.serial, work]] : [])),
+    );
+    if (lost.size === 0) return;
+    const { log, ids } = this.#parts;
+    const end = Math.max(log.firstIndex, log.lastIndex - tailMax);
+    for (let index = log.lastIndex; index >= end; index--) {
+      const entry = log.at(index);
+      if (entry?.kind !== "normal" || entry.data.length === 0) continue;
+      const { proposer, serial } = viewEntry(entry.data);
+      const work = proposer === ids.proposer ? lost.get(serial) : undefined;
+      if (work !== undefined) work.index = index;
+    }
+  }
+
+  async #gather(requests: readonly KeptRequest[]): Promise<void> {
+    const members = this.#members;
+    const wanted = new Map<LogIndex, KeptRequest>();
+    for (const request of requests) {
+      noteInterruptions(request, this.#parts.state.member, this.#parts.stages.interruptions.recent);
+      const { work } = request;
+      if (work.kind !== "write" || work.index === undefined || isComplete(request, members)) continue;
+      wanted.set(work.index, request);
+      const own = this.#ownPart(work.index);
+      if (own !== undefined) request.parts = withPart(request.parts, own);
+    }
+    if (wanted.size === 0) return;
+    const question = EntryPartsRequest.encode({ indexes: [...wanted.keys()].map((index) => BigInt(index)) });
+    const answers = await this.#parts.others.ask(PeerQuestion.entryParts, question, EntryPartsResponse);
+    for (const { member: from, answer, roundTripMs } of answers) {
+      // The answer was made on half of its way.
+      const answeredMs = this.#clock.monotonicMs() - roundTripMs / 2;
+      const interruptions = receivedInterruptions(answer.interruptions, answeredMs);
+      for (const request of wanted.values()) noteInterruptions(request, from, interruptions);
+      for (const part of answer.parts) {
+        const request = wanted.get(Number(part.index) as LogIndex);
+        if (request !== undefined) request.parts = withPart(request.parts, receivedPart(part, from, answeredMs));
+      }
+    }
+    for (const request of wanted.values()) {
+      const known = new Set(request.parts.map((part) => part.member));
+      request.silent = members.filter((id) => !known.has(id));
+    }
+  }
+
+  async #answerParts({ indexes }: EntryPartsRequest): Promise<Uint8Array> {
+    const nowMs = this.#clock.monotonicMs();
+    const parts = indexes.slice(0, gatheredMax).flatMap((wanted) => {
+      const index = Number(wanted) as LogIndex;
+      const part = this.#ownPart(index);
+      return part === undefined ? [] : [encodablePart(part, index, nowMs)];
+    });
+    const interruptions = this.#parts.stages.interruptions.recent.map(({ kind, startMs, endMs }) =>
+      encodablePiece({ name: kind, startMs, endMs }, nowMs),
+    );
+    return EntryPartsResponse.encode({ parts, interruptions });
+  }
+
+  /** One line says where the time of the slowest request went. */
+  #explainSlowest(requests: readonly KeptRequest[]): void {
+    const slow = requests.filter(({ tookMs }) => tookMs > this.#slowMs);
+    const nowMs = this.#clock.monotonicMs();
+    if (slow.length === 0 || nowMs - this.#complainedMs < complainEveryMs) return;
+    const slowest = slow.reduce((one, other) => (one.tookMs >= other.tookMs ? one : other));
+    const explanation = explainRequest(slowest, this.#parts.state.member, this.#parts.others.nameOf);
+    if (explanation === "") return;
+    this.#complainedMs = nowMs;
+    this.#logger.warn("a request was slow", {
+      explanation,
+      took: formatGoDuration(slowest.tookMs),
+      method: slowest.path.slice(1),
+      "request-id": slowest.id,
+      "slow-requests": slow.length,
+    });
+  }
+}
+
+/** Every member has applied the entry and has said what it did; nothing of it goes on. */
+function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boolean {
+  const isOver = (part: MemberPart): boolean =>
+    pieceNamed(part, "core.apply") !== undefined && part.pieces.every(({ endMs }) => endMs !== undefined);
+  return members.every((id) => parts.some((part) => part.member === id && isOver(part)));
+}
+
+/** Keeps those that overlap the request, unless the member has forgotten some since it last reported them. */
+function noteInterruptions(request: KeptRequest, member: MemberId, recent: readonly Interruption[]): void {
+  const during = recent.filter(({ startMs, endMs }) => startMs < request.endMs && endMs > request.startMs);
+  if (during.length >= (request.interruptions.get(member)?.length ?? 1)) request.interruptions.set(member, during);
+}
+
+function receivedInterruptions(spans: readonly TraceSpan[], answeredMs: number): Interruption[] {
+  return spans.flatMap((span) => {
+    const { name, startMs, endMs = answeredMs } = receivedPiece(span, answeredMs);
+    const kind = interruptionKinds.find((known) => known === name);
+    return kind === undefined ? [] : [{ kind, startMs, endMs }];
+  });
+}
+
+/** A later word of the same member counts, unless it has forgotten some of it. */
+function withPart(parts: readonly MemberPart[], part: MemberPart): readonly MemberPart[] {
+  const before = parts.find(({ member }) => member === part.member);
+  if (before !== undefined && before.pieces.length > part.pieces.length) return parts;
+  return [...parts.filter((one) => one !== before), part];
+}

@@ -1,0 +1,9 @@
+import { ChangesRequest, DiagnoseRequest, TraceRequest, TracesRequest } from "@quorate/proto";
+import type { Rpcs } from "../../core/contract/rpc.js";
+
+export const diagnosisRpcs = {
+  traces: { path: "/quoratepb.Insight/Traces", request: TracesRequest, permission: "admin" },
+  trace: { path: "/quoratepb.Insight/Trace", request: TraceRequest, permission: "admin" },
+  changes: { path: "/quoratepb.Insight/Changes", request: ChangesRequest, permission: "admin" },
+  diagnose: { path: "/quoratepb.Insight/Diagnose", request: DiagnoseRequest, permission: "admin" },
+} as const satisfies Rpcs;

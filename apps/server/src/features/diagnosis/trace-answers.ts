@@ -1,0 +1,105 @@
+import type { MemberId } from "@quorate/common";
+import {
+  TraceRequest,
+  TraceResponse,
+  TracesRequest,
+  TracesRequest_Order as Order,
+  TracesResponse,
+  type TraceSummary,
+} from "@quorate/proto";
+import type { Told } from "../../core/contract/rpc.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import type { RequestTraces } from "./request-traces.js";
+
+const limitDefault = 100;
+const limitMax = 1000;
+/** A member that is asked for traces asks the others for their parts of them first. */
+const showMs = 3000;
+
+const unknown = { fault: { code: "server/unknown-trace" } } as const;
+
+/** Lists the requests that the members of the cluster remember, and shows each with all its spans. */
+export class TraceAnswers {
+  readonly #traces: RequestTraces;
+  readonly #others: OtherMembers;
+
+  constructor(parts: { traces: RequestTraces; others: OtherMembers; questions: PeerQuestions }) {
+    this.#traces = parts.traces;
+    this.#others = parts.others;
+    parts.questions.register(PeerQuestion.traces, async (body) =>
+      TracesResponse.encode({ traces: await this.#own(TracesRequest.decode(body)) }),
+    );
+    parts.questions.register(PeerQuestion.trace, async (body) =>
+      TraceResponse.encode((await this.#find(TraceRequest.decode(body).id)) ?? {}),
+    );
+  }
+
+  /** The traces of all members in one list. */
+  async list(request: TracesRequest): Promise<Told<TracesResponse>> {
+    const others = this.#others;
+    const asked = request.local ? [] : others.ids;
+    // Others send all they have up to the limit of a list: which of them are wanted is decided here.
+    const question = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });
+    const [own, answers] = await Promise.all([
+      this.#own(request),
+      others.ask(PeerQuestion.traces, question, TracesResponse, { members: asked, timeoutMs: showMs }),
+    ]);
+    const all = [...own, ...answers.flatMap(({ answer }) => answer.traces)];
+    all.sort(request.order === Order.NEWEST ? newestFirst : slowestFirst);
+    const start = request.after === "" ? 0 : all.findIndex(({ id }) => id === request.after) + 1;
+    if (start === 0 && request.after !== "") return unknown;
+    const limit = request.limit <= 0n ? limitDefault : Math.min(limitMax, Number(request.limit));
+    const heard = new Set<MemberId>(answers.map(({ member }) => member));
+    return {
+      answer: TracesResponse.create({
+        traces: all.slice(start, start + limit),
+        more: start + limit < all.length,
+        count: BigInt(all.length),
+        silentMembers: asked.filter((id) => !heard.has(id)),
+      }),
+    };
+  }
+
+  /** One trace, wherever it is remembered. */
+  async show(id: string): Promise<Told<TraceResponse>> {
+    const own = await this.#find(id);
+    if (own !== undefined) return { answer: own };
+    const question = TraceRequest.encode({ id });
+    const answers = await this.#others.ask(PeerQuestion.trace, question, TraceResponse, { timeoutMs: showMs });
+    const found = answers.find(({ answer }) => answer.trace !== undefined);
+    return found === undefined ? unknown : { answer: found.answer };
+  }
+
+  async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
+    await this.#traces.settle();
+    return this.#traces
+      .list()
+      .map((request) => this.#traces.summaryOf(request))
+      .filter((trace) => method === "" || trace.method === method)
+      .filter((trace) => !failed || trace.code !== 0)
+      .filter((trace) => trace.durationUs >= minDurationUs)
+      .sort(order === Order.NEWEST ? newestFirst : slowestFirst)
+      .slice(0, limitMax);
+  }
+
+  async #find(id: string): Promise<TraceResponse | undefined> {
+    const request = this.#traces.find(id);
+    if (request === undefined) return undefined;
+    await this.#traces.complete(request);
+    const spans = this.#traces.spansOf(request);
+    return TraceResponse.create({
+      trace: this.#traces.summaryOf(request),
+      spans,
+      silentMembers: [...request.silent],
+    });
+  }
+}
+
+function slowestFirst(a: TraceSummary, b: TraceSummary): number {
+  return Number(b.durationUs - a.durationUs) || (a.id < b.id ? -1 : 1);
+}
+
+function newestFirst(a: TraceSummary, b: TraceSummary): number {
+  return Number(b.startUs - a.startUs) || (a.id < b.id ? -1 : 1);
+}

@@ -1,0 +1,121 @@
+import type { Clock, Logger, Revision, Timer } from "@quorate/common";
+import { CompactionRequest } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
+import type { AutoCompactionOptions, MaintenanceOptions } from "../../core/contract/core-options.js";
+import type { Leadership } from "../../core/lead/leadership.js";
+import type { Proposals } from "../../core/propose/proposals.js";
+
+type AutoCompactionParts = Readonly<{
+  state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };
+  /** Only the leader compacts: one proposal is enough for all members. */
+  leadership: Pick<Leadership, "isLeader">;
+  proposals: Pick<Proposals, "proposeOwn">;
+}>;
+
+const hourMs = 3_600_000;
+/** A period is sampled in this many steps. */
+const samplesPerPeriod = 10;
+const revisionCheckMs = 5 * 60_000;
+
+/**
+ * Compacts the history from time to time.
+ *
+ * Whether a proposal was carried out shows in the compacted revision: one that was lost with its leader
+ * is made again at the next look, by whoever leads then.
+ */
+export class AutoCompaction {
+  readonly #parts: AutoCompactionParts;
+  readonly #options: AutoCompactionOptions;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  /** Revisions as they were at past looks, the oldest first: at most one period back. */
+  readonly #samples: Revision[] = [];
+  /** When `periodic` mode may compact next. */
+  #dueMs = 0;
+  #asked: Readonly<{ revision: Revision; atMs: number }> | undefined;
+  #timer: Timer | undefined;
+
+  constructor(
+    parts: AutoCompactionParts,
+    { maintenance }: { maintenance?: Pick<MaintenanceOptions, "autoCompaction"> | undefined },
+    ports: Readonly<{ clock: Clock; logger: Logger }>,
+  ) {
+    this.#parts = parts;
+    this.#options = maintenance?.autoCompaction ?? { mode: "off" };
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+  }
+
+  start(): void {
+    const options = this.#options;
+    if (options.mode === "off") return;
+    if (options.mode === "revision") return this.#every(revisionCheckMs, () => this.#keepRevisions(options.retention));
+    const { retentionMs } = options;
+    const sampleMs = Math.min(retentionMs, hourMs) / samplesPerPeriod;
+    const samplesMax = Math.floor(retentionMs / sampleMs);
+    this.#dueMs = this.#clock.monotonicMs() + retentionMs;
+    this.#sample(samplesMax);
+    this.#every(sampleMs, () => {
+      this.#keepPeriod(retentionMs, sampleMs);
+      this.#sample(samplesMax);
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** The last revision whose history was given up; 0 before the first compaction. */
+  get #compacted(): number {
+    return this.#parts.state.mvcc.compactedRevision ?? 0;
+  }
+
+  #every(delayMs: number, run: () => void): void {
+    this.#timer = this.#clock.after(delayMs, () => {
+      this.#every(delayMs, run);
+      run();
+    });
+  }
+
+  #sample(samplesMax: number): void {
+    this.#samples.push(this.#parts.state.mvcc.revision);
+    if (this.#samples.length > samplesMax) this.#samples.shift();
+  }
+
+  #keepPeriod(retentionMs: number, sampleMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    const isDone = this.#finish({ "compact-period": `${retentionMs / 1000}s` });
+    if (isDone) this.#dueMs = (this.#asked?.atMs ?? nowMs) + Math.min(retentionMs, hourMs);
+    this.#asked = undefined;
+    // Timers ring no earlier than asked, so samples drift; half a sample early is early enough.
+    if (nowMs + sampleMs / 2 < this.#dueMs) return;
+    this.#compact(this.#samples[0] as Revision, { "compact-period": `${retentionMs / 1000}s` });
+  }
+
+  #keepRevisions(retention: number): void {
+    this.#finish({ "revision-compaction-retention": retention });
+    this.#asked = undefined;
+    this.#compact((this.#parts.state.mvcc.revision - retention) as Revision, {
+      "revision-compaction-retention": retention,
+    });
+  }
+
+  #compact(revision: Revision, fields: Readonly<Record<string, unknown>>): void {
+    if (revision <= this.#compacted || !this.#parts.leadership.isLeader) return;
+    this.#logger.info(`starting auto ${this.#options.mode} compaction`, { revision, ...fields });
+    this.#asked = { revision, atMs: this.#clock.monotonicMs() };
+    const request = CompactionRequest.encode({ revision: BigInt(revision) });
+    this.#parts.proposals.proposeOwn(EntryField.compaction, request);
+  }
+
+  /** Says what became of the last proposal. @returns true when it was carried out, by whomever. */
+  #finish(fields: Readonly<Record<string, unknown>>): boolean {
+    if (this.#asked === undefined) return false;
+    const { revision } = this.#asked;
+    const isDone = this.#compacted >= revision;
+    const { mode } = this.#options;
+    if (isDone) this.#logger.info(`completed auto ${mode} compaction`, { revision, ...fields });
+    else this.#logger.warn(`failed auto ${mode} compaction`, { revision, ...fields });
+    return isDone;
+  }
+}

@@ -1,0 +1,207 @@
+import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
+import { MvccError } from "@quorate/mvcc";
+import {
+  AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+  HashKVRequest,
+  HashKVResponse,
+} from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
+import type { MaintenanceOptions } from "../../core/contract/core-options.js";
+import type { Leadership } from "../../core/lead/leadership.js";
+import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import type { Proposals } from "../../core/propose/proposals.js";
+
+type CheckIntervals = Pick<MaintenanceOptions, "corruptCheckMs" | "compactHashCheckMs">;
+
+type CorruptionParts = Readonly<{
+  state: MemberState;
+  leadership: Leadership;
+  proposals: Proposals;
+  questions: PeerQuestions;
+  others: OtherMembers;
+}>;
+
+type MemberHash = HistoryHash & Readonly<{ member: MemberId }>;
+
+/** The result of one comparison. A peer that cannot answer for that revision is not checked. */
+type Comparison = Readonly<{ peers: number; peersChecked: number; isConsistent: boolean }>;
+
+/** Hashing a large database takes minutes. */
+const answerMs = 300_000;
+
+/**
+ * Finds members whose data differs. The leader asks all members for the hash of their history up to
+ * one revision. Members that differ from a majority get the CORRUPT alarm, which stops all writes;
+ * without a majority nobody can say who is wrong, and the alarm names no member.
+ */
+export class CorruptionCheck {
+  readonly #parts: CorruptionParts;
+  readonly #options: CheckIntervals;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #timers = new Set<Timer>();
+  /** The last compaction whose hash was compared. */
+  #compared: Revision | undefined;
+  #isStopped = false;
+
+  constructor(
+    parts: CorruptionParts,
+    { maintenance }: { maintenance?: CheckIntervals | undefined },
+    ports: { clock: Clock; logger: Logger },
+  ) {
+    this.#parts = parts;
+    this.#options = maintenance ?? { corruptCheckMs: 0, compactHashCheckMs: 0 };
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+    parts.questions.register(PeerQuestion.hashKv, (body) => this.#answer(body));
+  }
+
+  start(): void {
+    this.#every(this.#options.corruptCheckMs, () => this.#compareHistory());
+    this.#every(this.#options.compactHashCheckMs, () => this.#compareCompaction());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /**
+   * Compares this member's data with that of every member that can be asked, before it serves
+   * clients.
+   * @returns the members whose data differs.
+   */
+  async findDifferences(): Promise<readonly MemberId[]> {
+    const local = { "local-member-id": this.#parts.state.member.toString(16) };
+    this.#logger.info("starting initial corruption check", local);
+    const [own, ...others] = await this.#gather(this.#parts.state.mvcc.revision);
+    if (own === undefined) return [];
+    const differing = others.filter((one) => compareHashes(own, one) === "different");
+    for (const { member, hash } of differing) {
+      this.#logger.warn("found different hash values from remote peer", {
+        ...local,
+        "local-member-hash": own.hash,
+        "remote-peer-id": member.toString(16),
+        "remote-peer-hash": hash,
+      });
+    }
+    if (differing.length === 0) this.#logger.info("initial corruption checking passed; no corruption", local);
+    return differing.map(({ member }) => member);
+  }
+
+  /** One after the other: a comparison that takes longer than the interval delays the next. */
+  #every(intervalMs: number, run: () => Promise<unknown>): void {
+    if (intervalMs === 0 || this.#isStopped) return;
+    const timer = this.#clock.after(intervalMs, () => {
+      this.#timers.delete(timer);
+      const { leadership, state } = this.#parts;
+      const done = leadership.isLeader && state.compatibility.mayRaiseCorruptAlarm ? run() : Promise.resolve();
+      done.then(() => this.#every(intervalMs, run));
+    });
+    this.#timers.add(timer);
+  }
+
+  async #compareHistory(): Promise<void> {
+    const { peersChecked } = await this.#compare(this.#parts.state.mvcc.revision);
+    this.#logger.info("finished peer corruption check", { "number-of-peers-checked": peersChecked });
+  }
+
+  /** Logs etcd's lines for every pass, also one with nothing new to compare: tools wait for them. */
+  async #compareCompaction(): Promise<void> {
+    const { member, mvcc } = this.#parts.state;
+    const revision = mvcc.compactedRevision;
+    const isNew = revision !== undefined && revision !== this.#compared;
+    this.#logger.info("starting compact hash check", { "local-member-id": member.toString(16) });
+    if (isNew) {
+      const { peers, peersChecked, isConsistent } = await this.#compare(revision);
+      const fields = { "number-of-peers-checked": peersChecked, "number-of-peers": peers, revision };
+      if (peersChecked < peers) {
+        this.#logger.warn("skipped revision in compaction hash check; was not able to check all peers", fields);
+      } else {
+        this.#compared = revision;
+        if (isConsistent) this.#logger.info("successfully checked hash on whole cluster", fields);
+      }
+      if (!isConsistent) this.#logger.error("Detected compaction hash mismatch", fields);
+    }
+    this.#logger.info("finished compaction hash check", { "number-of-hashes-checked": isNew ? 1 : 0 });
+  }
+
+  async #compare(revision: Revision): Promise<Comparison> {
+    const members = this.#parts.state.membership.list().length;
+    const unchecked = { peers: members - 1, peersChecked: 0, isConsistent: true };
+    if (members < 2) return unchecked;
+    const hashes = await this.#gather(revision);
+    const [own] = hashes;
+    if (own === undefined || this.#isStopped || !this.#parts.leadership.isLeader) return unchecked;
+    const comparable = hashes.filter((one) => compareHashes(own, one) !== "incomparable");
+    const corrupt = findCorrupt(comparable, members);
+    for (const member of corrupt) this.#raise(member, revision);
+    return { peers: members - 1, peersChecked: comparable.length - 1, isConsistent: corrupt.length === 0 };
+  }
+
+  /** This member's own hash first; members that cannot answer are left out. */
+  async #gather(revision: Revision): Promise<readonly MemberHash[]> {
+    const { state, others } = this.#parts;
+    const { member, mvcc } = state;
+    const failed = (id: MemberId, error: unknown): undefined => this.#notNow(id, error);
+    const [own, heard] = await Promise.all([
+      ownHash(mvcc, revision).catch((error: unknown) => failed(member, error)),
+      peerHashes(others, revision, { timeoutMs: answerMs, failed }),
+    ]);
+    return own === undefined ? [] : [{ ...own, member }, ...heard];
+  }
+
+  /** The revision is not there yet or not any more, or the member cannot be reached. */
+  #notNow(member: MemberId, error: unknown): undefined {
+    this.#logger.debug("skipped a member in a corruption check", {
+      "remote-member-id": member.toString(16),
+      error: String(error),
+    });
+  }
+
+  async #answer(body: Uint8Array): Promise<Uint8Array> {
+    const revision = Number(HashKVRequest.decode(body).revision) as Revision;
+    try {
+      const result = await this.#parts.state.mvcc.hashKv(revision);
+      return HashKVResponse.encode({
+        hash: result.hash,
+        compactRevision: BigInt(result.compactRevision ?? -1),
+        hashRevision: BigInt(result.hashRevision),
+      });
+    } catch (error) {
+      if (error instanceof MvccError) throw new Error(error.fault.code, { cause: error });
+      throw error;
+    }
+  }
+
+  #raise(member: MemberId | undefined, revision: Revision): void {
+    const memberID = member ?? 0n;
+    const isKnown = this.#parts.state.alarms.list(AlarmType.CORRUPT).some((alarm) => alarm.memberID === memberID);
+    if (isKnown) return;
+    this.#logger.error("found different data; raising alarm CORRUPT", {
+      revision,
+      "corrupted-member-id": memberID.toString(16),
+    });
+    const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
+    this.#parts.proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+  }
+}
+
+/**
+ * Who differs from the majority.
+ * @param hashes of the same history.
+ * @param members how many there are in the cluster, heard or not.
+ * @returns `undefined` for a member that cannot be named: there is no majority for any hash.
+ */
+export function findCorrupt(hashes: readonly MemberHash[], members: number): readonly (MemberId | undefined)[] {
+  const counts = new Map<number, number>();
+  for (const { hash } of hashes) counts.set(hash, (counts.get(hash) ?? 0) + 1);
+  if (counts.size < 2) return [];
+  const right = [...counts].find(([, count]) => count > members / 2)?.[0];
+  if (right === undefined) return [undefined];
+  return hashes.filter(({ hash }) => hash !== right).map(({ member }) => member);
+}

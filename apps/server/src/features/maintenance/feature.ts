@@ -1,0 +1,45 @@
+import type { Feature } from "../../core/contract/feature.js";
+import { routesOf } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { AutoCompaction } from "./auto-compaction.js";
+import { CorruptionCheck } from "./corruption-check.js";
+import { MaintenanceJobs } from "./maintenance-jobs.js";
+import { OriginCheck, type OriginRecord } from "./origin-check.js";
+import { OrphanedAlarms } from "./orphaned-alarms.js";
+import { maintenanceRpcs } from "./rpcs.js";
+
+type Kernel = KernelView<
+  "state" | "log" | "progress" | "requests" | "headers" | "leadership" | "report" | "proposals" | "questions" | "others"
+>;
+
+/** Status, hashes, snapshots and defragmentation on request; compaction and data checks by themselves. */
+export function openMaintenance(
+  kernel: Kernel,
+  origin: OriginRecord,
+): Feature & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
+  const { options, ports } = kernel;
+  const origins = new OriginCheck({ ...kernel, origin }, options, ports);
+  const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
+  const autoCompaction = new AutoCompaction(kernel, options, ports);
+  const corruptionCheck = new CorruptionCheck(kernel, options, ports);
+  const jobs = new MaintenanceJobs(kernel, options, ports);
+  return {
+    origins,
+    corruptionCheck,
+    routes: routesOf(maintenanceRpcs, {
+      status: ({ serial }) => jobs.status(serial),
+      hash: ({ serial }) => jobs.hash(serial),
+      hashKv: ({ serial, request }) => jobs.hashKv(serial, request.revision),
+      defragment: ({ serial }) => jobs.defragment(serial),
+      snapshot: ({ serial, metadata }) => jobs.snapshot(serial, metadata ?? "etcd"),
+    }),
+    start() {
+      autoCompaction.start();
+      corruptionCheck.start();
+    },
+    upToDate: () => orphanedAlarms.check(),
+    stop() {
+      for (const part of [jobs, autoCompaction, corruptionCheck, origins]) part.stop();
+    },
+  };
+}

@@ -1,0 +1,222 @@
+import { type Clock, type Logger, type Revision, formatGoDuration } from "@quorate/common";
+import { etcdCopy } from "@quorate/datadir";
+import { MvccError } from "@quorate/mvcc";
+import { AlarmType, HashKVResponse } from "@quorate/proto";
+import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
+import type { AnswerHeaders } from "../../core/contract/answer-headers.js";
+import type { CoreObserver } from "../../core/contract/core-options.js";
+import type { Progress } from "../../core/contract/progress.js";
+import type { Requests, RequestOwner } from "../../core/contract/requests.js";
+import type { FrontReport } from "../../core/lead/front-report.js";
+import type { Leadership } from "../../core/lead/leadership.js";
+import { encodeStatus } from "./status.js";
+import { ClientSnapshot } from "./client-snapshot.js";
+
+/** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
+type SnapshotFormat = "etcd" | "sqlite";
+
+/** CRC-32C of the three bytes "key": the HashKV of nothing. */
+const emptyHash = 1_084_519_789;
+
+type MaintenanceParts = Readonly<{
+  state: MemberState;
+  progress: Progress;
+  requests: Requests;
+  headers: AnswerHeaders;
+  leadership: Leadership;
+  report: FrontReport;
+}>;
+type Options = Readonly<{ version: string; storageVersion: string; quotaShown: number }>;
+
+/**
+ * Answers what operators ask: status, hashes, backups and defragmentation. The store does the long
+ * work beside its other duties; here it is only started and answered.
+ */
+export class MaintenanceJobs implements RequestOwner {
+  readonly #parts: MaintenanceParts;
+  readonly #options: Options;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #observe: CoreObserver;
+  readonly #fatal: (error: Error) => void;
+  /** Backups that are being sent, and what ends the making of a copy. */
+  readonly #snapshots = new Map<number, ClientSnapshot | AbortController>();
+  #isStopped = false;
+
+  constructor(
+    parts: MaintenanceParts,
+    options: Options,
+    ports: { clock: Clock; logger: Logger; observe: CoreObserver; fatal: (error: Error) => void },
+  ) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+    this.#observe = ports.observe;
+    this.#fatal = ports.fatal;
+  }
+
+  status(serial: number): void {
+    this.#parts.requests.reply(serial, [this.#status()]);
+  }
+
+  hash(serial: number): void {
+    this.#run(serial, () => this.#hash(serial));
+  }
+
+  hashKv(serial: number, revision: bigint): void {
+    this.#run(serial, () => this.#hashKv(serial, requestedRevision(revision), revision));
+  }
+
+  defragment(serial: number): void {
+    this.#run(serial, () => this.#defragment(serial));
+  }
+
+  snapshot(serial: number, format: string): void {
+    if (format === "etcd" || format === "sqlite") this.#runSnapshot(serial, () => this.#openSnapshot(serial, format));
+    else this.#parts.requests.fail(serial, { code: "server/unknown-snapshot-format" });
+  }
+
+  /** Sends the next piece of a backup. */
+  pull(serial: number): void {
+    this.#runSnapshot(serial, () => this.#sendSnapshot(serial));
+  }
+
+  cancel(serial: number): void {
+    const snapshot = this.#snapshots.get(serial);
+    this.#snapshots.delete(serial);
+    if (snapshot instanceof AbortController) snapshot.abort();
+    else snapshot?.close();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const serial of [...this.#snapshots.keys()]) this.cancel(serial);
+  }
+
+  #status(): Uint8Array {
+    const { state, progress, headers, leadership } = this.#parts;
+    const { version, storageVersion, quotaShown } = this.#options;
+    const { clusterVersion, downgrade } = state.membership;
+    // During a downgrade the store is that of the older version, as far as clients can tell.
+    const storage = downgrade !== undefined && clusterVersion === downgrade.target ? clusterVersion : storageVersion;
+    return encodeStatus(state.mvcc.size(), state.alarms.list(AlarmType.NONE), {
+      header: headers.now(),
+      version,
+      storageVersion: clusterVersion === undefined ? "" : storage,
+      downgradeTarget: downgrade?.target,
+      leader: leadership.leader,
+      commitIndex: progress.commit,
+      appliedIndex: progress.applied.index,
+      term: progress.applied.term,
+      quotaBytes: quotaShown,
+      isLearner: state.membership.get(state.member)?.isLearner ?? false,
+    });
+  }
+
+  async #hash(serial: number): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    const hash = await this.#timed("hash", () => state.mvcc.hash());
+    requests.reply(serial, [headers.now(), new MessageBuilder().number(2, hash).take()]);
+  }
+
+  async #hashKv(serial: number, revision: Revision | undefined, echo: bigint): Promise<void> {
+    const { requests, headers } = this.#parts;
+    const { mvcc } = this.#parts.state;
+    if (echo < 0n) {
+      // A negative revision is no error in etcd: it hashes nothing.
+      const compactRevision = BigInt(mvcc.compactedRevision ?? -1);
+      const body = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: echo });
+      return requests.reply(serial, [headers.now(), body]);
+    }
+    const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision));
+    const compactRevision = BigInt(result.compactRevision ?? -1);
+    const body = HashKVResponse.encode({
+      hash: result.hash,
+      compactRevision,
+      hashRevision: BigInt(result.hashRevision),
+    });
+    requests.reply(serial, [headers.at(result.revision), body]);
+  }
+
+  async #defragment(serial: number): Promise<void> {
+    const { state, requests, report } = this.#parts;
+    const before = state.mvcc.size();
+    const startMs = this.#clock.monotonicMs();
+    this.#logger.info("starting defragment");
+    this.#logger.info("defragmenting", {
+      "current-db-size-bytes": before.totalBytes,
+      "current-db-size-in-use-bytes": before.inUseBytes,
+    });
+    await this.#timed("defragment", () => state.mvcc.defragment());
+    const after = state.mvcc.size();
+    this.#logger.info("finished defragmenting directory", {
+      "current-db-size-bytes-diff": after.totalBytes - before.totalBytes,
+      "current-db-size-bytes": after.totalBytes,
+      "current-db-size-in-use-bytes": after.inUseBytes,
+      took: formatGoDuration(this.#clock.monotonicMs() - startMs),
+    });
+    report.tell(); // first: the caller may go on writing at once, and the quota has room again
+    requests.reply(serial, [new Uint8Array(0)]);
+  }
+
+  async #timed<Result>(kind: "hash" | "hash-kv" | "defragment", work: () => Promise<Result>): Promise<Result> {
+    const ended = this.#observe.maintenanceBegins?.(kind);
+    const startMs = this.#clock.monotonicMs();
+    try {
+      return await work();
+    } finally {
+      ended?.((this.#clock.monotonicMs() - startMs) / 1000);
+    }
+  }
+
+  async #openSnapshot(serial: number, format: SnapshotFormat): Promise<void> {
+    this.#parts.requests.enter(serial, this);
+    const making = new AbortController();
+    this.#snapshots.set(serial, making);
+    const { mvcc } = this.#parts.state;
+    const { signal } = making;
+    const backup = await (format === "etcd" ? mvcc.copy(etcdCopy, signal) : mvcc.backup(signal));
+    if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
+    const { compatibility, membership } = this.#parts.state;
+    const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
+    const storageVersion = olderVersion ?? this.#options.storageVersion;
+    const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger });
+    this.#snapshots.set(serial, job);
+    await this.#sendSnapshot(serial);
+  }
+
+  async #sendSnapshot(serial: number): Promise<void> {
+    const job = this.#snapshots.get(serial);
+    if (!(job instanceof ClientSnapshot)) return;
+    const { message, isLast } = await job.next();
+    if (isLast) this.cancel(serial);
+    this.#parts.requests.replyPiece(serial, [message], { isLast });
+  }
+
+  /**
+   * Starts work and answers a refusal. Any other failure is one of the store, and ends the member.
+   */
+  #run(serial: number, work: () => Promise<void>): void {
+    work().catch((error: unknown) => {
+      if (this.#isStopped) return;
+      if (error instanceof MvccError) this.#parts.requests.fail(serial, error.fault);
+      else this.#fatal(error instanceof Error ? error : new Error(String(error)));
+    });
+  }
+
+  /**
+   * Makes or sends a backup. It is a file of its own, so whatever fails ends the request and not the
+   * member; once the caller has gone, a failure concerns nobody.
+   */
+  #runSnapshot(serial: number, work: () => Promise<void>): void {
+    work().catch((error: unknown) => {
+      if (!this.#snapshots.has(serial)) return;
+      this.cancel(serial);
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#logger.warn("failed to send database snapshot to client", { error: reason });
+      const fault = error instanceof MvccError ? error.fault : ({ code: "mvcc/io", path: "", reason } as const);
+      this.#parts.requests.fail(serial, fault);
+    });
+  }
+}

@@ -1,0 +1,239 @@
+import type { Clock, Logger, LogIndex, MemberId, OriginJudge, Timer } from "@quorate/common";
+import type { DataOrigin } from "@quorate/datadir";
+import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
+import type { MemoryLog } from "@quorate/raft";
+import { EntryField, type MemberState } from "@quorate/state-machine";
+import type { Progress } from "../../core/contract/progress.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import type { Proposals } from "../../core/propose/proposals.js";
+import { compareData } from "./compare-data.js";
+import { decodeClaim, describeClaim, encodeClaim, generationOf, isConflict, type OriginClaim } from "./origin-claim.js";
+
+/** The origin of this member's data as the start found it, and how it is stored. */
+export type OriginRecord = Readonly<{ found: DataOrigin | undefined; save(origin: DataOrigin): void }>;
+
+type OriginParts = Readonly<{
+  state: MemberState;
+  log: MemoryLog;
+  progress: Progress;
+  proposals: Proposals;
+  others: OtherMembers;
+  origin: OriginRecord;
+}>;
+type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error) => void }>;
+
+/** Pause between rounds of comparisons, while clients wait and afterwards, and for a peer that differs. */
+const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
+
+/** What an operator does about members with different data. */
+export const differentDataAdvice =
+  "Stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
+  "directory. If a quorum already serves the right data, remove the member that differs instead, and add it again " +
+  "with an empty data directory.";
+
+/**
+ * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
+ * their ids and logs match. There are two checks.
+ *
+ * 1. Members state the origin of their data in the peer handshake. Those whose origins conflict
+ *    exchange no messages.
+ * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
+ *    its data with each peer once. It serves when a quorum has the same data, and raises the
+ *    CORRUPT alarm for a peer that differs.
+ *
+ * A member that cannot be part of a quorum with its data fails to start.
+ */
+export class OriginCheck implements OriginJudge {
+  readonly #parts: OriginParts;
+  readonly #name: string;
+  readonly #ports: OriginPorts;
+  readonly #outcome = Promise.withResolvers<void>();
+  /** Members whose data differs, each with a sentence that says how. */
+  readonly #differing = new Map<MemberId, string>();
+  /** When each peer was last found to differ. It may have been restored again since. */
+  readonly #differedAtMs = new Map<MemberId, number>();
+  readonly #equal = new Set<MemberId>();
+  /** Members that compare their data themselves before they serve. */
+  readonly #selfChecking = new Set<MemberId>();
+  /** Differing members for which no alarm has been committed yet. */
+  readonly #unalarmed = new Set<MemberId>();
+  #origin: DataOrigin | undefined;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(parts: OriginParts, options: { name: string }, ports: OriginPorts) {
+    this.#parts = parts;
+    this.#name = options.name;
+    this.#ports = ports;
+    // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
+    this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
+  }
+
+  claim(): string {
+    return encodeClaim(this.#own());
+  }
+
+  refusal(from: MemberId, text: string | undefined): string | undefined {
+    const [own, theirs] = [this.#own(), decodeClaim(text)];
+    if (theirs !== undefined && isConflict(own, theirs)) {
+      const other = `member ${this.#nameOf(from)} ${describeClaim(theirs)}`;
+      this.#differs(from, other);
+      return `${this.#explain([other])}. ${differentDataAdvice}`;
+    }
+    if (own.kind === "empty") this.#inherit(theirs);
+    else if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
+      this.#record({ ...this.#origin, isMixed: true });
+    }
+    if (theirs?.isNew === true && this.#parts.state.membership.get(from) !== undefined) {
+      this.#selfChecking.add(from);
+      if (own.kind === "restored" && theirs.kind === "restored") this.#equals(from);
+    }
+    return undefined;
+  }
+
+  /**
+   * Resolves when this member's data may be served, and rejects when it never may.
+   * @param caughtUp resolves when this member has caught up with a leader.
+   */
+  passedAfter(caughtUp: Promise<void>): Promise<void> {
+    const begin = async (): Promise<void> => {
+      if (this.#origin === undefined || this.#origin.unverified !== undefined) this.#outcome.resolve();
+      if (this.#origin !== undefined) await this.#compareRound();
+    };
+    caughtUp.then(begin).catch(this.#ports.fatal);
+    return this.#outcome.promise;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #own(): OriginClaim {
+    const { state, log } = this.#parts;
+    const origin = this.#origin;
+    if (origin === undefined) {
+      return { kind: state.mvcc.applied.index === 0 && log.at(1 as LogIndex) === undefined ? "empty" : "log" };
+    }
+    const { snapshot, generation, isMixed, unverified } = origin;
+    return { kind: snapshot ? "restored" : "imported", snapshot, generation, isMixed, isNew: unverified === undefined };
+  }
+
+  /** A joining member gets its data from the members that call it, and with it their origin. */
+  #inherit(theirs: OriginClaim | undefined): void {
+    if (theirs?.snapshot === undefined) return;
+    const { snapshot, generation, isMixed } = theirs;
+    this.#record({ snapshot, generation, isMixed, unverified: [] });
+  }
+
+  async #compareRound(): Promise<void> {
+    const isStarting = this.#origin?.unverified === undefined;
+    if (!this.#hasQuorum() || !isStarting) await Promise.all(this.#unverified().map((peer) => this.#compare(peer)));
+    if (this.#isStopped) return;
+    const isServing = !isStarting || this.#hasQuorum();
+    if (isServing) {
+      this.#raiseAlarms();
+      const unverified = this.#unverified().filter((peer) => !this.#selfChecking.has(peer));
+      if (unverified.length !== this.#origin?.unverified?.length) {
+        this.#record({ ...this.#origin, generation: this.#origin?.generation ?? this.#generation(), unverified });
+      }
+      this.#outcome.resolve();
+      if (this.#unalarmed.size === 0 && unverified.every((peer) => this.#differing.has(peer))) return;
+    }
+    const delayMs = isServing ? retryMs.serving : retryMs.starting;
+    this.#timer = this.#ports.clock.after(delayMs, () => void this.#compareRound().catch(this.#ports.fatal));
+  }
+
+  #generation(): string | undefined {
+    const { log, state } = this.#parts;
+    const after = this.#origin?.restoredIndex;
+    return after === undefined ? undefined : generationOf(log, { after, applied: state.mvcc.applied.index });
+  }
+
+  #unverified(): readonly MemberId[] {
+    const listed = this.#origin?.unverified;
+    return this.#parts.others.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
+  }
+
+  async #compare(peer: MemberId): Promise<void> {
+    const sinceMs = this.#ports.clock.monotonicMs() - (this.#differedAtMs.get(peer) ?? 0);
+    const isStarting = this.#origin?.unverified === undefined;
+    if (this.#differing.has(peer) && (!isStarting || sinceMs < retryMs.differing)) return;
+    const { state, progress, others } = this.#parts;
+    const verdict = await compareData(peer, { mvcc: state.mvcc, progress, others, clock: this.#ports.clock });
+    if (this.#isStopped || verdict === "unknown") return;
+    if (verdict === "equal") return this.#equals(peer);
+    const other = `member ${this.#nameOf(peer)} has different keys or revisions at the same log position`;
+    this.#ports.logger.error("found a member with different data", {
+      "remote-peer-id": peer.toString(16),
+      error: this.#explain([other]),
+      advice: differentDataAdvice,
+    });
+    this.#unalarmed.add(peer);
+    this.#differs(peer, other);
+  }
+
+  #equals(peer: MemberId): void {
+    this.#equal.add(peer);
+    this.#differing.delete(peer);
+    this.#unalarmed.delete(peer);
+  }
+
+  /** Fails the start when too few voters are left for a quorum. A member that serves goes on. */
+  #differs(peer: MemberId, how: string): void {
+    const voters = this.#voters();
+    if (!this.#parts.state.membership.known().some(({ id }) => id === peer)) return;
+    this.#equal.delete(peer);
+    this.#differing.set(peer, how);
+    this.#differedAtMs.set(peer, this.#ports.clock.monotonicMs());
+    const possible = voters.filter((id) => !this.#differing.has(id));
+    if (possible.length <= voters.length / 2) {
+      this.#outcome.reject(new Error(this.#explain([...this.#differing.values()])));
+    }
+  }
+
+  #hasQuorum(): boolean {
+    const voters = this.#voters();
+    return voters.filter((id) => id === this.#parts.state.member || this.#equal.has(id)).length > voters.length / 2;
+  }
+
+  #voters(): readonly MemberId[] {
+    const members = this.#parts.state.membership.known();
+    return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  }
+
+  /** Proposes each alarm until it is committed: a proposal may be lost with its leader. */
+  #raiseAlarms(): void {
+    const { state, proposals } = this.#parts;
+    const raised = state.alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
+    for (const memberID of this.#unalarmed) {
+      if (raised.includes(memberID) || this.#selfChecking.has(memberID) || state.membership.isRemoved(memberID)) {
+        this.#unalarmed.delete(memberID);
+        continue;
+      }
+      const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
+      proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+    }
+  }
+
+  #record(origin: DataOrigin): void {
+    this.#origin = origin;
+    try {
+      this.#parts.origin.save(origin);
+    } catch (error) {
+      // A full disk must not end the member. The next start repeats the comparison.
+      this.#ports.logger.warn("failed to record the origin of the data", { error: String(error) });
+    }
+  }
+
+  #explain(others: readonly string[]): string {
+    const own = `this member, ${this.#name} (${this.#parts.state.member.toString(16)}), ${describeClaim(this.#own())}`;
+    return `members have different data: ${own}, but ${others.join(", and ")}`;
+  }
+
+  #nameOf(member: MemberId): string {
+    const known = this.#parts.state.membership.known().find(({ id }) => id === member);
+    const label = known?.name || known?.peerURLs[0];
+    return label === undefined ? member.toString(16) : `${label} (${member.toString(16)})`;
+  }
+}

@@ -1,0 +1,63 @@
+import type { Clock, Logger, MemberId } from "@quorate/common";
+import type { DataOrigin } from "@quorate/datadir";
+import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
+import { EntryField, type MemberState } from "@quorate/state-machine";
+import type { Leadership } from "../../core/lead/leadership.js";
+import type { Proposals } from "../../core/propose/proposals.js";
+
+/** A proposal can be dropped, for example during a leadership transfer. */
+const retryMs = 1000;
+
+type OrphanParts = Readonly<{
+  state: Pick<MemberState, "alarms" | "membership" | "compatibility">;
+  leadership: Pick<Leadership, "isLeader">;
+  proposals: Pick<Proposals, "proposeOwn">;
+  origin: DataOrigin | undefined;
+}>;
+
+/**
+ * Disarms the alarms of members that the cluster does not have: those of removed members, and those
+ * that restored or imported data brought from another cluster. An alarm that a client raises under
+ * an arbitrary ID stays, as in etcd.
+ *
+ * The leader proposes ordinary alarm requests. Changing apply or the restored files instead would
+ * make members diverge that run, or were restored by, different releases.
+ */
+export class OrphanedAlarms {
+  readonly #parts: OrphanParts;
+  readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
+  /** IDs that alarms in restored or imported data name. Undefined until the log has been applied. */
+  #inherited: Set<bigint> | undefined;
+  #proposed = { alarms: "", atMs: 0 };
+
+  constructor(parts: OrphanParts, ports: Readonly<{ clock: Clock; logger: Logger }>) {
+    this.#parts = parts;
+    this.#ports = ports;
+    const hasServed = parts.origin === undefined || parts.origin.unverified !== undefined;
+    if (hasServed) this.#inherited = new Set();
+  }
+
+  /** Call it only while this member has applied an entry of the current term. */
+  check(): void {
+    const { state, leadership, proposals } = this.#parts;
+    this.#inherited ??= new Set(state.alarms.list(AlarmType.NONE).map(({ memberID }) => memberID));
+    if (state.alarms.isEmpty || !leadership.isLeader || !state.compatibility.mayDisarmAlarms) return;
+    const orphans = state.alarms.list(AlarmType.NONE).filter(({ memberID }) => this.#isGone(memberID as MemberId));
+    const alarms = orphans.map(({ memberID, alarm }) => `${memberID}/${alarm}`).join();
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (alarms === this.#proposed.alarms && nowMs - this.#proposed.atMs < retryMs) return;
+    this.#proposed = { alarms, atMs: nowMs };
+    for (const { memberID, alarm } of orphans) {
+      const fields = { "member-id": memberID.toString(16) };
+      this.#ports.logger.warn("disarming the alarm of a member that is not in the cluster", fields);
+      proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm }));
+    }
+  }
+
+  /** ID 0 names no member: the alarm is about the whole cluster. */
+  #isGone(id: MemberId): boolean {
+    const { membership } = this.#parts.state;
+    if (id === 0n || membership.get(id) !== undefined) return false;
+    return membership.isRemoved(id) || this.#inherited?.has(id) === true;
+  }
+}

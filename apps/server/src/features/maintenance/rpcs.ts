@@ -1,0 +1,19 @@
+import { DefragmentRequest, HashKVRequest, HashRequest, SnapshotRequest, StatusRequest } from "@quorate/proto";
+import type { Rpcs } from "../../core/contract/rpc.js";
+
+const service = "/etcdserverpb.Maintenance/";
+
+export const maintenanceRpcs = {
+  status: { path: `${service}Status`, request: StatusRequest, permission: "user" },
+  hash: { path: `${service}Hash`, request: HashRequest, permission: "admin", duration: "long" },
+  hashKv: { path: `${service}HashKV`, request: HashKVRequest, permission: "admin", duration: "long" },
+  defragment: { path: `${service}Defragment`, request: DefragmentRequest, permission: "admin", duration: "long" },
+  snapshot: {
+    path: `${service}Snapshot`,
+    request: SnapshotRequest,
+    permission: "admin",
+    duration: "stream",
+    // Asks for another format than etcd's.
+    metadataKey: "quorate-snapshot-format",
+  },
+} as const satisfies Rpcs;

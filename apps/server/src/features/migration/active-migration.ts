@@ -1,0 +1,286 @@
+import { type MemberId, quotaForConverted, type Revision, type Timer, type Wait } from "@quorate/common";
+import {
+  AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
+  AuthStatusResponse,
+  MigrationFinishResponse,
+  MigrationStatusResponse,
+  MigrationStatusResponse_Phase as Phase,
+} from "@quorate/proto";
+import type { Entry } from "@quorate/raft";
+import {
+  databaseBytesOf,
+  encodeMigrationFinish,
+  EntryField,
+  type EtcdFacts,
+  type EtcdRuling,
+  type Fault,
+  fieldOf,
+  MigrationStop,
+} from "@quorate/state-machine";
+import type { ToCore } from "../../core/contract/core-link.js";
+import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
+import type { WaitingRead } from "../../core/lead/read-gate.js";
+import type { MigrationParts, MigrationWork } from "./feature.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { type Comparison, DivergenceCheck } from "./divergence-check.js";
+import { EntryWatch } from "./entry-watch.js";
+import { findObstacle, surveyMembers } from "./migration-survey.js";
+import { screenEntry, screenMemberRequest } from "./screen-request.js";
+
+const lookMs = 1000;
+/** How long entries wait, in all, for a first answer about the etcd members' release. */
+const releaseWaitMs = 5000;
+const releasePollMs = 50;
+/** Each hash request of etcd's makes all members hash. Further ones are declined, which etcd skips. */
+const vouchingMax = 2;
+/** etcd waits for the response, so a member that seems connected but is silent must not hold it up. */
+const [vouchMsMin, vouchMsMax] = [500, 3000];
+
+/** What a member does only while it is migrating. Other members do not load this file. */
+export class ActiveMigration implements MigrationWork {
+  readonly #parts: MigrationParts;
+  readonly #options: CoreOptions;
+  readonly #ports: CorePorts;
+  readonly #entries: EntryWatch;
+  readonly #divergence: DivergenceCheck;
+  #timer: Timer | undefined;
+  #releaseDeadlineMs = Number.POSITIVE_INFINITY;
+  #vouching = 0;
+  #reportedV2Key: string | undefined;
+  #isCaughtUp = false;
+  #isStopped = false;
+
+  constructor(parts: MigrationParts, options: CoreOptions, ports: CorePorts) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#ports = ports;
+    const { state, others } = parts;
+    const halt = (reason: string): void => this.#halt(reason);
+    const isEtcd = (member: MemberId): boolean => this.#isEtcd(member);
+    const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
+    this.#entries = new EntryWatch({ state, halt });
+    this.#divergence = new DivergenceCheck({ state, others, isEtcd, caughtUp, halt }, ports);
+    parts.questions.register(PeerQuestion.etcdFacts, async () =>
+      Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
+    );
+  }
+
+  start(): void {
+    this.#look();
+    this.#parts.publishMember.published.then(() => {
+      this.#isCaughtUp = true;
+      this.#run(this.#checkQuota());
+      this.#divergence.start();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#divergence.stop();
+  }
+
+  /** etcd's directory does not name its release, and a swapped member gets entries before it has asked any peer. */
+  delayOf(entry: Entry): Wait | undefined {
+    const { state, others } = this.#parts;
+    const { clock } = this.#ports;
+    const isOver = (): boolean =>
+      state.compatibility.etcdReleases.length > 0 || this.#isStopped || clock.monotonicMs() >= this.#releaseDeadlineMs;
+    if (isOver() || others.ids.length === 0 || !this.#entries.dependsOnRelease(entry)) return undefined;
+    this.#releaseDeadlineMs = Math.min(this.#releaseDeadlineMs, clock.monotonicMs() + releaseWaitMs);
+    const wait: Wait = (resume) => void clock.after(releasePollMs, () => (isOver() ? resume() : wait(resume)));
+    return wait;
+  }
+
+  examine(entry: Entry): EtcdRuling | undefined {
+    return this.#entries.examine(entry);
+  }
+
+  async vouchesFor(revision: Revision | undefined): Promise<boolean> {
+    // An etcd asks while it starts. It is not connected then, and would not respond to a comparison.
+    const connected = this.#parts.others.ids.filter((id) => this.#ports.network?.status(id)?.isConnected === true);
+    if (this.#vouching >= vouchingMax || !connected.some((id) => this.#isEtcd(id))) return false;
+    this.#vouching++;
+    const check = this.#divergence.check(revision || undefined, connected).finally(() => this.#vouching--);
+    const comparison = await new Promise<Comparison | undefined>((resolve, reject) => {
+      const waitMs = Math.min(vouchMsMin + this.#divergence.hashMs * 3, vouchMsMax);
+      const limit = this.#ports.clock.after(waitMs, () => resolve(undefined));
+      check.then(resolve, reject).finally(() => limit.cancel());
+    });
+    const reference = [...(comparison?.members ?? [])].filter(([id]) => this.#isEtcd(id));
+    return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
+  }
+
+  /**
+   * etcd 3.6 and 3.7 do not count a snapshot as applied, and refuse all proposals as "too many
+   * requests" until they apply an entry. An idle cluster would have none, so this lists the alarms.
+   */
+  snapshotDelivered(to: MemberId): void {
+    if (!this.#isEtcd(to)) return;
+    this.#parts.proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
+  }
+
+  status(serial: number, comparesHashes: boolean): void {
+    this.#run(this.#status(serial, comparesHashes));
+  }
+
+  finish(serial: number): void {
+    this.#run(this.#finish(serial));
+  }
+
+  admit(message: ToCore): ToCore | undefined {
+    const { state, requests } = this.#parts;
+    switch (message.kind) {
+      case "member-change": {
+        const fault = screenMemberRequest(state, message.request);
+        if (fault === undefined) return message;
+        requests.fail(message.serial, fault);
+        return undefined;
+      }
+      case "propose": {
+        if (fieldOf(message.entry) === EntryField.authStatus) return this.#run(this.#authStatus(message.serial));
+        const screened = screenEntry(state, message.entry, this.#entries);
+        if ("entry" in screened) return { ...message, entry: screened.entry };
+        requests.fail(message.serial, screened.fault);
+        return undefined;
+      }
+      default:
+        return message;
+    }
+  }
+
+  #run(work: Promise<void>): undefined {
+    work.catch(this.#ports.fatal);
+  }
+
+  /** Served as a linearizable read, because its entry ends etcd 3.4. */
+  async #authStatus(serial: number): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    const fault = await this.#catchUp();
+    if (fault !== undefined) return requests.fail(serial, fault);
+    const status = { enabled: state.auth.isEnabled, authRevision: BigInt(state.auth.revision) };
+    requests.reply(serial, [headers.now(), AuthStatusResponse.encode(status)]);
+  }
+
+  async #status(serial: number, comparesHashes: boolean): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    const comparison = comparesHashes ? await this.#divergence.check() : this.#divergence.last;
+    const members = await this.#survey(comparison);
+    const obstacle = findObstacle(members);
+    const status = MigrationStatusResponse.encode({
+      phase: Phase.MIGRATING,
+      clusterVersion: state.membership.clusterVersion ?? "",
+      members,
+      hashRevision: BigInt(comparison.revision),
+      canFinish: obstacle === undefined,
+      nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
+    });
+    requests.reply(serial, [headers.now(), status]);
+  }
+
+  async #finish(serial: number): Promise<void> {
+    const { state, requests, headers, ids, proposals } = this.#parts;
+    const fault = await this.#catchUp();
+    if (fault !== undefined) return requests.fail(serial, fault);
+    const members = await this.#survey(this.#divergence.last);
+    if (state.compatibility.isFinished) {
+      return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+    }
+    const reason = findObstacle(members)?.reason;
+    if (reason !== undefined) return requests.fail(serial, { code: "server/migration-not-ready", reason });
+    const surveyed = members.map(({ ID }) => ID as MemberId);
+    proposals.propose(serial, encodeMigrationFinish(surveyed, { proposer: ids.proposer, serial }), undefined);
+  }
+
+  #survey(comparison: DivergenceCheck["last"]) {
+    const { state, others, leadership } = this.#parts;
+    return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
+  }
+
+  /** Waits until all that is committed now is applied. @returns why that cannot be known. */
+  #catchUp(): Promise<Fault | undefined> {
+    const { gate } = this.#parts;
+    return new Promise((resolve) => {
+      const end = (fault?: Fault): void => {
+        limit.cancel();
+        resolve(fault);
+      };
+      const read: WaitingRead = { serve: () => end(), refuse: end };
+      const limit = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
+        gate.forget(read);
+        resolve({ code: "server/timed-out" });
+      });
+      gate.wait(read);
+    });
+  }
+
+  #look(): void {
+    this.#timer = this.#ports.clock.after(lookMs, () => this.#look());
+    this.#parts.dropUnreplayable();
+    this.#run(this.#learnFacts());
+    this.#lookForV2Data();
+  }
+
+  /**
+   * Only the etcd members store v2 data. It is safe there, since they cannot be converted with it,
+   * so this member refuses to stay only if that does not cost the quorum.
+   */
+  #lookForV2Data(): void {
+    const key = this.#entries.findV2Key();
+    // Not before it has caught up: a later entry may delete the key.
+    if (key === undefined || !this.#isCaughtUp || !this.#hasEtcdMember()) return;
+    const name = key.startsWith("/") ? `the key ${key}` : "users or roles";
+    const reason = `the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`;
+    const voters = this.#parts.state.membership.list().filter(({ isLearner }) => !isLearner);
+    if (voters.filter(({ id }) => this.#isEtcd(id)).length > voters.length / 2) this.#halt(reason);
+    else if (key !== this.#reportedV2Key) this.#ports.logger.error("found data of etcd's v2 API", { reason });
+    this.#reportedV2Key = key;
+  }
+
+  /**
+   * The data can take more room here than in etcd, and the first write through a full member raises
+   * NOSPACE for the whole cluster. So a newcomer refuses what a conversion in place would refuse,
+   * unless the quorum needs it.
+   */
+  async #checkQuota(): Promise<void> {
+    const { compatibility, membership, mvcc, member } = this.#parts.state;
+    if (this.#isStopped || !compatibility.isQuotaUnchecked) return;
+    // Only the file shows the true size. A failure of the store ends the member by itself.
+    await mvcc.flush().catch(() => {});
+    if (this.#isStopped) return;
+    const { quotaBytes } = this.#options.store;
+    const bytes = databaseBytesOf(mvcc);
+    const isNeeded = membership.get(member)?.isLearner === false && membership.voters().length < 3;
+    if (quotaBytes === undefined || quotaForConverted(bytes) <= quotaBytes || isNeeded) {
+      return compatibility.noteQuotaChecked();
+    }
+    this.stop();
+    this.#ports.fatal(new MigrationStop({ code: "migration/over-quota", bytes, quotaBytes }));
+  }
+
+  /** All Quorate members must follow the same release, also when no etcd member is left. */
+  async #learnFacts(): Promise<void> {
+    const { state, others } = this.#parts;
+    const { compatibility, membership } = state;
+    if (compatibility.etcdReleases.length > 0 && !membership.list().some(({ isLearner }) => isLearner)) return;
+    const json = { decode: (bytes: Uint8Array): EtcdFacts => JSON.parse(Buffer.from(bytes).toString()) };
+    const answers = await others.ask(PeerQuestion.etcdFacts, new Uint8Array(0), json);
+    if (!this.#isStopped) for (const { answer } of answers) compatibility.adopt(answer);
+  }
+
+  #hasEtcdMember(): boolean {
+    return this.#parts.state.membership.known().some(({ id }) => this.#isEtcd(id));
+  }
+
+  #isEtcd(member: MemberId): boolean {
+    return this.#parts.state.compatibility.peer(member)?.kind === "etcd";
+  }
+
+  #halt(reason: string): void {
+    if (this.#isStopped) return;
+    this.stop();
+    this.#parts.state.compatibility.noteStop(reason);
+    this.#ports.fatal(new MigrationStop({ code: "migration/stopped", reason }));
+  }
+}

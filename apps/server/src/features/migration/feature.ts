@@ -1,0 +1,150 @@
+import type { LogIndex, MemberId, Revision, Wait } from "@quorate/common";
+import {
+  MigrationFinishResponse,
+  MigrationMember,
+  MigrationMember_Kind as Kind,
+  MigrationStatusResponse,
+  MigrationStatusResponse_Phase as Phase,
+} from "@quorate/proto";
+import type { Entry } from "@quorate/raft";
+import { DepartureLog, type EtcdRuling } from "@quorate/state-machine";
+import type { ToCore } from "../../core/contract/core-link.js";
+import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
+import type { Feature, LogGuard } from "../../core/contract/feature.js";
+import { routesOf } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { migrationRpcs } from "./rpcs.js";
+
+type Parts = KernelView<
+  | "state"
+  | "raft"
+  | "log"
+  | "ids"
+  | "requests"
+  | "headers"
+  | "gate"
+  | "leadership"
+  | "proposals"
+  | "publishMember"
+  | "questions"
+  | "others"
+>;
+
+/** What the work of a migrating member is built on. */
+export type MigrationParts = Parts & Readonly<{ dropUnreplayable(): void }>;
+
+/** The work of a migrating member. `Migration` describes the methods. */
+export interface MigrationWork extends LogGuard {
+  start(): void;
+  stop(): void;
+  status(serial: number, comparesHashes: boolean): void;
+  finish(serial: number): void;
+  vouchesFor(revision: Revision | undefined): Promise<boolean>;
+}
+
+/** Builds that work. Its code is loaded only for a member that is migrating. */
+export type OpenMigration = (parts: MigrationParts, options: CoreOptions, ports: CorePorts) => MigrationWork;
+
+/** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
+export class Migration implements Feature, LogGuard {
+  readonly routes = routesOf(migrationRpcs, {
+    status: ({ serial, request }) =>
+      this.#work ? this.#work.status(serial, request.compareHashes) : this.#status(serial),
+    finish: ({ serial }) => (this.#work ? this.#work.finish(serial) : this.#finish(serial)),
+  });
+  readonly departures: DepartureLog;
+  readonly #parts: Parts;
+  readonly #version: string;
+  #work: MigrationWork | undefined;
+
+  constructor(parts: Parts, open: OpenMigration | undefined) {
+    const { state, raft, questions, options, ports } = parts;
+    const { compatibility } = state;
+    this.departures = new DepartureLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
+    this.#parts = parts;
+    this.#version = options.version;
+    questions.register(PeerQuestion.migration, () => Promise.resolve(Buffer.from(options.version)));
+    if (!compatibility.isMigrating) return;
+    this.#work = open?.({ ...parts, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
+    raft.foretellCommits(compatibility.mayForetellCommit);
+    compatibility.onFinish(() => {
+      ports.logger.info("finished the migration from etcd", { "cluster-id": state.cluster.toString(16) });
+      this.stop();
+      this.#dropUnreplayable();
+      raft.foretellCommits(compatibility.mayForetellCommit);
+    });
+  }
+
+  start(): void {
+    this.#dropUnreplayable();
+    this.#work?.start();
+  }
+
+  stop(): void {
+    this.#work?.stop();
+    this.#work = undefined;
+  }
+
+  /** @returns the message to carry out; undefined when it is answered here. */
+  admit(message: ToCore): ToCore | undefined {
+    return this.#work === undefined ? message : this.#work.admit(message);
+  }
+
+  /** What an entry has to wait for, because its effect depends on an etcd release that is not known yet. */
+  delayOf(entry: Entry): Wait | undefined {
+    return this.#work?.delayOf(entry);
+  }
+
+  /** Called before an entry is applied. @returns undefined when the etcd members apply it as 3.7.1 does. */
+  examine(entry: Entry): EtcdRuling | undefined {
+    const ruling = this.#work?.examine(entry);
+    if (ruling !== undefined && entry.kind === "normal") this.departures.note(entry.index, ruling);
+    return ruling;
+  }
+
+  /**
+   * Whether etcd may be told this member's hash at a revision. An etcd leader that finds it different
+   * raises the CORRUPT alarm, so this member compares first.
+   */
+  async vouchesFor(revision: Revision | number | undefined): Promise<boolean> {
+    return (await this.#work?.vouchesFor(revision as Revision | undefined)) ?? false;
+  }
+
+  /** Another member has received this member's snapshot. */
+  snapshotDelivered(to: MemberId): void {
+    this.#work?.snapshotDelivered(to);
+  }
+
+  /** This and `#status` respond while no migration is in progress. */
+  #finish(serial: number): void {
+    const { state, requests, headers } = this.#parts;
+    if (state.compatibility.isFinished)
+      requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+    else requests.fail(serial, { code: "server/migration-not-ready", reason: "no migration is in progress" });
+  }
+
+  #status(serial: number): void {
+    const { state, requests, headers, leadership } = this.#parts;
+    const { isFinished } = state.compatibility;
+    const members = state.membership.list().map(({ id, name, isLearner }) => {
+      const version = id === state.member ? this.#version : "";
+      const isLeader = id === leadership.leader;
+      return MigrationMember.create({ ID: id, name, isLearner, isLeader, kind: Kind.QUORATE, version });
+    });
+    const status = MigrationStatusResponse.encode({
+      phase: isFinished ? Phase.FINISHED : Phase.NONE,
+      clusterVersion: state.membership.clusterVersion ?? "",
+      members,
+      nextStep: isFinished ? "None. The setting --migrate-from-etcd can be removed." : "None.",
+    });
+    requests.reply(serial, [headers.now(), status]);
+  }
+
+  /** A member that joins later gets a snapshot instead of an entry that it might apply differently. */
+  #dropUnreplayable(): void {
+    const { state, log } = this.#parts;
+    const index = state.compatibility.unreplayableIndex;
+    if (index >= log.firstIndex && index <= state.mvcc.applied.index) log.compact(index as LogIndex);
+  }
+}

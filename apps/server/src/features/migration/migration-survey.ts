@@ -1,0 +1,63 @@
+import type { MemberId } from "@quorate/common";
+import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type MigrationMember } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import type { Comparison } from "./divergence-check.js";
+
+type SurveyParts = Readonly<{
+  state: MemberState;
+  others: OtherMembers;
+  version: string;
+  leader: MemberId | undefined;
+}>;
+
+const text = { decode: (bytes: Uint8Array): string => Buffer.from(bytes).toString() };
+
+/** Finds out what each member runs. A member counts as Quorate only if it says so now. */
+export async function surveyMembers(parts: SurveyParts, comparison: Comparison): Promise<MigrationMember[]> {
+  const { state, others, version, leader } = parts;
+  const answers = await others.ask(PeerQuestion.migration, new Uint8Array(0), text);
+  return state.membership.list().map(({ id, name, isLearner }) => {
+    const member = { ID: id, name, isLearner, isLeader: id === leader };
+    if (id === state.member) {
+      return { ...member, kind: Kind.QUORATE, version, hash: comparison.revision === 0 ? Hash.UNCHECKED : Hash.EQUAL };
+    }
+    const compared = comparison.members.get(id);
+    const hash = compared === undefined ? Hash.UNCHECKED : compared.isEqual ? Hash.EQUAL : Hash.DIFFERENT;
+    const answer = answers.find((one) => one.member === id)?.answer;
+    if (answer !== undefined) return { ...member, kind: Kind.QUORATE, version: answer, hash };
+    const peer = state.compatibility.peer(id);
+    if (peer?.kind === "etcd") return { ...member, kind: Kind.ETCD, version: peer.version, hash };
+    return { ...member, kind: Kind.UNKNOWN, version: "", hash };
+  });
+}
+
+/** Why the migration cannot be finished, and what to do next; undefined when it can. */
+export function findObstacle(
+  members: readonly MigrationMember[],
+): Readonly<{ reason: string; nextStep: string }> | undefined {
+  const names = (test: (member: MigrationMember) => boolean): string =>
+    members
+      .filter(test)
+      .map(({ ID, name }) => name || ID.toString(16))
+      .join(", ");
+  const different = names(({ hash }) => hash === Hash.DIFFERENT);
+  const unknown = names(({ kind }) => kind === Kind.UNKNOWN);
+  const etcd = names(({ kind }) => kind === Kind.ETCD);
+  const reason = [
+    etcd && `etcd members remain: ${etcd}`,
+    unknown && `members do not respond: ${unknown}`,
+    different && `members have different data: ${different}`,
+  ]
+    .filter(Boolean)
+    .join("; ");
+  if (different)
+    return { reason, nextStep: `Remove ${different}, whose data differs, and add an empty member instead.` };
+  if (unknown) return { reason, nextStep: `Start or remove ${unknown}, which does not respond.` };
+  if (!etcd) return undefined;
+  const next = members.find(({ kind, isLeader }) => kind === Kind.ETCD && !isLeader);
+  const name = next === undefined ? etcd : names((member) => member === next);
+  const nextStep = `Stop the etcd member ${name}, and start Quorate with the same flags and data directory, plus --migrate-from-etcd.`;
+  return { reason, nextStep };
+}

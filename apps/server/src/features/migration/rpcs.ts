@@ -1,0 +1,10 @@
+import { MigrationFinishRequest, MigrationStatusRequest } from "@quorate/proto";
+import type { Rpcs } from "../../core/contract/rpc.js";
+
+const service = "/quoratepb.Migration/";
+
+export const migrationRpcs = {
+  // Hashing a large database takes longer than the request timeout.
+  status: { path: `${service}Status`, request: MigrationStatusRequest, permission: "admin", duration: "long" },
+  finish: { path: `${service}Finish`, request: MigrationFinishRequest, permission: "admin" },
+} as const satisfies Rpcs;

@@ -1,0 +1,43 @@
+import type { Features } from "../core/contract/feature.js";
+import type { Kernel } from "../core/kernel.js";
+import type { MemberBackup } from "./backup/backup-port.js";
+import { type BackupParts, openBackupFeature } from "./backup/feature.js";
+import { openDiagnosis } from "./diagnosis/feature.js";
+import type { RequestTraces } from "./diagnosis/request-traces.js";
+import type { CorruptionCheck } from "./maintenance/corruption-check.js";
+import { openMaintenance } from "./maintenance/feature.js";
+import type { OriginRecord } from "./maintenance/origin-check.js";
+import { Migration, type OpenMigration } from "./migration/feature.js";
+
+/** What the rest of the daemon uses of the features. */
+export type FeatureAccess = Readonly<{
+  /** Compares the data of this member with that of the others. */
+  corruptionCheck: CorruptionCheck;
+  /** Keeps the log safe for etcd members. */
+  migration: Migration;
+  /** Remembers requests that are worth a look. */
+  traces: RequestTraces;
+  /** Undefined without `--backup-url`. */
+  backup: MemberBackup | undefined;
+}>;
+
+type Given = Readonly<{
+  origin: OriginRecord;
+  /** Present for a member that is migrating from etcd. */
+  openMigration: OpenMigration | undefined;
+  createBackup: BackupParts["create"];
+}>;
+
+/** Creates the features of a member. They do not import each other: what one needs of another is passed here. */
+export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features: Features; access: FeatureAccess }> {
+  const maintenance = openMaintenance(kernel, given.origin);
+  const migration = new Migration(kernel, given.openMigration);
+  const diagnosis = openDiagnosis(kernel);
+  const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
+  const { origins, corruptionCheck } = maintenance;
+  const { changes, traces } = diagnosis;
+  return {
+    features: { all: [maintenance, diagnosis, backup, migration], origins, logGuard: migration, changes },
+    access: { corruptionCheck, migration, traces, backup: backup.backup },
+  };
+}

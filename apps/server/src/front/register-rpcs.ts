@@ -1,0 +1,27 @@
+import type { CallInfo, GrpcServices } from "@quorate/transport";
+import type { Rpc } from "../core/contract/rpc.js";
+import { callerOf } from "./caller.js";
+import { streamChunks } from "./chunk-stream.js";
+import { decodeRequest, type Front } from "./front.js";
+
+/** Serves the RPCs of features: each call is decoded here and handled in the core's thread. */
+export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonly Rpc[]): void {
+  for (const { path, request: codec, duration, metadataKey } of rpcs) {
+    const send = (call: CallInfo, serial: number, request: unknown): void => {
+      const metadata = metadataKey === undefined ? undefined : call.metadata.get(metadataKey);
+      front.link.send({ kind: "rpc", serial, caller: callerOf(front, call), path, request, metadata });
+    };
+    if (duration === "stream") {
+      services.serverStream(path, (call, message) => {
+        const request = decodeRequest(call, codec, message);
+        if (request !== undefined) streamChunks.open(front, call, (serial) => send(call, serial, request));
+      });
+    } else {
+      services.unary(path, (call, message) => {
+        const request = decodeRequest(call, codec, message);
+        if (request !== undefined)
+          send(call, duration === "long" ? front.expectLong(call) : front.expect(call), request);
+      });
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { describe, expect, it } from "vitest";
+import { clientText } from "../../../src/core/contract/client-text.js";
+import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
+
+const ann = { user: "ann", client: clientText("10.0.0.7", "grpc-go/1.80.0") };
+const nobody = { user: "", client: "" };
+
+describe("ChangeNotes", () => {
+  it("knows when each revision was made, and by whom", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000.7, ann);
+    notes.changed(3, 1_500, ann); // in the same second, so it counts as made with the one before
+    notes.changed(4, 1_600, nobody);
+    notes.changed(5, 9_000, ann);
+    const author = { user: "ann", address: "10.0.0.7", program: "grpc-go/1.80.0" };
+    expect(notes.find(2)).toEqual({ revision: 2, timeMs: 1_000, ...author });
+    expect(notes.find(3)).toEqual({ revision: 3, timeMs: 1_000, ...author });
+    expect(notes.find(4)).toEqual({ revision: 4, timeMs: 1_600, user: "", address: "", program: "" });
+    expect(notes.find(5)).toEqual({ revision: 5, timeMs: 9_000, ...author });
+  });
+
+  it("knows nothing of revisions that it has not seen", () => {
+    const notes = new ChangeNotes();
+    expect(notes.find(1)).toBeUndefined();
+    notes.changed(10, 1_000, ann);
+    notes.changed(20, 1_100, ann); // a snapshot came between
+    expect([9, 11, 19, 21, -1].map((revision) => notes.find(revision))).toEqual(Array(5).fill(undefined));
+    expect([10, 20].map((revision) => notes.find(revision)?.timeMs)).toEqual([1_000, 1_100]);
+  });
+
+  it("finds the newest revision at a time", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000, ann);
+    notes.changed(3, 5_000, ann);
+    notes.changed(4, 5_100, ann);
+    expect([999, 1_000, 4_999, 6_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([1, 2, 2, 4]);
+  });
+
+  it("does not count a change to the second before it", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_900, ann);
+    notes.changed(3, 2_100, ann);
+    expect([notes.revisionAt(2_000), notes.find(3)?.timeMs]).toEqual([2, 2_100]);
+  });
+
+  it("finds no revision at a time that the clock has shown twice", () => {
+    const notes = new ChangeNotes();
+    for (const [index, timeMs] of [10_000, 20_000, 30_000, 21_000, 40_000].entries()) {
+      notes.changed(2 + index, timeMs, ann);
+    }
+    expect([15_000, 25_000, 35_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([2, undefined, 5]);
+  });
+
+  it("does not take a line of a user's name for an address", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000, { ...ann, user: "ann\n10.0.0.8" });
+    expect(notes.find(2)).toMatchObject({ user: "ann\\n10.0.0.8", address: "10.0.0.7" });
+  });
+
+  it("forgets the oldest when there are too many", () => {
+    const notes = new ChangeNotes();
+    for (let revision = 2; revision < 150_000; revision++) notes.changed(revision, revision * 1_000, ann);
+    expect(notes.find(2)).toBeUndefined();
+    expect(notes.find(149_999)?.timeMs).toBe(149_999_000);
+    expect(notes.find(100_000)?.timeMs).toBe(100_000_000);
+  });
+
+  it("remembers the client of a proposal until many others have come", () => {
+    const notes = new ChangeNotes();
+    notes.proposed(7, ann.client);
+    expect([notes.clientOf(7), notes.clientOf(7 + 16_384)]).toEqual([ann.client, ""]);
+    notes.proposed(7 + 16_384, "other");
+    expect([notes.clientOf(7), notes.clientOf(7 + 16_384)]).toEqual(["", "other"]);
+  });
+});

@@ -1,0 +1,153 @@
+import { AlarmType, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import { type Evidence, findTroubles } from "../../../src/features/diagnosis/find-troubles.js";
+
+const names = ["one", "two", "three"];
+
+/** Three good members, the first of which leads, with what a test changes in them. */
+function buildEvidence(changes: Partial<Record<string, Partial<MemberCondition>>> = {}, more: Partial<Evidence> = {}) {
+  const members = names.map((memberName, at) => {
+    const memberId = BigInt(at + 1);
+    const peers = [1n, 2n, 3n]
+      .filter((id) => id !== memberId)
+      .map((id) => PeerCondition.create({ memberId: id, connected: true, roundTripUs: 500n }));
+    const good = { memberId, memberName, leader: at === 0, syncs: 100n, syncMedianUs: 900n, syncMaxUs: 9000n, peers };
+    return MemberCondition.create({ ...good, quotaBytes: 2_147_483_648n, ...changes[memberName] });
+  });
+  return { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], ...more };
+}
+
+const sentencesOf = (evidence: Evidence): string[] => findTroubles(evidence).map(({ sentence }) => sentence);
+
+/** One end of a link, as the member with the other id sees it. */
+const link = (memberId: bigint, change: Partial<PeerCondition>) => [
+  PeerCondition.create({ memberId, connected: true, ...change }),
+];
+
+describe("a diagnosis", () => {
+  it("has nothing to say of a good cluster", () => {
+    expect(findTroubles(buildEvidence())).toEqual([]);
+  });
+
+  const cases: readonly (readonly [string, Evidence])[] = [
+    [
+      "The disk of member two is slow: median fsync latency is 60 ms, the maximum 1.25 s.",
+      buildEvidence({ two: { syncMedianUs: 60_000n, syncMaxUs: 1_250_000n } }),
+    ],
+    [
+      "The disk of member two had a latency spike: one fsync took 3 s, while the median is 0.9 ms.",
+      buildEvidence({ two: { syncMaxUs: 3_000_000n } }),
+    ],
+    [
+      "The disk of member two is stalled: the member has been waiting for it for 4 s.",
+      buildEvidence({ two: { diskWaitUs: 4_000_000n } }),
+    ],
+    [
+      "The disk of member three is full: it rejects writes that add data.",
+      buildEvidence({ three: { diskFull: true } }),
+    ],
+    [
+      "The database of member one is near its quota: 90 % of 2048 MiB are used.",
+      buildEvidence({ one: { databaseBytes: 1_932_735_300n } }),
+    ],
+    [
+      "3 watchers of member one cannot keep up: 5000 events are pending.",
+      buildEvidence({ one: { slowWatchers: 3n, pendingEvents: 5000n } }),
+    ],
+    ["Member two was stalled for 2 s, which delayed its requests.", buildEvidence({ two: { busyMaxUs: 2_000_000n } })],
+    [
+      "The link between members one and two is slow: the round-trip time is 250 ms.",
+      buildEvidence({ two: { peers: link(1n, { roundTripUs: 250_000n }) } }),
+    ],
+    [
+      "The clocks of members one and three are 4.2 s apart.",
+      buildEvidence({ three: { peers: link(1n, { clockDifferenceUs: -4_200_000n }) } }),
+    ],
+    [
+      "The data of member two is inconsistent with the other members: the CORRUPT alarm blocks all writes.",
+      buildEvidence({}, { alarms: [{ memberID: 2n, alarm: AlarmType.CORRUPT }] }),
+    ],
+    [
+      "Put took 812 ms: 790 ms waiting for fdatasync on member two.",
+      buildEvidence(
+        {},
+        {
+          slowRequests: [
+            TraceSummary.create({ explanation: "Put took 812 ms: 790 ms waiting for fdatasync on member two" }),
+          ],
+        },
+      ),
+    ],
+  ];
+  it.each(cases)("says: %s", (sentence, evidence) => {
+    expect(sentencesOf(evidence)).toEqual([sentence]);
+    expect(findTroubles(evidence)[0]?.advice).toMatch(/^[A-Z].{10,}/);
+  });
+
+  it("counts a member as behind by the entries that it has not applied", () => {
+    const committedIndex = 9000n;
+    const good = { committedIndex, appliedIndex: committedIndex };
+    const evidence = buildEvidence({ one: good, two: good, three: { committedIndex, appliedIndex: 1000n } });
+    expect(sentencesOf(evidence)).toEqual(["Member three is 8000 entries behind."]);
+  });
+
+  it("puts the worst first, and says who has to come back for a majority", () => {
+    const lonely = { peers: [2n, 3n].map((memberId) => PeerCondition.create({ memberId })), leader: false };
+    const away = { silent: true, peers: [] };
+    const evidence = buildEvidence({ one: lonely, two: away, three: away }, { hasLeader: false });
+    expect(findTroubles(evidence).map(({ kind, advice }) => [kind, advice.slice(0, 41)])).toEqual([
+      ["no-leader", "Start members two and three again: a majo"],
+      ["member-away", "Restart it, or check its host and network"],
+      ["member-away", "Restart it, or check its host and network"],
+    ]);
+  });
+
+  const away = { silent: true, peers: [] };
+  const alone = { peers: [] };
+
+  it.each([true, false])("advises recovery, not removal, without a quorum (leader still known: %s)", (hasLeader) => {
+    const [first, ...others] = findTroubles(buildEvidence({ one: alone, two: away, three: away }, { hasLeader }));
+    expect(first?.kind).toBe("no-leader");
+    expect(first?.advice).toContain("network partition");
+    expect(first?.advice).toContain("start one once with --force-new-cluster");
+    expect(others.map(({ advice }) => advice.includes("cannot be removed"))).toEqual([true, true]);
+  });
+
+  it("does not count learners towards a quorum", () => {
+    const kindsOf = (evidence: Evidence) => findTroubles(evidence).map(({ kind }) => kind);
+    const learner = { ...away, learner: true };
+    expect(kindsOf(buildEvidence({ one: alone, two: learner, three: learner }))).not.toContain("no-leader");
+    expect(kindsOf(buildEvidence({ one: alone, two: away, three: { ...alone, learner: true } }))).toContain(
+      "no-leader",
+    );
+  });
+
+  it("does not say that the cluster has no leader when only the asked member has none", () => {
+    const evidence = buildEvidence({ one: { leader: false }, two: { leader: true } }, { hasLeader: false });
+    expect(sentencesOf(evidence)).toEqual([
+      "Member one has no leader, although member two is the leader: it serves only serializable reads.",
+    ]);
+  });
+
+  it("blames the CPU for a round trip that a late main thread accounts for", () => {
+    const peers = link(1n, { roundTripUs: 2_400_000n, clockDifferenceUs: 1_100_000n });
+    const evidence = buildEvidence({ one: { delayMaxUs: 900_000n }, two: { peers, delayMaxUs: 2_000n } });
+    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+  });
+
+  it("blames the network for a round trip far above the delays of the main threads", () => {
+    const peers = link(1n, { roundTripUs: 250_000n });
+    const evidence = buildEvidence({ one: { delayMaxUs: 20_000n }, two: { peers, delayMaxUs: 20_000n } });
+    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["slow-link"]);
+  });
+
+  it("blames the CPU for syncs that a late main thread accounts for", () => {
+    const evidence = buildEvidence({ one: { syncMedianUs: 80_000n, delayMedianUs: 60_000n } });
+    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+  });
+
+  it("does not blame the disk for a sync during which the process was stalled", () => {
+    const evidence = buildEvidence({ two: { syncMaxUs: 3_000_000n, busyMaxUs: 2_900_000n } });
+    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);
+  });
+});

@@ -1,0 +1,94 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { clientText } from "../../../src/core/contract/client-text.js";
+import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
+import { KeepNotes } from "../../../src/features/diagnosis/keep-notes.js";
+import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
+import { openNoteFile } from "../../../src/ports/note-file.js";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const ann = { user: "ann", client: clientText("10.0.0.7", "grpc-go") };
+const bob = { user: "", client: clientText("10.0.0.8", "quoratectl") };
+
+function keep(notes: ChangeNotes, path: string, warnings: string[] = []): KeepNotes {
+  const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
+  const logger = { debug() {}, info() {}, warn: (message: string) => void warnings.push(message), error() {} };
+  return new KeepNotes(notes, { clock, logger, noteFile: openNoteFile(path) } as never);
+}
+
+describe("KeepNotes", () => {
+  it("finds after a restart what was noted before it", () => {
+    const path = join(directory, "restart");
+    const first = new ChangeNotes();
+    const before = keep(first, path);
+    first.changed(2, 1_000, ann);
+    before.stop();
+    first.changed(3, 1_100, ann);
+    first.changed(4, 1_200, bob);
+    before.stop();
+    before.stop(); // nothing new
+    const second = new ChangeNotes();
+    second.changed(7, 9_000, bob);
+    keep(second, path).stop();
+    const read = keep(new ChangeNotes(), path).read();
+    expect([2, 3, 4, 5, 6, 7, 8].map((revision) => read.find(revision)?.timeMs)).toEqual([
+      ...[1_000, 1_100, 1_200, undefined, undefined, 9_000, undefined],
+    ]);
+    expect(read.find(3)).toMatchObject({ user: "ann", address: "10.0.0.7", program: "grpc-go" });
+    expect(read.find(7)).toMatchObject({ user: "", address: "10.0.0.8", program: "quoratectl" });
+    expect(read.revisionAt(5_000)).toBe(4);
+  });
+
+  it("reads a file up to where it is cut off", () => {
+    const path = join(directory, "cut");
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000, ann);
+    keep(notes, path).stop();
+    openNoteFile(path).appendNow(Uint8Array.of(1, 2, 3));
+    expect(keep(notes, path).read().find(2)?.timeMs).toBe(1_000);
+  });
+
+  it("skips a block that is cut off anywhere, and reads what follows it", () => {
+    const notes = new ChangeNotes();
+    const [first, cut, last] = [2, 3, 4].map((revision) => {
+      notes.changed(revision, revision * 1_000, ann);
+      return notes.takeUnwritten() as Uint8Array;
+    }) as [Uint8Array, Uint8Array, Uint8Array];
+    for (let length = 0; length < cut.length - 8; length++) {
+      const blocks = [...decodeBlocks(Buffer.concat([first, cut.subarray(0, length), last]))];
+      expect(blocks.map(({ runs }) => runs)).toEqual([[[2, 2_000, 1]], [[4, 4_000, 1]]]);
+    }
+  });
+
+  it("forgets revisions that were made again", () => {
+    const path = join(directory, "again");
+    const former = new ChangeNotes();
+    for (const revision of [2, 3, 4]) former.changed(revision, revision * 1_000, ann);
+    keep(former, path).stop();
+    const later = new ChangeNotes();
+    later.changed(3, 9_000, bob);
+    keep(later, path).stop();
+    const read = keep(new ChangeNotes(), path).read();
+    expect([2, 3, 4].map((revision) => read.find(revision)?.timeMs)).toEqual([2_000, 9_000, undefined]);
+  });
+
+  it("keeps two files of 4 MiB at most", async () => {
+    const path = join(directory, "long");
+    const file = openNoteFile(path);
+    for (let block = 0; block < 12; block++) await file.append(new Uint8Array(1_048_576));
+    expect(readdirSync(directory).filter((name) => name.startsWith("long"))).toEqual(["long", "long.old"]);
+    expect(file.read().map(({ length }) => length)).toEqual([4_194_304, 4_194_304]);
+  });
+
+  it("goes on when the file cannot be written", () => {
+    const notes = new ChangeNotes();
+    notes.changed(2, 1_000, ann);
+    const warnings: string[] = [];
+    keep(notes, join(directory, "no", "such", "place"), warnings).stop();
+    expect(warnings).toEqual(["cannot write down when revisions were made"]);
+  });
+});

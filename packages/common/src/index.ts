@@ -22,6 +22,7 @@ export {
   quoteGoBytes,
   quoteGoText,
 } from "./go-text.js";
+export { type GoFlagItem, type GoFlagSyntax, scanGoFlags } from "./go-flags.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export {
   type Counter,

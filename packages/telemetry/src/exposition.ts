@@ -2,6 +2,8 @@ import type { CounterCell, GaugeCell } from "./cells.js";
 import { HistogramCell } from "./cells.js";
 import type { Family } from "./family.js";
 
+export type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
+
 /** What the text is, for the `Content-Type` header. */
 export const expositionContentType = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
@@ -18,26 +20,36 @@ export function goNumber(value: number): string {
 }
 
 /** One family in the Prometheus text format, or "" while it has no series. Ends with a line end. */
-export function familyText(family: Family<CounterCell | GaugeCell | HistogramCell>): string {
-  const series = family.series();
-  if (series.length === 0) return "";
+export function familyText(family: AnyFamily): string {
+  const samples = samplesText(family);
+  return (
+    samples && `# HELP ${family.name} ${escapeHelp(family.help)}\n# TYPE ${family.name} ${family.type}\n${samples}`
+  );
+}
+
+/** The lines of a family's samples. @param afterBucket what follows the count of a bucket, by its series and its bounds. */
+export function samplesText(
+  family: AnyFamily,
+  afterBucket?: (labelValues: readonly string[], above: number, upTo: number) => string,
+): string {
   const { name } = family;
-  const lines = [`# HELP ${name} ${escapeHelp(family.help)}`, `# TYPE ${name} ${family.type}`];
-  const bounds = (family.spec.buckets ?? []).map(goNumber);
-  for (const { labelValues, cell } of series) {
+  const bounds = [...(family.spec.buckets ?? []), Number.POSITIVE_INFINITY];
+  const boundLabels = bounds.map((bound) => `le="${goNumber(bound)}"`);
+  let text = "";
+  for (const { labelValues, cell } of family.series()) {
     const labels = family.spec.labels.map((label, i) => `${label}="${escapeLabel(labelValues[i] as string)}"`).sort();
     if (!(cell instanceof HistogramCell)) {
-      lines.push(`${name}${braced(labels)} ${goNumber(cell.value)}`);
+      text += `${name}${braced(labels)} ${goNumber(cell.value)}\n`;
       continue;
     }
-    cell.cumulative().forEach((count, i) => {
-      lines.push(`${name}_bucket${braced([...labels, `le="${bounds[i]}"`])} ${goNumber(count)}`);
+    [...cell.cumulative(), cell.count].forEach((count, i) => {
+      const after = afterBucket?.(labelValues, bounds[i - 1] ?? Number.NEGATIVE_INFINITY, bounds[i] as number) ?? "";
+      text += `${name}_bucket${braced([...labels, boundLabels[i] as string])} ${goNumber(count)}${after}\n`;
     });
-    lines.push(`${name}_bucket${braced([...labels, 'le="+Inf"'])} ${goNumber(cell.count)}`);
-    lines.push(`${name}_sum${braced(labels)} ${goNumber(cell.sum)}`);
-    lines.push(`${name}_count${braced(labels)} ${goNumber(cell.count)}`);
+    text += `${name}_sum${braced(labels)} ${goNumber(cell.sum)}\n`;
+    text += `${name}_count${braced(labels)} ${goNumber(cell.count)}\n`;
   }
-  return `${lines.join("\n")}\n`;
+  return text;
 }
 
 function braced(labels: readonly string[]): string {
@@ -48,6 +60,6 @@ function escapeHelp(text: string): string {
   return text.replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
 }
 
-function escapeLabel(text: string): string {
+export function escapeLabel(text: string): string {
   return escapeHelp(text).replaceAll('"', '\\"');
 }

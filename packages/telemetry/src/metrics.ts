@@ -5,18 +5,17 @@ import {
   type MetricValue,
   Registry,
 } from "prom-client";
-import type { CounterCell, GaugeCell, HistogramCell } from "./cells.js";
+import type { CounterCell, GaugeCell } from "./cells.js";
 import { addCounts, type Counts, countsOf } from "./counts.js";
 import { eventLoopLookMs, tellUsualDelays } from "./event-loop-delay.js";
 import { etcdFamilies } from "./etcd-families.js";
-import { expositionContentType, familyText } from "./exposition.js";
+import { type AnyFamily, expositionContentType, familyText } from "./exposition.js";
 import { type CellOf, Family, type FamilySpec, type FamilyType } from "./family.js";
 import { readFileDescriptors } from "./file-descriptors.js";
 import { GoFamilies } from "./go-families.js";
 import { type GrpcMethod, GrpcMetrics } from "./grpc-metrics.js";
-import { type Exemplar, openMetricsText } from "./open-metrics.js";
+import { type Exemplar, openMetricsHead, openMetricsText } from "./open-metrics.js";
 
-type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 type Strings<Labels extends readonly string[]> = { -readonly [Index in keyof Labels]: string };
 
 /** A family whose series are found by the values of its labels, as many as the family has. */
@@ -153,29 +152,38 @@ export function createMetrics(options: MetricsOptions): Metrics {
     expose: (wanted) =>
       scrapes.count(async () => {
         await collectAll();
-        const others = await libraryTexts(registry, [...standard.keys(), ...own.keys()]);
+        const isOpenMetrics = wanted?.isOpenMetrics === true;
+        const others = await libraryTexts(registry, [...standard.keys(), ...own.keys()], isOpenMetrics);
+        const exemplars = isOpenMetrics ? findExemplars() : [];
+        const textOf = (family: AnyFamily): string =>
+          isOpenMetrics ? openMetricsText(family, exemplars) : familyText(family);
         const texts = new Map<string, string>();
-        for (const [name, family] of standard) texts.set(name, familyText(family));
+        for (const [name, family] of standard) texts.set(name, textOf(family));
         for (const [name, text] of others) {
           if (wanted?.withOwn === true || /^(process|go)_/.test(name)) texts.set(name, text);
         }
-        if (wanted?.withOwn === true) for (const [name, family] of own) texts.set(name, familyText(family));
+        if (wanted?.withOwn === true) for (const [name, family] of own) texts.set(name, textOf(family));
         const text = [...texts.keys()]
           .sort()
           .map((name) => texts.get(name))
           .join("");
-        return wanted?.isOpenMetrics === true ? openMetricsText(text, findExemplars()) : text;
+        return isOpenMetrics ? `${text}# EOF\n` : text;
       }),
   };
 }
 
 /** Families that prom-client made, as text. */
-async function libraryTexts(registry: Registry, ours: readonly string[]): Promise<ReadonlyMap<string, string>> {
+async function libraryTexts(
+  registry: Registry,
+  ours: readonly string[],
+  isOpenMetrics: boolean,
+): Promise<ReadonlyMap<string, string>> {
   const skip = new Set(ours);
   const texts = new Map<string, string>();
-  for (const { name } of registry.getMetricsAsArray()) {
-    if (skip.has(name)) continue;
-    texts.set(name, `${(await registry.getSingleMetricAsString(name)).trimEnd()}\n`);
+  for (const metric of registry.getMetricsAsArray()) {
+    if (skip.has(metric.name)) continue;
+    const text = `${(await registry.getSingleMetricAsString(metric.name)).trimEnd()}\n`;
+    texts.set(metric.name, isOpenMetrics ? openMetricsHead(metric) + text.replaceAll(/^#.*\n/gm, "") : text);
   }
   return texts;
 }

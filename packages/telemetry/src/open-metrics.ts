@@ -1,3 +1,5 @@
+import { type AnyFamily, escapeLabel, samplesText } from "./exposition.js";
+
 /** A request that stands for a bucket of a histogram, so that a dashboard can lead from there to its trace. */
 export type Exemplar = Readonly<{
   /** The name of the histogram. */
@@ -13,57 +15,28 @@ export type Exemplar = Readonly<{
 export const openMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /**
- * Families in the text format of Prometheus, one after the other, in that of OpenMetrics. Names of samples stay as they are, so that the same rules
- * work for both.
+ * One family in OpenMetrics, or "" while it has no series. Each bucket gets the newest exemplar that lies in it. Names of samples are as in the
+ * text format of Prometheus, so that the same rules work for both.
  * @see OpenMetrics 1.0.0
  */
-export function openMetricsText(text: string, exemplars: readonly Exemplar[]): string {
-  const waiting = new Map<string, Exemplar[]>();
-  for (const exemplar of exemplars) {
-    const key = seriesKey(exemplar.family, Object.entries(exemplar.labels));
-    waiting.set(key, [...(waiting.get(key) ?? []), exemplar]);
-  }
-  const lines: string[] = [];
-  let help = "";
-  for (const line of text.split("\n")) {
-    const [, word, name = "", rest = ""] = /^# (HELP|TYPE) (\S+) ?(.*)$/.exec(line) ?? [];
-    if (word === "HELP") help = rest;
-    else if (word === "TYPE") lines.push(...headOf(name, rest, help));
-    else if (line !== "") lines.push(withExemplar(line, waiting));
-  }
-  return `${lines.join("\n")}\n# EOF\n`;
+export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[]): string {
+  const own = exemplars.filter((one) => one.family === family.name).sort((a, b) => b.atMs - a.atMs);
+  const samples = samplesText(family, (labelValues, above, upTo) => {
+    const found = own.find(
+      ({ value, labels }) =>
+        value > above && value <= upTo && family.spec.labels.every((label, i) => labels[label] === labelValues[i]),
+    );
+    return found === undefined
+      ? ""
+      : ` # {trace_id="${found.traceId}"} ${found.value} ${(found.atMs / 1000).toFixed(3)}`;
+  });
+  return samples && openMetricsHead(family) + samples;
 }
 
 /** A counter is called by its samples' name without `_total` here; one without that ending may not be called a counter. */
-function headOf(name: string, type: string, help: string): readonly string[] {
+export function openMetricsHead({ name, type, help }: Readonly<{ name: string; type: unknown; help: string }>): string {
   const isCounter = type === "counter" && name.endsWith("_total");
   const family = isCounter ? name.slice(0, -"_total".length) : name;
   const shownType = type === "counter" && !isCounter ? "unknown" : type;
-  return [`# TYPE ${family} ${shownType}`, `# HELP ${family} ${help.replaceAll('"', '\\"')}`];
-}
-
-/** Gives a bucket the newest exemplar that lies in it. Buckets come in ascending order. */
-function withExemplar(line: string, waiting: Map<string, Exemplar[]>): string {
-  const [, family = "", labels = "", bound = ""] = /^(\w+)_bucket\{(.*?),?le="([^"]+)"\} /.exec(line) ?? [];
-  if (family === "") return line;
-  const pairs = [...labels.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)];
-  const key = seriesKey(
-    family,
-    pairs.map(([, label = "", value = ""]) => [label, value]),
-  );
-  const exemplars = waiting.get(key);
-  if (exemplars === undefined) return line;
-  const boundary = bound === "+Inf" ? Number.POSITIVE_INFINITY : Number(bound);
-  const inside = exemplars.filter(({ value }) => value <= boundary);
-  waiting.set(
-    key,
-    exemplars.filter(({ value }) => value > boundary),
-  );
-  if (inside.length === 0) return line;
-  const { traceId, value, atMs } = inside.reduce((newest, one) => (one.atMs > newest.atMs ? one : newest));
-  return `${line} # {trace_id="${traceId}"} ${value} ${(atMs / 1000).toFixed(3)}`;
-}
-
-function seriesKey(family: string, labels: readonly (readonly [string, string])[]): string {
-  return [family, ...labels.map(([label, value]) => `${label}=${value}`).sort()].join("\n");
+  return `# TYPE ${family} ${shownType}\n# HELP ${family} ${escapeLabel(help)}\n`;
 }

@@ -1,4 +1,5 @@
 import { splitEndpoints } from "@quorate/client";
+import { type GoFlagItem, scanGoFlags } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defaultOf, type FlagSpec, type FlagTable, type FlagValue } from "./flag-table.js";
@@ -16,12 +17,25 @@ export type ParsedArguments = {
 };
 
 /**
- * Reads arguments by the rules of Go's pflag: flags anywhere up to `--`, `--name value`, `--name=value`, `-n value`, `-nvalue`,
- * `-n=value`, joined short flags.
+ * Reads arguments by the rules of Go's pflag, up to the first mistake.
  * @throws CommandFailure that shows the usage.
  */
 export function parseArguments(argv: readonly string[], table: FlagTable): ParsedArguments {
-  return new ArgumentParser(table).parse(argv);
+  const values = new Map(Object.entries(table).map(([name, spec]) => [name, defaultOf(spec)]));
+  const given = new Set<string>();
+  const args: string[] = [];
+  let argsBeforeDash: number | undefined;
+  for (const item of scanGoFlags(argv, table)) {
+    if (item.kind === "argument") args.push(item.word);
+    else if (item.kind === "end") argsBeforeDash = args.length;
+    else if (item.kind !== "flag") throw usageFailure(describeMistake(item));
+    else {
+      const { name, text } = item;
+      values.set(name, readGiven(name, table[name] as FlagSpec, text, given.has(name) ? values.get(name) : undefined));
+      given.add(name);
+    }
+  }
+  return { values, given, args, argsBeforeDash };
 }
 
 /** The name of the flag with this one-letter form. */
@@ -29,73 +43,20 @@ export function longName(table: FlagTable, short: string): string | undefined {
   return Object.keys(table).find((name) => table[name]?.short === short);
 }
 
-class ArgumentParser {
-  readonly #table: FlagTable;
-  readonly #values: Map<string, FlagValue>;
-  readonly #given = new Set<string>();
-  #rest: string[] = [];
+function describeMistake({ kind, word, name, short }: Extract<GoFlagItem, { short: unknown }>): string {
+  const flag = short === undefined ? `--${name}` : `'${short[0]}' in -${short}`;
+  if (kind === "no-value") return `flag needs an argument: ${flag}`;
+  if (short !== undefined) return `unknown shorthand flag: ${flag}`;
+  return name === "" || name.startsWith("-") ? `bad flag syntax: ${word}` : `unknown flag: ${flag}`;
+}
 
-  constructor(table: FlagTable) {
-    this.#table = table;
-    this.#values = new Map(Object.entries(table).map(([name, spec]) => [name, defaultOf(spec)]));
-  }
-
-  parse(argv: readonly string[]): ParsedArguments {
-    this.#rest = [...argv];
-    const args: string[] = [];
-    let argsBeforeDash: number | undefined;
-    for (let one = this.#rest.shift(); one !== undefined; one = this.#rest.shift()) {
-      if (one === "--") {
-        argsBeforeDash = args.length;
-        args.push(...this.#rest);
-        break;
-      }
-      if (one === "-" || !one.startsWith("-")) args.push(one);
-      else if (one.startsWith("--")) this.#long(one);
-      else this.#short(one.slice(1));
-    }
-    return { values: this.#values, given: this.#given, args, argsBeforeDash };
-  }
-
-  #long(text: string): void {
-    const [, name = "", inline] = /^--([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
-    if (name === "" || name.startsWith("-")) throw usageFailure(`bad flag syntax: ${text}`);
-    const spec = Object.hasOwn(this.#table, name) ? this.#table[name] : undefined;
-    if (spec === undefined) throw usageFailure(`unknown flag: --${name}`);
-    const value = inline ?? (spec.kind === "bool" ? "true" : this.#rest.shift());
-    if (value === undefined) throw usageFailure(`flag needs an argument: --${name}`);
-    this.#set(name, spec, value);
-  }
-
-  #short(cluster: string): void {
-    for (let rest = cluster; rest !== ""; ) {
-      const letter = rest.slice(0, 1);
-      const name = longName(this.#table, letter);
-      const spec = name === undefined ? undefined : this.#table[name];
-      if (name === undefined || spec === undefined) {
-        throw usageFailure(`unknown shorthand flag: '${letter}' in -${rest}`);
-      }
-      if (rest[1] === "=" && rest.length > 2) return this.#set(name, spec, rest.slice(2));
-      if (spec.kind !== "bool") {
-        const value = rest.length > 1 ? rest.slice(1) : this.#rest.shift();
-        if (value === undefined) throw usageFailure(`flag needs an argument: '${letter}' in -${rest}`);
-        return this.#set(name, spec, value);
-      }
-      this.#set(name, spec, "true");
-      rest = rest.slice(1);
-    }
-  }
-
-  #set(name: string, spec: FlagSpec, text: string): void {
-    const before = this.#given.has(name) ? this.#values.get(name) : undefined;
-    try {
-      this.#values.set(name, readFlag(spec, text, before));
-    } catch (error) {
-      if (!(error instanceof ValueError)) throw error;
-      const flag = spec.short === undefined ? `--${name}` : `-${spec.short}, --${name}`;
-      throw usageFailure(`invalid argument ${quoteText(text)} for ${quoteText(flag)} flag: ${error.message}`);
-    }
-    this.#given.add(name);
+function readGiven(name: string, spec: FlagSpec, text: string, before: FlagValue | undefined): FlagValue {
+  try {
+    return readFlag(spec, text, before);
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    const flag = spec.short === undefined ? `--${name}` : `-${spec.short}, --${name}`;
+    throw usageFailure(`invalid argument ${quoteText(text)} for ${quoteText(flag)} flag: ${error.message}`);
   }
 }
 

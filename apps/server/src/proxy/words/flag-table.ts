@@ -5,6 +5,7 @@ import {
   parseGoDuration,
   parseGoInteger,
   quoteGoText,
+  scanGoFlags,
 } from "@quorate/common";
 import { nearestName } from "../../config/nearest-name.js";
 
@@ -40,39 +41,32 @@ export type ReadFlags<Table extends FlagTable> =
   | { readonly kind: "wrong"; readonly message: string }
   | { readonly kind: "help" };
 
-/** Reads flags as Go's pflag does: two dashes, the value after `=` or as the next word, truth values only after `=`. */
+/** Reads flags as Go's pflag does, and reports all mistakes at once. */
 export function readFlags<const Table extends FlagTable>(words: readonly string[], table: Table): ReadFlags<Table> {
   const values = new Map<string, Value>(Object.entries(table).map(([name, flag]) => [name, flag.default]));
   const given = new Set<string>();
   const mistakes: string[] = [];
-  const rest = [...words];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === "-h" || word === "--help") return { kind: "help" };
-    const [, name = "", attached] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const flag = Object.hasOwn(table, name) ? table[name] : undefined;
-    if (name === "") {
-      mistakes.push(`${quoteGoText(word)} is not a flag`);
-      continue;
-    }
-    if (flag === undefined) {
-      const nearest = nearestName(name, Object.keys(table));
-      mistakes.push(`unknown flag: --${name}${nearest === undefined ? "" : ` (did you mean --${nearest}?)`}`);
-      // The word behind it may be its value, and is no mistake of its own.
-      if (attached === undefined && rest[0]?.startsWith("-") === false) rest.shift();
-      continue;
-    }
-    const text = attached ?? (flag.kind === "bool" ? "true" : rest.shift());
-    if (text === undefined) {
-      mistakes.push(`flag needs an argument: --${name}`);
-      continue;
-    }
-    const parsed = parse(flag, text, given.has(name) ? values.get(name) : undefined);
-    if (parsed.kind === "invalid") {
-      mistakes.push(`invalid argument ${quoteGoText(text)} for "--${name}" flag: ${parsed.reason}`);
-      continue;
-    }
-    values.set(name, parsed.value);
-    given.add(name);
+  let mayBeValue = false;
+  for (const item of scanGoFlags(words, table)) {
+    // The word behind an unknown flag may be its value, and is no mistake of its own.
+    const isValue = mayBeValue && item.kind === "argument";
+    mayBeValue = item.kind === "unknown" && item.word === `--${item.name}`;
+    if (isValue) continue;
+    if (item.kind === "flag") {
+      const { name, text } = item;
+      const parsed = parse(table[name] as Flag, text, given.has(name) ? values.get(name) : undefined);
+      if (parsed.kind === "invalid") {
+        mistakes.push(`invalid argument ${quoteGoText(text)} for "--${name}" flag: ${parsed.reason}`);
+        continue;
+      }
+      values.set(name, parsed.value);
+      given.add(name);
+    } else if (item.word === "-h" || item.word === "--help") return { kind: "help" };
+    else if (item.kind === "no-value") mistakes.push(`flag needs an argument: --${item.name}`);
+    else if (item.kind === "unknown" && item.name !== "") {
+      const nearest = nearestName(item.name, Object.keys(table));
+      mistakes.push(`unknown flag: --${item.name}${nearest === undefined ? "" : ` (did you mean --${nearest}?)`}`);
+    } else mistakes.push(`${quoteGoText(item.word)} is not a flag`);
   }
   if (mistakes.length > 0) return { kind: "wrong", message: mistakes.join("; ") };
   return { kind: "values", values: Object.fromEntries(values) as FlagValues<Table> };

@@ -49,4 +49,9 @@ export {
   conversionGrowthMax,
   quotaForConverted,
 } from "@quorate/common";
+export {
+  type GoFlagItem,
+  type GoFlagSyntax,
+  scanGoFlags,
+} from "@quorate/common";
 export { productVersion } from "@quorate/common";

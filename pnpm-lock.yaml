@@ -510,6 +510,9 @@ importers:
       '@quorate/tests-crash':
         specifier: workspace:*
         version: link:../crash
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
     devDependencies:
       '@grpc/grpc-js':
         specifier: 1.14.7
@@ -535,6 +538,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../../packages/proto
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
@@ -554,6 +560,9 @@ importers:
       '@quorate/tests-compat':
         specifier: workspace:*
         version: link:../compat
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
       axe-core:
         specifier: 4.14.1
         version: 4.14.1
@@ -576,13 +585,15 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../../packages/proto
-      '@quorate/tests-compat':
+      '@quorate/tests-harness':
         specifier: workspace:*
-        version: link:../compat
+        version: link:../harness
     devDependencies:
       '@quorate/server':
         specifier: workspace:*
         version: link:../../apps/server
+
+  tests/harness: {}
 
   tests/interop:
     dependencies:
@@ -595,6 +606,9 @@ importers:
       '@quorate/tests-compat':
         specifier: workspace:*
         version: link:../compat
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
 
   tests/released:
     devDependencies:
@@ -637,9 +651,9 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
-      '@quorate/tests-compat':
+      '@quorate/tests-harness':
         specifier: workspace:*
-        version: link:../compat
+        version: link:../harness
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport

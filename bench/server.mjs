@@ -1,10 +1,10 @@
 // Starts what is measured: one member or three, of Quorate from this checkout or of a peer's binary, each on a fresh directory.
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { findFreePort } from "../tests/harness/dist/index.js";
 import { farPortOf } from "./distance.mjs";
 import { runLoad } from "./load/unary.mjs";
 
@@ -15,21 +15,6 @@ const startMaxMs = 60_000;
 
 /** What cannot be measured here, and why: said in a line, and no failure of the run. */
 export class Skipped extends Error {}
-
-// Below the range that systems assign, where an outgoing connection could take a port before its member listens.
-let nextPort = 24_000 + (process.pid % 40) * 200;
-
-async function freePort() {
-  while (nextPort < 32_768) {
-    const port = nextPort++;
-    const isFree = await new Promise((resolve) => {
-      const server = net.createServer().once("error", () => resolve(false));
-      server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-    });
-    if (isFree) return port;
-  }
-  throw new Error("no free port below 32768");
-}
 
 /** The last error that a log's JSON lines tell, else its last line. */
 function lastErrorOf(log) {
@@ -170,7 +155,7 @@ export class Server {
     for (let i = 0; i < this.count; i++) {
       const directory = join(this.directory, `member-${i + 1}`);
       mkdirSync(directory);
-      const ports = { port: await freePort(), peerPort: await freePort() };
+      const ports = { port: await findFreePort(), peerPort: await findFreePort() };
       if (this.isSpread) {
         const way = await farPortOf(ports.peerPort);
         this.ways.push(way);

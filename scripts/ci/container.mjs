@@ -2,10 +2,10 @@
 // of its own, asks no registry, and ends with "N passed, N failed, N skipped". With QUORATE_DIST=dist it takes the executable that is built already.
 import { execFile, spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { eventually, findFreePort } from "../../tests/harness/dist/index.js";
 import { baseImage, makeBaseArchive, preparePodman } from "./podman.ts";
 
 const run = promisify(execFile);
@@ -49,22 +49,11 @@ function expectEqual(what, actual, expected) {
 
 /** Waits until the member in the container answers a quoratectl there. */
 async function untilHealthy(container) {
-  for (const until = performance.now() + commandMs; ; ) {
-    try {
-      return await ask("exec", container, "quoratectl", "endpoint", "health");
-    } catch (error) {
-      if (performance.now() > until) throw new Error(`not healthy: ${error.message}${await ask("logs", container)}`);
-      await new Promise((resolve) => setTimeout(resolve, askEveryMs));
-    }
+  try {
+    return await eventually(() => ask("exec", container, "quoratectl", "endpoint", "health"), { everyMs: askEveryMs });
+  } catch (error) {
+    throw new Error(`not healthy: ${error.message}${await ask("logs", container)}`);
   }
-}
-
-async function freePort() {
-  const server = createServer();
-  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 function build(...words) {
@@ -125,7 +114,7 @@ const checks = {
   },
 
   "takes ETCD_ variables, and answers from outside": async () => {
-    const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+    const [client, peer] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`];
     const variables = {
       ETCD_NAME: "one",
       ETCD_LISTEN_CLIENT_URLS: client,

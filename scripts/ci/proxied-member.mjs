@@ -2,8 +2,8 @@
 // A member behind a `grpc-proxy` of its own, started and stopped as if it were the member: with QUORATE_BINARY=scripts/ci/proxied-member.mjs
 // every suite that runs a member runs it through the proxy. The proxy takes the member's address for clients, the member gets another.
 import { spawn } from "node:child_process";
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { findFreePort } from "../../tests/harness/dist/index.js";
 
 const quorate = join(import.meta.dirname, "../../bin/quorate");
 const flags = process.argv
@@ -13,10 +13,7 @@ const flags = process.argv
   .split("\n");
 const listen = flags.find((flag) => flag.startsWith("--listen-client-urls="))?.split("=")[1] ?? "http://127.0.0.1:2379";
 
-const server = createServer();
-await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-const endpoint = `127.0.0.1:${server.address().port}`;
-await new Promise((resolve) => server.close(resolve));
+const endpoint = `127.0.0.1:${await findFreePort()}`;
 
 const env = { ...process.env, QUORATE_ENDS_WITH_PARENT: "true" };
 const run = (words) => spawn(quorate, words, { env, stdio: ["ignore", "inherit", "inherit"] });

@@ -5,7 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { Background, eventually, executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
+import { eventually } from "../../../tests/harness/dist/index.js";
+import { Background, executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
 
 const credentials = {
   AWS_ACCESS_KEY_ID: "PRIVATEKEYID",

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { chownSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Background, eventually, executable, run, skipWithoutRoot, temporaryDirectory, timeout } from "./processes.ts";
+import { eventually } from "../../../tests/harness/dist/index.js";
+import { Background, executable, run, skipWithoutRoot, temporaryDirectory, timeout } from "./processes.ts";
 
 const skip = skipWithoutRoot(
   "unshare --net sh -c 'ip link add name br0 type bridge && ip link add name v0 type veth peer name v1' && perl -v && setpriv -V",

@@ -2,12 +2,11 @@
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { findFreePort, until } from "../../../tests/harness/dist/index.js";
 
 export const root = join(import.meta.dirname, "../../..");
 export const executable = join(root, "dist/quorate");
@@ -37,17 +36,6 @@ export function temporaryDirectory(): Disposable & { path: string } {
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true, maxRetries: 5 }) };
 }
 
-/** Repeats a check until it passes. @throws its last error after a minute. */
-export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  for (const end = performance.now() + 60_000; ; await sleep(100)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-    }
-  }
-}
-
 /** A process in the background, with the lines of both of its outputs. Disposal kills it. */
 export class Background implements AsyncDisposable {
   readonly lines: string[] = [];
@@ -72,10 +60,13 @@ export class Background implements AsyncDisposable {
 
   /** Waits for a line that contains this text. */
   async printed(text: string): Promise<void> {
-    const isThere = (): boolean => this.lines.some((line) => line.includes(text));
-    for (const end = performance.now() + 60_000; !isThere(); await sleep(20)) {
-      if (this.#hasEnded || performance.now() > end) throw new Error(`no "${text}" in:\n${this.lines.join("\n")}`);
-    }
+    const describe = (): string => `"${text}" in:\n${this.lines.join("\n")}`;
+    const isThere = (): boolean => {
+      if (this.lines.some((line) => line.includes(text))) return true;
+      if (this.#hasEnded) throw new Error(`no ${describe()}`);
+      return false;
+    };
+    await until(describe, isThere, { everyMs: 20, failsOnError: true });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -89,10 +80,7 @@ export const ready = "successfully notified init daemon";
 
 /** Free ports for a member, and the flags that name them. */
 export async function memberAddresses(): Promise<{ url: string; flags: string[] }> {
-  const servers = [createServer(), createServer()];
-  await Promise.all(servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")));
-  const [url = "", peer] = servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  const [url, peer] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`];
   const clients = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
   const peers = [`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`];
   return { url, flags: [...clients, ...peers, `--initial-cluster=default=${peer}`] };

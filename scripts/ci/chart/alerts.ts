@@ -1,15 +1,8 @@
 // Tests the chart's alerts against what its PodMonitor scrapes from real members.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  Background,
-  eventually,
-  executable,
-  memberAddresses,
-  ready,
-  temporaryDirectory,
-  timeout,
-} from "../binary/processes.ts";
+import { eventually } from "../../../tests/harness/dist/index.js";
+import { Background, executable, memberAddresses, ready, temporaryDirectory, timeout } from "../binary/processes.ts";
 import { helm, needs, needsExecutable } from "./helm.ts";
 
 function render(...values: string[]): string {

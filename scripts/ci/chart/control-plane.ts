@@ -2,7 +2,8 @@
 import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Background, eventually, executable, run } from "../binary/processes.ts";
+import { eventually } from "../../../tests/harness/dist/index.js";
+import { Background, executable, run } from "../binary/processes.ts";
 
 /** Sends a request through `kubectl proxy`. A body is a merge patch. @throws unless the status is a success. */
 export async function api<T>(path: string, patch?: object): Promise<T> {

@@ -4,9 +4,9 @@ import { existsSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, wri
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../../../tests/harness/dist/index.js";
 import {
   Background,
-  eventually,
   executable,
   memberAddresses,
   ready,

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ctl, root, run, until, withPrograms } from "./programs.mjs";
+import { until } from "../../../tests/harness/dist/index.js";
+import { ctl, root, run, withPrograms } from "./programs.mjs";
 
 const quorate = join(root, "bin/quorate");
 const ready = "ready to serve client requests";
@@ -43,8 +44,9 @@ export const checks = {
       // Its watch passes through the proxy, the client library and the gateway.
       await start(join(root, "bin/quoratectl"), "--endpoints=127.0.0.1:3002", "watch", "--rev=1", "key").says("value");
       await until(
+        () => `TCP keepalive on ${socketsWithoutKeepAlive().join(", ")}`,
         () => socketsWithoutKeepAlive().length === 0,
-        () => `no TCP keepalive on ${socketsWithoutKeepAlive().join(", ")}`,
+        { failsOnError: true },
       );
       for (const host of hasIpv6 ? ["127.0.0.1", "[::1]"] : ["127.0.0.1"]) {
         for (const port of [2379, 3001, 3002]) assert.ok((await fetch(`http://${host}:${port}/health`)).ok);

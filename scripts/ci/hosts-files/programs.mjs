@@ -1,12 +1,11 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { until } from "../../../tests/harness/dist/index.js";
 
 export const root = join(import.meta.dirname, "../../..");
 const waitMs = 60_000;
-const askEveryMs = 100;
 
 /** Runs a command to its end. @returns its standard output. @throws when it fails. */
 export async function run(command, words, options = {}) {
@@ -15,15 +14,6 @@ export async function run(command, words, options = {}) {
 
 export function ctl(...words) {
   return run(join(root, "bin/quoratectl"), ["--command-timeout=30s", ...words]);
-}
-
-/** Waits until `condition` holds. @param describe says what is missing when it never does. */
-export async function until(condition, describe) {
-  const deadline = performance.now() + waitMs;
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(describe());
-    await sleep(askEveryMs);
-  }
 }
 
 /** Calls `use` with a function that starts programs in `directory`, and ends them all afterwards. */
@@ -39,9 +29,9 @@ export async function withPrograms(directory, use) {
       });
     }
     const says = async (text) => {
-      const failure = () => `${command} ${words.join(" ")} has not said "${text}":\n${output}`;
-      await until(() => output.includes(text) || child.exitCode !== null, failure);
-      if (!output.includes(text)) throw new Error(failure());
+      const failure = () => `"${text}" from ${command} ${words.join(" ")}:\n${output}`;
+      await until(failure, () => output.includes(text) || child.exitCode !== null);
+      if (!output.includes(text)) throw new Error(`no ${failure()}`);
     };
     return { says };
   };

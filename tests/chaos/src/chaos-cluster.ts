@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
-import { findFreePort, MemberProcess } from "@quorate/tests-compat";
 import { MemberClient } from "@quorate/tests-crash";
+import { Cluster, type MemberProcess, until } from "@quorate/tests-harness";
 import { type Cut, PeerProxy } from "./peer-proxy.js";
 
 /** A member with the proxy in front of its peer port. */
@@ -31,21 +31,26 @@ const pollMs = 10;
 
 /** A cluster of real processes on this machine whose links can be cut one by one. Dispose of it, or its processes stay until the end of this one. */
 export class ChaosCluster implements AsyncDisposable {
-  readonly #options: ClusterOptions;
+  readonly #cluster: Cluster;
   readonly #members: ChaosMember[] = [];
-  #made = 0;
 
-  private constructor(options: ClusterOptions) {
-    this.#options = options;
+  private constructor({ flags = [], flagsOf, logDirectory, ...options }: ClusterOptions) {
+    this.#cluster = new Cluster({
+      ...options,
+      hasPeerProxies: true,
+      flags: [`--log-level=${logDirectory === undefined ? "warn" : "info"}`, ...flags],
+      optionsOf: (name) => ({
+        flags: flagsOf?.(name),
+        logFile: logDirectory === undefined ? undefined : join(logDirectory, `${name}.log`),
+      }),
+    });
   }
 
   /** Starts the members and waits until each serves. */
   static async start(options: ClusterOptions): Promise<ChaosCluster> {
     const cluster = new ChaosCluster(options);
-    const ports = await Promise.all(Array.from({ length: options.size }, () => findFreePort()));
-    const initial = ports.map((port, index) => `m${index + 1}=${cluster.#peerUrl(port)}`).join(",");
-    for (const port of ports)
-      await cluster.#prepare(port, ["--initial-cluster-state=new", `--initial-cluster=${initial}`]);
+    await cluster.#cluster.prepare();
+    for (const process of cluster.#cluster.members) await cluster.#addProxy(process);
     for (const member of cluster.#members) member.process.start();
     for (const member of cluster.#members) await cluster.waitUntilServing(member);
     return cluster;
@@ -84,13 +89,10 @@ export class ChaosCluster implements AsyncDisposable {
   /** Waits for a leader. @returns it, and how many milliseconds that took. @throws after `withinMs`. */
   async waitForLeader(withinMs = 30_000): Promise<{ leader: ChaosMember; tookMs: number }> {
     const began = performance.now();
-    for (;;) {
-      const leader = await this.leader();
-      const tookMs = performance.now() - began;
-      if (leader !== undefined) return { leader, tookMs };
-      if (tookMs > withinMs) throw new Error(`no leader after ${withinMs} ms\n${this.lastWords}`);
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
-    }
+    const options = { withinMs, everyMs: pollMs, failsOnError: true };
+    const describe = () => `a leader\n${this.lastWords}`;
+    const leader = await until(describe, () => this.leader(), options);
+    return { leader, tookMs: performance.now() - began };
   }
 
   /** Waits until the member answers a linearizable read. @throws with its last words. */
@@ -151,13 +153,7 @@ export class ChaosCluster implements AsyncDisposable {
 
   /** Prepares a member that joins: ask the cluster to add `peerUrl` first, then start it with `begin`. */
   async prepareNewcomer(): Promise<{ member: ChaosMember; begin(): Promise<void> }> {
-    const port = await findFreePort();
-    const initial = [
-      ...this.#members.map(({ name, peerUrl }) => `${name}=${peerUrl}`),
-      `m${this.#made + 1}=${this.#peerUrl(port)}`,
-    ];
-    const flags = ["--initial-cluster-state=existing", `--initial-cluster=${initial.join(",")}`];
-    const member = await this.#prepare(port, flags);
+    const member = await this.#addProxy(await this.#cluster.prepareNewcomer());
     return {
       member,
       begin: async () => {
@@ -170,7 +166,7 @@ export class ChaosCluster implements AsyncDisposable {
   /** The member is gone for ever, its disk too. Remove it from the cluster by a request. */
   async lose(member: ChaosMember): Promise<void> {
     await this.kill(member);
-    await member.process.dispose();
+    await this.#cluster.discard(member.process);
     await member.proxy.close();
     this.#members.splice(this.#members.indexOf(member), 1);
   }
@@ -184,45 +180,19 @@ export class ChaosCluster implements AsyncDisposable {
 
   /** What the members logged last, for reports. */
   get lastWords(): string {
-    return this.#members
-      .map(({ name, process }) => `--- ${name}${process.isRunning ? "" : ", ended"}\n${process.log.slice(-3000)}`)
-      .join("\n");
+    return this.#cluster.logs;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const member of [...this.#members]) await this.lose(member);
   }
 
-  async #prepare(proxyPort: number, flags: readonly string[]): Promise<ChaosMember> {
-    this.#made += 1;
-    const name = `m${this.#made}`;
-    const peerUrl = this.#peerUrl(proxyPort);
-    const peerPort = await findFreePort();
-    const { binary, flags: common = [], flagsOf, logDirectory, environment } = this.#options;
-    const process = await MemberProcess.prepare({
-      name,
-      binary,
-      environment,
-      peerPort,
-      logFile: logDirectory === undefined ? undefined : join(logDirectory, `${name}.log`),
-      flags: [
-        `--listen-peer-urls=${this.#peerUrl(peerPort)}`,
-        `--initial-advertise-peer-urls=${peerUrl}`,
-        `--log-level=${logDirectory === undefined ? "warn" : "info"}`,
-        ...flags,
-        ...common,
-        ...(flagsOf?.(name) ?? []),
-      ],
-    });
-    const sources = (): ReadonlyMap<string, number> => this.#pids();
-    const proxy = await PeerProxy.start({ own: proxyPort, target: process.peerPort }, sources);
-    const member = { name, process, proxy, peerUrl, isPaused: false };
+  async #addProxy(process: MemberProcess): Promise<ChaosMember> {
+    const ports = { own: process.advertisedPeerPort, target: process.peerPort };
+    const proxy = await PeerProxy.start(ports, () => this.#pids());
+    const member = { name: process.name, process, proxy, peerUrl: process.advertisedPeerUrl, isPaused: false };
     this.#members.push(member);
     return member;
-  }
-
-  #peerUrl(port: number): string {
-    return `${this.#options.peerScheme ?? "http"}://127.0.0.1:${port}`;
   }
 
   #pids(): ReadonlyMap<string, number> {

@@ -4,18 +4,10 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
-import { findFreePort, MemberProcess } from "@quorate/tests-compat";
+import { Cluster, MemberProcess, until } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { lastingLease, rootPassword, type Sample, writeSampleArchive } from "../src/backup/sample-archive.js";
-import {
-  hashOfDirectory,
-  type Listing,
-  programPath,
-  quorateutl,
-  type Restored,
-  run,
-  until,
-} from "../src/backup/tools.js";
+import { hashOfDirectory, type Listing, programPath, quorateutl, type Restored, run } from "../src/backup/tools.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-restore-"));
 const url = `file://${directory}/archive`;
@@ -29,21 +21,18 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Restores the members of a new cluster, each to its own point, and starts them. */
 async function restoreCluster(points: readonly (readonly string[])[], flags: readonly string[] = []) {
-  const ports = await Promise.all(points.map(() => findFreePort()));
-  const cluster = `--initial-cluster=${ports.map((port, n) => `m${n}=http://127.0.0.1:${port}`).join()}`;
-  const members: MemberProcess[] = [];
-  for (const [n, point] of points.entries()) {
-    const member = await MemberProcess.prepare({ name: `m${n}`, peerPort: ports[n], flags: [cluster, ...flags] });
+  const cluster = await new Cluster({ size: points.length, flags }).prepare();
+  for (const [n, member] of cluster.members.entries()) {
     const own = [
-      `--name=m${n}`,
+      `--initial-cluster=${cluster.initialCluster}`,
+      `--name=${member.name}`,
       `--data-dir=${member.directory}/data`,
       `--initial-advertise-peer-urls=${member.peerUrl}`,
     ];
-    await quorateutl(["backup", "restore", url, cluster, ...own, ...point]);
-    members.push(member);
+    await quorateutl(["backup", "restore", url, ...own, ...(points[n] ?? [])]);
   }
-  for (const member of members) member.start();
-  return { members, [Symbol.asyncDispose]: async () => void (await Promise.all(members.map((one) => one.dispose()))) };
+  for (const member of cluster.members) member.start();
+  return cluster;
 }
 
 describe("an archive of a real member", { timeout: 180_000 }, () => {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { createClient } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 
 function has(command: string): boolean {

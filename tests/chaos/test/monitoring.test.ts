@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { createClient } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import { parse } from "yaml";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ChaosCluster } from "../src/index.js";

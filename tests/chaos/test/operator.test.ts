@@ -2,6 +2,7 @@ import { execFile, execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { eventually } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { ServiceMember } from "./support/service-member.js";
 
@@ -20,19 +21,13 @@ function operatorWith(program: string, members: readonly ServiceMember[]): Opera
 }
 
 /** Asks until the answer is right: members need a moment to start, to catch up, to hear of each other. */
-async function eventually<T>(ask: () => Promise<T>, isRight: (answer: T) => boolean): Promise<T> {
-  let last: unknown;
-  for (let attempt = 0; attempt < 150; attempt++) {
-    try {
-      const answer = await ask();
-      if (isRight(answer)) return answer;
-      last = answer;
-    } catch (error) {
-      last = error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
-  throw new Error(`the answer does not become right, the last was: ${String(last)}`);
+function askUntil<T>(ask: () => Promise<T>, isRight: (answer: T) => boolean): Promise<T> {
+  const check = async () => {
+    const answer = await ask();
+    if (!isRight(answer)) throw new Error(`the last answer was: ${String(answer)}`);
+    return answer;
+  };
+  return eventually(check, { withinMs: 300_000, everyMs: 200 });
 }
 
 /** The rows of a table, each by the names of its columns. */
@@ -88,13 +83,13 @@ async function walkThrough(program: string): Promise<void> {
   const ask = operatorWith(program, members);
   await formCluster(members);
 
-  const listed = await eventually(
+  const listed = await askUntil(
     () => ask("member", "list"),
     (list) => list.match(/, started, /g)?.length === 3,
   );
   for (const { name, peerUrl, clientUrl } of members)
     expect(listed).toContain(`, started, ${name}, ${peerUrl}, ${clientUrl}, false`);
-  await eventually(async () => rowsOf(await ask("endpoint", "status", "-w", "table")), isSettled);
+  await askUntil(async () => rowsOf(await ask("endpoint", "status", "-w", "table")), isSettled);
   const health = rowsOf(await ask("endpoint", "health", "-w", "table"));
   expect(health.map((row) => [row.ENDPOINT, row.HEALTH]).sort()).toEqual(
     members.map(({ clientUrl }) => [clientUrl, "true"]).sort(),
@@ -106,13 +101,13 @@ async function walkThrough(program: string): Promise<void> {
   await three.kill();
   const old = /^([0-9a-f]+), started, node3,/m.exec(listed)?.[1] ?? "";
   const left = operatorWith(program, [one, two]);
-  const removed = await eventually(
+  const removed = await askUntil(
     () => left("member", "remove", old),
     () => true,
   );
   expect(removed).toMatch(new RegExp(`^Member\\s+${old} removed from cluster\\s+[0-9a-f]+\\n$`));
   three.removeData();
-  const added = await eventually(
+  const added = await askUntil(
     () => left("member", "add", "node3", `--peer-urls=${three.peerUrl}`),
     () => true,
   );
@@ -127,7 +122,7 @@ async function walkThrough(program: string): Promise<void> {
   expect(await left("member", "list")).toMatch(new RegExp(`^[0-9a-f]+, unstarted, , ${three.peerUrl}, , false$`, "m"));
   three.configure(settings);
   three.start();
-  const relisted = await eventually(
+  const relisted = await askUntil(
     () => left("member", "list"),
     (list) => list.match(/, started, /g)?.length === 3,
   );
@@ -137,11 +132,11 @@ async function walkThrough(program: string): Promise<void> {
   // It has all the data, and the cluster goes on.
   const alone = operatorWith(program, [three]);
   const everything = "fruit/a\nold a\nfruit/b\nold b\nfruit/c\nold c\n";
-  await eventually(
+  await askUntil(
     () => alone("get", "--prefix", "fruit/", "--consistency=s"),
     (answer) => answer === everything,
   );
-  await eventually(async () => rowsOf(await ask("endpoint", "status", "-w", "table")), isSettled);
+  await askUntil(async () => rowsOf(await ask("endpoint", "status", "-w", "table")), isSettled);
   expect(await ask("put", "fruit/a", "new a")).toBe("OK\n");
   expect(await ask("get", "fruit/a")).toBe("fruit/a\nnew a\n");
   expect(await ask("get", "--prefix", "fruit/", "--print-value-only")).toBe("new a\nold b\nold c\n");

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
-import { findFreePort } from "@quorate/tests-compat";
+import { findFreePort } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { PeerProxy } from "../src/index.js";
 import { breakSocket } from "../src/peer-proxy.js";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { findFreePort } from "@quorate/tests-compat";
+import { findFreePort } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { cutUs } from "./readme-example.js";
 

@@ -10,15 +10,7 @@ export { type CtlCase, type CtlStep, parseCtlCase } from "./ctl/ctl-case.js";
 export { type CtlReplayOptions, commandDirectory, programPaths, replayCtlCase } from "./ctl/ctl-replay.js";
 export { type HttpCase, type HttpStep, parseHttpCase } from "./http/http-case.js";
 export { replayHttpCase } from "./http/http-replay.js";
-export { findFreePort } from "./member/free-port.js";
-export {
-  killMembers,
-  type MemberExit,
-  type MemberOptions,
-  MemberProcess,
-  memberBinary,
-} from "./member/member-process.js";
-export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./member/program-process.js";
+export { findFreePort, MemberProcess, memberBinary } from "@quorate/tests-harness";
 export { Mismatch } from "./mismatch.js";
 export {
   checkExpectations,

@@ -1,4 +1,4 @@
-import { base64, type Cluster } from "./cluster.js";
+import { base64, type ConsoleCluster } from "./cluster.js";
 
 const keysPerRequest = 1000;
 /** Some are on their way while others are applied. */
@@ -8,7 +8,11 @@ const requestsAtOnce = 4;
 export const largeRequests = [`--max-txn-ops=${keysPerRequest}`, "--unsafe-no-fsync"];
 
 /** Writes keys that `nameOf` gives for each number. */
-export async function putMany(cluster: Cluster, count: number, nameOf: (number: number) => string): Promise<void> {
+export async function putMany(
+  cluster: ConsoleCluster,
+  count: number,
+  nameOf: (number: number) => string,
+): Promise<void> {
   const value = base64("value");
   const puts = async (first: number): Promise<void> => {
     if (first >= count) return;

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, visit } from "../src/chromium.js";
 

@@ -2,7 +2,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { longestTaskMs } from "../src/busy-times.js";
 import { chromiumPath, openBrowser, takePicture, visit } from "../src/chromium.js";
-import { Cluster } from "../src/cluster.js";
+import { ConsoleCluster } from "../src/cluster.js";
 import { largeRequests, putMany } from "../src/many-keys.js";
 
 /** `KEYS=100000` for a shorter run. */
@@ -12,11 +12,11 @@ const nameOf = (number: number): string => `user/${String(number).padStart(7, "0
 // Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("a million keys in the console", () => {
   let browser: Browser;
-  let cluster: Cluster;
+  let cluster: ConsoleCluster;
   beforeAll(async () => {
     [browser, cluster] = await Promise.all([
       openBrowser(),
-      Cluster.launch(1, [...largeRequests, "--console-read-only"]),
+      new ConsoleCluster({ size: 1, flags: [...largeRequests, "--console-read-only"] }).launch(),
     ]);
     await putMany(cluster, count, nameOf);
     await cluster.put("greeting", "hello");

@@ -1,4 +1,5 @@
-import { findFreePort, isInstalled, MemberProcess, memberBinary } from "@quorate/tests-compat";
+import { isInstalled } from "@quorate/tests-compat";
+import { findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
 

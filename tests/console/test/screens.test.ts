@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
-import { memberBinary } from "@quorate/tests-compat";
+import { memberBinary } from "@quorate/tests-harness";
 import type { Browser, Page, Route } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
-import { base64, Cluster } from "../src/cluster.js";
+import { base64, ConsoleCluster } from "../src/cluster.js";
 
 if (chromiumPath === undefined) console.log("SKIPPED: Chromium is not installed");
 
@@ -15,11 +15,11 @@ const web = '{"image":"shop:1","replicas":12345678901234567890}';
 // Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("the web console", () => {
   let browser: Browser;
-  let cluster: Cluster;
+  let cluster: ConsoleCluster;
   let page: Page;
   let problems: string[];
   beforeAll(async () => {
-    [browser, cluster] = await Promise.all([openBrowser(), Cluster.launch(3)]);
+    [browser, cluster] = await Promise.all([openBrowser(), new ConsoleCluster({ size: 3 }).launch()]);
     await cluster.put("app/config/web", web);
     await cluster.put("<img src=x onerror=alert(1)>", "<script>alert(1)</script>");
     await cluster.put("=1+1", "\u001b]0;owned\u0007");

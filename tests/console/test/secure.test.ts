@@ -1,19 +1,22 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
-import { Cluster } from "../src/cluster.js";
+import { ConsoleCluster } from "../src/cluster.js";
 
 const pass = (name: string): string => `${name}-password`;
 
 // Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS and users", () => {
   let browser: Browser;
-  let cluster: Cluster;
+  let cluster: ConsoleCluster;
   let page: Page;
   let problems: string[];
   beforeAll(async () => {
     const flags = ["--auto-tls", "--bcrypt-cost=4"];
-    [browser, cluster] = await Promise.all([openBrowser(), Cluster.launch(1, flags, "https")]);
+    [browser, cluster] = await Promise.all([
+      openBrowser(),
+      new ConsoleCluster({ size: 1, flags, scheme: "https" }).launch(),
+    ]);
     ({ page, problems } = await visit(browser, cluster.url, { ignoreHTTPSErrors: true }));
     await page.getByText("All members are reachable").waitFor();
     // The certificate is the member's own, so the page is what asks.

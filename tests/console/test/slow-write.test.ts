@@ -3,23 +3,23 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { memberBinary } from "@quorate/tests-compat";
+import { memberBinary } from "@quorate/tests-harness";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, keepText, openBrowser, takePicture, visit } from "../src/chromium.js";
-import { Cluster } from "../src/cluster.js";
+import { ConsoleCluster } from "../src/cluster.js";
 
 const slowDisk = fileURLToPath(new URL("../src/slow-disk.cjs", import.meta.url));
 
 /** The slow write of docs/troubleshooting.md. Its output is kept in dist/. */
 describe("one slow write", () => {
-  let cluster: Cluster;
+  let cluster: ConsoleCluster;
   let browser: Browser | undefined;
   let leader: number;
   const slowDisks = mkdtempSync(join(tmpdir(), "quorate-slow-"));
   beforeAll(async () => {
     const environment = { NODE_OPTIONS: `--require=${slowDisk}`, SLOW_DISKS: slowDisks };
-    cluster = await Cluster.launch(3, [], "http", environment);
+    cluster = await new ConsoleCluster({ size: 3, environment }).launch();
     browser = chromiumPath === undefined ? undefined : await openBrowser();
     await cluster.put("greeting", "hello");
     let metrics: readonly string[] = [""];

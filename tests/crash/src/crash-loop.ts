@@ -1,4 +1,4 @@
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import { shortLivedPrefix, Worker } from "./load.js";
 import { MemberClient } from "./member-client.js";
 import { CrashModel } from "./model.js";

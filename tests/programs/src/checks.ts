@@ -1,5 +1,3 @@
-const pollMs = 100;
-
 /** Runs named checks one after the other, prints how each went, and counts them. */
 export class Checks {
   #passed = 0;
@@ -24,22 +22,6 @@ export class Checks {
   finish(): void {
     console.log(`${this.#passed} passed, ${this.#failed} failed, 0 skipped`);
     process.exitCode = this.#failed === 0 ? 0 : 1;
-  }
-}
-
-/** Asks again until the answer is there. @throws after `withinMs`, with what the last try threw */
-export async function eventually<T>(what: string, ask: () => Promise<T | undefined>, withinMs = 60_000): Promise<T> {
-  const until = performance.now() + withinMs;
-  let last: unknown = "nothing";
-  for (;;) {
-    try {
-      const answer = await ask();
-      if (answer !== undefined) return answer;
-    } catch (error) {
-      last = error instanceof Error ? error.message : error;
-    }
-    if (performance.now() > until) throw new Error(`${what}: not within ${withinMs} ms, but ${last}`);
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
 

@@ -2,7 +2,7 @@ import { execFile, spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 const run = promisify(execFile);

@@ -6,10 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, createClient, prefix } from "@quorate/client";
-import { isInstalled, MemberProcess } from "@quorate/tests-compat";
+import { isInstalled } from "@quorate/tests-compat";
+import { MemberProcess, until } from "@quorate/tests-harness";
 import { ChaosCluster } from "../chaos-cluster.js";
 import { prepareS3Target } from "./s3-target.js";
-import { hashOfDirectory, type KnownHash, type Listing, quorateutl, type Restored, until } from "./tools.js";
+import { hashOfDirectory, type KnownHash, type Listing, quorateutl, type Restored } from "./tools.js";
 
 const lagMaxMs = 5000;
 const seed = process.env.SEED ?? "1";

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findFreePort, ProgramProcess } from "@quorate/tests-compat";
-import { until } from "./tools.js";
+import { findFreePort, ProgramProcess, until } from "@quorate/tests-harness";
 
 const bucket = "backups";
 const [accessKey, secretKey] = ["chaos-access-key", "chaos-secret-key"];

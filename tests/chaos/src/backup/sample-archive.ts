@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-compat";
-import { type KnownHash, type Listing, programPath, quorateutl, run, until } from "./tools.js";
+import { MemberProcess, until } from "@quorate/tests-harness";
+import { type KnownHash, type Listing, programPath, quorateutl, run } from "./tools.js";
 
 /** A state of the cluster, with a time at which it held. */
 export type Sample = KnownHash & Readonly<{ what: string; time?: string }>;

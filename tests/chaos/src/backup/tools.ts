@@ -1,7 +1,6 @@
 import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { memberBinary } from "@quorate/tests-compat";
+import { memberBinary } from "@quorate/tests-harness";
 
 export type Ended = Readonly<{ code: number; stdout: string; stderr: string }>;
 
@@ -34,16 +33,3 @@ export type KnownHash = Readonly<{ hash: number; hashRevision: number; compactRe
 
 export const hashOfDirectory = (dataDir: string): Promise<KnownHash> =>
   quorateutl(["hashkv", join(dataDir, "member/snap/db")]);
-
-/** Repeats `look` until it gives a value. An error counts as "not yet". */
-export async function until<T>(what: string, look: () => Promise<T | undefined | false>): Promise<T> {
-  let cause: unknown;
-  for (const deadline = performance.now() + 90_000; performance.now() < deadline; await sleep(250)) {
-    const found = await look().catch((error: unknown) => {
-      cause = error;
-      return undefined;
-    });
-    if (found !== undefined && found !== false) return found;
-  }
-  throw new Error(`timed out waiting for ${what}`, { cause });
-}

@@ -1,6 +1,6 @@
 // Upgrades a cluster of a release to this checkout, member by member and under load.
 // The argument is the commit of the release; the default is the current one.
-import { memberBinary } from "@quorate/tests-compat";
+import { memberBinary } from "@quorate/tests-harness";
 import { ChaosCluster } from "../chaos-cluster.js";
 import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
 import { finish } from "../finish.js";

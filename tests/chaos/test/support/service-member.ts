@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findFreePort, memberBinary } from "@quorate/tests-compat";
+import { findFreePort, memberBinary } from "@quorate/tests-harness";
 
 /** What an operator writes into the environment file of a member. */
 export type Settings = Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 import { Metadata } from "@grpc/grpc-js";
+import { MemberProcess } from "@quorate/tests-harness";
 import { Mismatch } from "../mismatch.js";
-import { MemberProcess } from "../member/member-process.js";
 import type { ApiCase, ApiStep, DrainStep, ExpectStep, Status } from "./api-case.js";
 import { GrpcSession, type GrpcStream } from "./grpc-session.js";
 import { isObject, type Json, type JsonObject, show } from "../json.js";

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { MemberProcess } from "@quorate/tests-harness";
 import { type Json, parseJson } from "../json.js";
-import { MemberProcess } from "../member/member-process.js";
 import type { ScriptStep } from "./answers.js";
 import { type ClientDifference, checkDifferences, compareAnswers } from "./compare.js";
 import { type ClientDriver, clientDrivers, isInstalled } from "./drivers.js";

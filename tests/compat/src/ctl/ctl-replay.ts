@@ -2,10 +2,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { findFreePort } from "../member/free-port.js";
-import { memberBinary } from "../member/member-process.js";
+import { type Cluster, findFreePort, memberBinary } from "@quorate/tests-harness";
 import { Mismatch } from "../mismatch.js";
-import { certificateFiles, CtlCluster } from "./cluster.js";
+import { certificateFiles, startCtlCluster } from "./cluster.js";
 import type { CtlCase, CtlStep, CtlWanted, FinishStep, RunStep } from "./ctl-case.js";
 import { canonicalLogs, readLogs } from "./log-lines.js";
 import { Names } from "./names.js";
@@ -81,7 +80,7 @@ class CtlReplay {
   readonly #programs: ReadonlyMap<string, string>;
   readonly #names = new Names();
   readonly #background = new Map<string, Started>();
-  #cluster: CtlCluster | undefined;
+  #cluster: Cluster | undefined;
   #foreground: RunningProgram | undefined;
 
   constructor(directory: string, programs: ReadonlyMap<string, string>) {
@@ -107,7 +106,7 @@ class CtlReplay {
     this.#names.set("CERTS", this.#certificates);
     if (one.server === null) return;
     const directories = { data: this.#home, certificates: this.#certificates };
-    this.#cluster = await CtlCluster.start(one.server, { client, peer }, directories);
+    this.#cluster = await startCtlCluster(one.server, { client, peer }, directories);
   }
 
   async close(): Promise<void> {
@@ -121,7 +120,11 @@ class CtlReplay {
     if ("argv" in step) return this.#program(step);
     if ("finish" in step) return this.#finish(step);
     if ("sleep_ms" in step) return settle(step.sleep_ms);
-    if ("stop_member" in step) return this.#cluster?.stop(step.stop_member, step.signal ?? "SIGKILL");
+    if ("stop_member" in step) {
+      const signal = (step.signal ?? "SIGKILL") as "SIGTERM" | "SIGKILL" | "SIGINT";
+      await this.#cluster?.members[step.stop_member - 1]?.stop(signal);
+      return;
+    }
     for (const [name, text] of Object.entries(step.write))
       writeFileSync(join(this.#home, this.#names.fill(name)), this.#names.fill(text));
   }

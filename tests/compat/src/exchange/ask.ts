@@ -1,7 +1,7 @@
 import { Metadata } from "@grpc/grpc-js";
 import type { MessageCodec } from "@quorate/proto";
+import type { MemberProcess } from "@quorate/tests-harness";
 import { GrpcSession } from "../api/grpc-session.js";
-import type { MemberProcess } from "../member/member-process.js";
 
 const timeoutMs = 60_000;
 

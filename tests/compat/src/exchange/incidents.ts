@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { renameSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { findFreePort } from "../member/free-port.js";
-import { MemberProcess, memberBinary } from "../member/member-process.js";
+import { findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
 
 /** Paths of etcd's programs, and of ours. */
 export type Programs = Readonly<{ etcd: string; etcdctl: string; quorateutl: string }>;

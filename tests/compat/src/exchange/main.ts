@@ -3,9 +3,9 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { MemberProcess } from "@quorate/tests-harness";
 import { isInstalled } from "../clients/drivers.js";
 import { programPaths } from "../ctl/ctl-replay.js";
-import { MemberProcess } from "../member/member-process.js";
 import { Asked } from "./ask.js";
 import { fillStore, passwordOf } from "./fill-store.js";
 import { incidents } from "./incidents.js";

@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { findFreePort, MemberProcess } from "@quorate/tests-harness";
 import { isObject, type Json, parseJson, show } from "../json.js";
-import { findFreePort } from "../member/free-port.js";
-import { MemberProcess } from "../member/member-process.js";
 import { Mismatch } from "../mismatch.js";
 import type { Headers } from "./answer-reader.js";
 import { parseExposition } from "./exposition.js";

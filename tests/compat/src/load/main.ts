@@ -26,7 +26,7 @@ process.exitCode = total.failed === 0 ? 0 : 1;
 async function runAll(): Promise<void> {
   mustRun("go", ["build", "-o", program, "./load"], join(root, "go"));
   const names = positionals.length > 0 ? positionals : String(spawnSync(program).stdout).trim().split("\n");
-  await using cluster = await LoadCluster.launch();
+  await using cluster = await new LoadCluster().launch();
   const endpoint = await cluster.endpointOf(values.target);
   for (const name of names) {
     const startedMs = performance.now();

@@ -8,8 +8,9 @@ import {
   type Leadership,
   type Lock,
 } from "@quorate/client";
+import { killMembers, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, describe, expect, it } from "vitest";
-import { killMembers, MemberProcess, readCase } from "../../src/index.js";
+import { readCase } from "../../src/index.js";
 import { testdata } from "../replay/expectations.js";
 
 // What the Lock and Election services of etcd were recorded to do, done by our client library, which takes the same steps itself and

@@ -1,6 +1,6 @@
 import { createClient, prefix } from "@quorate/client";
+import { killMembers, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, describe, expect, it } from "vitest";
-import { killMembers, MemberProcess } from "../../src/index.js";
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 

@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { commandDirectory, MemberProcess } from "../../src/index.js";
+import { commandDirectory } from "../../src/index.js";
 
 const program = join(commandDirectory(), "quoratectl");
 let member: MemberProcess;

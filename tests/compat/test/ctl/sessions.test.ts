@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
+import { MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { commandDirectory, MemberProcess } from "../../src/index.js";
+import { commandDirectory } from "../../src/index.js";
 import { has, hasTerminals, Terminal } from "./terminal.js";
 
 const interrupt = "\u0003";

@@ -1,16 +1,17 @@
 import { Metadata } from "@grpc/grpc-js";
+import { Cluster } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { GrpcSession } from "../../src/api/grpc-session.js";
-import { encodeMessage, findFreePort, MemberProcess, productSchema } from "../../src/index.js";
+import { encodeMessage, productSchema } from "../../src/index.js";
 import type { Json } from "../../src/json.js";
 
 const patiently = { timeout: 300_000, interval: 50 };
-const members: MemberProcess[] = [];
+const cluster = new Cluster({ size: 2 });
 let session: GrpcSession;
 
 /** The sum of the first member's series that begin with `name` and contain all `labels`. */
 async function metric(name: string, ...labels: readonly string[]): Promise<number> {
-  const page = await (await fetch(`${members[0]?.clientUrl}/metrics?quorate`)).text();
+  const page = await (await fetch(`${cluster.members[0]?.clientUrl}/metrics?quorate`)).text();
   const lines = page.split("\n").filter((line) => line.startsWith(name) && labels.every((one) => line.includes(one)));
   return lines.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
 }
@@ -25,18 +26,13 @@ async function call(method: string, request: Json, timeoutMs = patiently.timeout
 
 describe("the metrics that alerts and dashboards ask for", () => {
   beforeAll(async () => {
-    const peerPorts = [await findFreePort(), await findFreePort()];
-    const flags = [`--initial-cluster=${peerPorts.map((port, i) => `m${i}=http://127.0.0.1:${port}`).join(",")}`];
-    for (const [i, peerPort] of peerPorts.entries())
-      members.push(await MemberProcess.prepare({ name: `m${i}`, peerPort, flags }));
-    for (const member of members) member.start();
-    for (const member of members) await member.waitForPort(member.clientPort);
-    session = new GrpcSession(`127.0.0.1:${members[0]?.clientPort}`);
+    await cluster.launch();
+    session = new GrpcSession(`127.0.0.1:${cluster.members[0]?.clientPort}`);
   });
 
   afterAll(async () => {
     session.close();
-    for (const member of members) await member.dispose();
+    await cluster.dispose();
   });
 
   it("move with maintenance", async () => {
@@ -58,7 +54,7 @@ describe("the metrics that alerts and dashboards ask for", () => {
     for (const action of ["ACTIVATE", "ACTIVATE", "DEACTIVATE"]) {
       expect(await call("Maintenance/Alarm", { action, memberID: "1", alarm: "NOSPACE" })).toBe("response");
     }
-    const lines = () => members[0]?.log.match(/alarm (raised|disarmed)/g);
+    const lines = () => cluster.members[0]?.log.match(/alarm (raised|disarmed)/g);
     await expect.poll(lines, patiently).toEqual(["alarm raised", "alarm disarmed"]);
   });
 
@@ -70,16 +66,16 @@ describe("the metrics that alerts and dashboards ask for", () => {
 
   it("count and log a connection that is closed for a limit", async () => {
     const headers = { large: "x".repeat(1_100_000) };
-    await fetch(`${members[0]?.clientUrl}/version`, { headers }).catch(() => {}); // 431, or a reset while it still sends
+    await fetch(`${cluster.members[0]?.clientUrl}/version`, { headers }).catch(() => {}); // 431, or a reset while it still sends
     const closed = () => metric("quorate_transport_connections_closed_by_limit_total", 'limit="maxHeaderListBytes"');
     await expect.poll(closed, patiently).toBe(1);
     await expect
-      .poll(() => members[0]?.log, patiently)
+      .poll(() => cluster.members[0]?.log, patiently)
       .toMatch(/"warn".*exceeded a limit.*"remote-addr":"127\.0\.0\.1:\d+"/);
   });
 
   it("keep rising while a member is down and clients time out", async () => {
-    await members[1]?.stop("SIGKILL");
+    await cluster.members[1]?.stop("SIGKILL");
     const failed = await metric("etcd_server_proposals_failed_total");
     expect(await call("KV/Put", { key: "a" }, 1000)).toBe("error");
     await expect.poll(() => metric("etcd_server_proposals_failed_total"), patiently).toBe(failed + 1);

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
+import { MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { MemberProcess } from "../../src/index.js";
 
 const ctlPath = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 

@@ -1,9 +1,10 @@
 import { connect, type Socket } from "node:net";
 import { Metadata } from "@grpc/grpc-js";
+import { MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { GrpcSession } from "../../src/api/grpc-session.js";
 import { encodeMessage } from "../../src/api/message-json.js";
-import { MemberProcess, productSchema } from "../../src/index.js";
+import { productSchema } from "../../src/index.js";
 
 const schema = productSchema();
 const range = encodeMessage(schema, "etcdserverpb.RangeRequest", { key: "a" });

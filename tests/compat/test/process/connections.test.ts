@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { get } from "node:http";
 import { connect, type Socket } from "node:net";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
-import { MemberProcess } from "../../src/index.js";
 
 const connections = 10_000;
 const batch = 200;

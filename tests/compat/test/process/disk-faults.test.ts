@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
-import { MemberProcess } from "../../src/index.js";
 
 const patience = { timeout: 120_000, interval: 20 };
 

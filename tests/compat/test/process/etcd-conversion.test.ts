@@ -4,13 +4,12 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { findFreePort, isInstalled, MemberProcess, memberBinary } from "../../src/index.js";
+import { eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { isInstalled } from "../../src/index.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
 const hasV2Api = /Version: 3\.[45]\./.test(spawnSync(etcdProgram, ["--version"], { encoding: "utf8" }).stdout ?? "");
-const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
-  vi.waitFor(check, { timeout: 90_000, interval: 100 });
 
 type Member = Readonly<{ name: string; process: MemberProcess; client: Client; environment: Record<string, string> }>;
 

@@ -5,15 +5,14 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
+import { eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { findFreePort, isInstalled, MemberProcess, makeCertificates, memberBinary } from "../../src/index.js";
+import { isInstalled, makeCertificates } from "../../src/index.js";
 import { randomRequests } from "./random-requests.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
 const seed = Number(process.env.SEED ?? 1);
 const testMs = 180_000;
-const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
-  vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
 type Running = Readonly<{ process: MemberProcess; client: Client; peerUrl: string }>;
 type Plan = Readonly<{ name: string; peerPort: number; peerUrl: string }>;

@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { connect } from "node:net";
-import { memberBinary } from "../../src/index.js";
-import { findFreePort } from "../../src/member/free-port.js";
+import { findFreePort, memberBinary } from "@quorate/tests-harness";
 
 /** `gateway start` or `grpc-proxy start` in front of members, on a free port. */
 export class FrontProgram implements AsyncDisposable {

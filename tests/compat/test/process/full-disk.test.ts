@@ -3,8 +3,8 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
-import { MemberProcess } from "../../src/index.js";
 
 const etcdctl = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 

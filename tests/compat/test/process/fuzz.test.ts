@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { throwAt } from "../../src/fuzz/throw-at.js";
 import { parseExposition } from "../../src/http/exposition.js";
-import { MemberProcess } from "../../src/index.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const rounds = Number(process.env.ROUNDS ?? 2);

@@ -6,8 +6,8 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { findFreePort } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { findFreePort } from "../../src/member/free-port.js";
 import { InstalledCopy } from "./installed-copy.js";
 
 const limitMs = 120_000;

@@ -2,10 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, prefix, type WatchEvent } from "@quorate/client";
+import { findFreePort, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { makeCertificates } from "../../src/clients/cluster/certificates.js";
-import { MemberProcess } from "../../src/index.js";
-import { findFreePort } from "../../src/member/free-port.js";
 import { FrontProgram } from "./front-program.js";
 
 let member: MemberProcess;

@@ -2,10 +2,9 @@ import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { eventually, findFreePort, MemberProcess } from "@quorate/tests-harness";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { programPaths } from "../../src/ctl/ctl-replay.js";
-import { findFreePort } from "../../src/member/free-port.js";
-import { MemberProcess } from "../../src/member/member-process.js";
 
 const run = async (program: string, ...words: readonly string[]): Promise<string> =>
   (await promisify(execFile)(programPaths().get(program) ?? "", words)).stdout;
@@ -13,7 +12,6 @@ const ctl = (member: MemberProcess, ...words: readonly string[]): Promise<string
   run("etcdctl", `--endpoints=${member.clientUrl}`, "--dial-timeout=60s", "--command-timeout=60s", ...words);
 const colourAt = async (member: MemberProcess): Promise<string> =>
   (await ctl(member, "get", "colour", "--print-value-only")).trim();
-const until = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
 async function raiseAlarm(member: MemberProcess, memberID: string, alarm: string): Promise<void> {
   const body = JSON.stringify({ action: "ACTIVATE", memberID, alarm });
@@ -67,7 +65,7 @@ describe("members after a restore", { timeout: 180_000 }, () => {
     await using built = await buildCluster("alarmed", "alarmed", "alarmed");
     const [first] = built.members;
     for (const member of built.members) member.start();
-    await until(async () => expect(await ctl(first, "alarm", "list")).toBe(""));
+    await eventually(async () => expect(await ctl(first, "alarm", "list")).toBe(""));
     for (const member of built.members) await ctl(member, "put", "colour", "green");
     await raiseAlarm(first, "1", "NOSPACE");
     expect(await ctl(first, "alarm", "list")).toMatch(/^memberID:1 +alarm:NOSPACE\n$/);
@@ -89,11 +87,11 @@ describe("members after a restore", { timeout: 180_000 }, () => {
     await ctl(third, "member", "add", "late", "--learner", `--peer-urls=${url}`);
     const flags = [`${built.cluster},late=${url}`, "--initial-cluster-state=existing"];
     await using late = await MemberProcess.launch({ name: "late", peerPort, flags });
-    await until(() => expect(late.log).toContain("ready to serve client requests"));
+    await eventually(() => expect(late.log).toContain("ready to serve client requests"));
     await late.stop();
     await ctl(third, "put", "colour", "green");
     late.start();
-    await until(async () => expect(await ctl(late, "get", "colour", "--consistency=s")).toContain("green"));
+    await eventually(async () => expect(await ctl(late, "get", "colour", "--consistency=s")).toContain("green"));
   });
 
   it("keep out one that was bootstrapped empty, and one left from an earlier restore of their snapshot", async () => {

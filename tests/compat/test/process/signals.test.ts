@@ -1,9 +1,10 @@
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Http1Exchange } from "../../src/http/http1-exchange.js";
-import { MemberProcess, memberBinary } from "../../src/index.js";
-import { findFreePort } from "../../src/member/free-port.js";
+
+const notified = "successfully notified init daemon";
 
 /** Whether the member answers a GET on one of its ports. */
 async function answers(port: number, path = "/health"): Promise<boolean> {
@@ -23,13 +24,6 @@ async function launchBy(script: string): Promise<MemberProcess> {
   writeFileSync(binary, `#!/bin/sh\nbinary='${memberBinary()}'\n${script}\n`);
   chmodSync(binary, 0o755);
   return MemberProcess.launch({ binary });
-}
-
-async function untilServing(member: MemberProcess): Promise<void> {
-  while (!member.log.includes("successfully notified init daemon")) {
-    if (!member.isRunning) throw new Error(`the member has ended:\n${member.log}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 function send(member: MemberProcess, signal: NodeJS.Signals): void {
@@ -54,7 +48,7 @@ describe("a signal that ends the member", () => {
   for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
     it(`lets it finish first, however often it comes: ${signal}`, async () => {
       await using member = await MemberProcess.launch();
-      await untilServing(member);
+      await member.waitForLog(notified);
       send(member, signal);
       send(member, signal);
       expect(await member.exit).toEqual({ code: undefined, signal });
@@ -71,7 +65,7 @@ describe("a signal that ends the member", () => {
 
   it("does not when nohup has switched it off", async () => {
     await using member = await launchBy(`trap '' HUP; exec "$binary" "$@"`);
-    await untilServing(member);
+    await member.waitForLog(notified);
     send(member, "SIGHUP");
     expect(await answers(member.clientPort)).toBe(true);
     expect(member.log).not.toContain("shutting down");

@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { MemberProcess, until } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { Http1Exchange } from "../../src/http/http1-exchange.js";
-import { MemberProcess } from "../../src/index.js";
 
 const readyLine = "ready to serve client requests";
 
@@ -14,14 +14,6 @@ async function get(member: MemberProcess, path: string): Promise<number> {
   await exchange.until(() => exchange.answer.isComplete, 300_000);
   exchange.close();
   return exchange.answer.status;
-}
-
-async function until(isSo: () => boolean, what: string): Promise<void> {
-  const end = performance.now() + 300_000;
-  while (!isSo()) {
-    if (performance.now() > end) throw new Error(`${what} did not happen`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 /** Runs a member that is expected to end by itself. */
@@ -84,7 +76,7 @@ describe("a second process on one directory", () => {
     expect(await get(first, "/health")).toBe(200);
     await first.stop("SIGKILL");
     await second.waitForPort(second.clientPort);
-    await until(() => second.log.includes(readyLine), "the second start");
+    await second.waitForLog(readyLine);
     expect(await get(second, "/health")).toBe(200);
   });
 });
@@ -93,7 +85,7 @@ describe("ready and stop", () => {
   it("says that it is ready when it answers, in lines of JSON only", async () => {
     await using member = await MemberProcess.prepare();
     member.start();
-    await until(() => member.log.includes(readyLine), "the ready line");
+    await member.waitForLog(readyLine);
     expect(await get(member, "/health")).toBe(200);
     for (const line of member.log.trim().split("\n")) {
       expect(JSON.parse(line)).toMatchObject({
@@ -106,7 +98,7 @@ describe("ready and stop", () => {
 
   it("ends by SIGTERM, also with connections that are open", async () => {
     await using member = await MemberProcess.launch();
-    await until(() => member.log.includes(readyLine), "the ready line");
+    await member.waitForLog(readyLine);
     const watch = await Http1Exchange.open(member.clientPort, {});
     const idle = connect(member.clientPort, "127.0.0.1");
     idle.on("error", () => {});
@@ -124,7 +116,8 @@ describe("ready and stop", () => {
     };
     const database = join(member.directory, "data/member/snap/db");
     // What the file grows by is locked a moment later.
-    await until(() => lockedBytes() > 0 && lockedBytes() >= statSync(database).size, "the locking");
+    const isLocked = () => lockedBytes() > 0 && lockedBytes() >= statSync(database).size;
+    await until("the locking", isLocked, { withinMs: 300_000, everyMs: 10, failsOnError: true });
   });
 
   it("starts again at once on the same ports and directory, after kill -9 too", async () => {
@@ -134,7 +127,7 @@ describe("ready and stop", () => {
       member.start();
       await member.waitForPort(member.clientPort);
     }
-    await until(() => (member.log.match(new RegExp(readyLine, "g")) ?? []).length >= 1, "the ready line");
+    await member.waitForLog(readyLine);
     expect(await get(member, "/health")).toBe(200);
   });
 });

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
-import { MemberProcess } from "../../src/index.js";
 
 const releases = fileURLToPath(new URL("../../testdata/stored/", import.meta.url));
 const command = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));

@@ -1,20 +1,15 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { Metadata } from "@grpc/grpc-js";
+import { Cluster, MemberProcess, until } from "@quorate/tests-harness";
 import { GrpcSession } from "../../src/api/grpc-session.js";
 import { Http1Exchange } from "../../src/http/http1-exchange.js";
-import { decodeMessage, encodeMessage, findFreePort, MemberProcess, productSchema } from "../../src/index.js";
+import { decodeMessage, encodeMessage, productSchema } from "../../src/index.js";
 import type { Json, JsonObject } from "../../src/json.js";
 
 const ready = "ready to serve client requests";
 const withinMs = 300_000;
 
-async function until(isSo: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const end = performance.now() + withinMs;
-  while (!(await isSo())) {
-    if (performance.now() > end) throw new Error(`${what}: not within ${withinMs} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
+const patiently = { withinMs, everyMs: 20, failsOnError: true };
 
 async function get(port: number, path: string): Promise<string> {
   const exchange = await Http1Exchange.open(port, {});
@@ -69,13 +64,10 @@ afterEach(async () => {
 });
 
 /** Members of one cluster, not started. */
-async function prepare(count: number): Promise<MemberProcess[]> {
-  const ports = await Promise.all(Array.from({ length: count }, () => findFreePort()));
-  const cluster = ports.map((port, at) => `m${at + 1}=http://127.0.0.1:${port}`).join(",");
-  for (const [at, peerPort] of ports.entries()) {
-    made.push(await MemberProcess.prepare({ name: `m${at + 1}`, peerPort, flags: [`--initial-cluster=${cluster}`] }));
-  }
-  return made.slice(-count);
+async function prepare(size: number): Promise<readonly MemberProcess[]> {
+  const { members } = await new Cluster({ size }).prepare();
+  made.push(...members);
+  return members;
 }
 
 /** The same member with other flags and the same ports; its directory is another one unless it is named. */
@@ -88,26 +80,30 @@ async function again(member: MemberProcess, name: string, flags: readonly string
 
 async function started(members: readonly MemberProcess[]): Promise<void> {
   for (const member of members) member.start();
-  for (const member of members) await until(() => member.log.includes(ready), "a member that serves");
+  for (const member of members) await member.waitForLog(ready);
 }
 
 describe("three members", () => {
   it("serve when two of them are there, and not before", async () => {
     const [first, second, third] = (await prepare(3)) as [MemberProcess, MemberProcess, MemberProcess];
     first.start();
-    await until(() => first.log.includes("now serving peer/client/metrics"), "an open port");
+    await first.waitForLog("now serving peer/client/metrics");
     expect(JSON.parse(await get(first.peerPort, "/version"))).toMatchObject({ etcdcluster: "not_decided" });
     expect(JSON.parse(await get(first.peerPort, "/members"))).toHaveLength(3);
     await expect(call(first, "Maintenance/Status", {}, 1000)).rejects.toThrow(/DeadlineExceeded/);
     expect(first.log).not.toContain(ready);
     await started([second]);
-    await until(() => first.log.includes(ready), "the first that serves");
+    await first.waitForLog(ready);
     await call(first, "KV/Put", { key: "a", value: "1" });
     expect(await valueAt(second, "a")).toBe("1");
     await started([third]);
     expect(await valueAt(third, "a")).toBe("1");
     // While one cannot be asked for its version the cluster has the lowest there is.
-    await until(async () => (await get(third.peerPort, "/version")).includes('"etcdcluster":"3.7.0"'), "one version");
+    await until(
+      "one version",
+      async () => (await get(third.peerPort, "/version")).includes('"etcdcluster":"3.7.0"'),
+      patiently,
+    );
     expect(JSON.parse(await get(third.peerPort, "/health"))).toEqual({ health: "true", reason: "" });
   });
 
@@ -117,7 +113,7 @@ describe("three members", () => {
     const [first, second, third] = members;
     await call(first, "KV/Put", { key: "a", value: "1" });
     const ID = await idOf(third);
-    await until(() => isChanged(first, "MemberRemove", { ID }), "a removed member");
+    await until("a removed member", () => isChanged(first, "MemberRemove", { ID }), patiently);
     expect(await third.exit).toEqual({ code: 0, signal: undefined });
     expect(third.log).toContain("the member has been permanently removed from the cluster");
     expect(third.log).toContain("data-dir used by this member must be removed");
@@ -131,7 +127,7 @@ describe("three members", () => {
     expect((await early.exit).code).toBe(1);
     expect(early.log).toContain("member count is unequal");
 
-    await until(() => isChanged(first, "MemberAdd", { peerURLs: [third.peerUrl] }), "an added member");
+    await until("an added member", () => isChanged(first, "MemberAdd", { peerURLs: [third.peerUrl] }), patiently);
     const later = await again(third, "m3", [`--initial-cluster=${cluster}`, "--initial-cluster-state=existing"]);
     await started([later]);
     expect(await valueAt(later, "a")).toBe("1");
@@ -156,7 +152,7 @@ describe("three members", () => {
     expect(left).toMatchObject([{ name: "m1", peerURLs: [first.peerUrl] }]);
     await forced.stop("SIGTERM");
     first.start();
-    await until(() => first.log.split(ready).length === 3, "a start without the flag");
+    await until("a start without the flag", () => first.log.split(ready).length === 3, patiently);
     await call(first, "KV/Put", { key: "b", value: "2" });
   });
 });

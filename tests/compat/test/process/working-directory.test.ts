@@ -4,8 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { commandDirectory, MemberProcess } from "../../src/index.js";
+import { commandDirectory } from "../../src/index.js";
 
 const embedding = fileURLToPath(new URL("../../../../apps/server/dist/bundle/embed.cjs", import.meta.url));
 const command = (name: string): string => join(commandDirectory(), name);

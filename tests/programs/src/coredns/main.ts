@@ -6,15 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import {
-  commandDirectory,
-  findFreePort,
-  isInstalled,
-  type MemberProcess,
-  ProgramProcess,
-  SecureCluster,
-} from "@quorate/tests-compat";
-import { Checks, eventually, skip } from "../checks.js";
+import { commandDirectory, isInstalled, SecureCluster } from "@quorate/tests-compat";
+import { findFreePort, type MemberProcess, ProgramProcess, until } from "@quorate/tests-harness";
+import { Checks, skip } from "../checks.js";
 
 const run = promisify(execFile);
 const commandWithinMs = 60_000;
@@ -143,7 +137,7 @@ async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Re
     const [, lease = ""] = /^lease (\w+) granted/.exec(await quoratectl(cluster, "lease", "grant", "2")) ?? [];
     await put(cluster, { [changing]: { host: "10.0.2.1" } }, lease);
     deepStrictEqual(await ask(), ["10.0.2.1"]);
-    await eventually("the end of the record", () =>
+    await until("the end of the record", () =>
       ask().then(
         () => undefined,
         (error: NodeJS.ErrnoException) => error.code === "ENOTFOUND" || undefined,

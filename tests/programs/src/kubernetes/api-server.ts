@@ -1,7 +1,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { type Certificates, findFreePort, ProgramProcess } from "@quorate/tests-compat";
-import { eventually } from "../checks.js";
+import type { Certificates } from "@quorate/tests-compat";
+import { findFreePort, ProgramProcess, until } from "@quorate/tests-harness";
 import { ApiClient } from "./api-client.js";
 import type { Identity } from "./identity.js";
 
@@ -76,7 +76,7 @@ export class ApiServer implements AsyncDisposable {
 
   async waitUntilReady(): Promise<void> {
     try {
-      await eventually("ready", () => this.#isReady(), readyMs);
+      await until("ready", () => this.#isReady(), { withinMs: readyMs });
     } catch (cause) {
       throw new Error(`the API server is not ready:\n${this.#process.log.slice(-4000)}`, { cause });
     }

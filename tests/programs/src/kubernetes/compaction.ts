@@ -1,5 +1,6 @@
 import { equal, ok } from "node:assert/strict";
-import { type Checks, eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
+import type { Checks } from "../checks.js";
 import { type ApiClient, given, versionOf } from "./api-client.js";
 import { ConfigMaps } from "./collection.js";
 import type { Members } from "./members.js";
@@ -13,7 +14,7 @@ export async function checkCompaction(checks: Checks, client: ApiClient, members
     const page = await maps.list("limit=1");
     const token = given(page.metadata?.continue, "next page");
     await maps.delete("b");
-    await eventually("a compaction", async () => {
+    await until("a compaction", async () => {
       const compacted = await members.sum("etcd_debugging_mvcc_compact_revision");
       return compacted > Number(versionOf(page)) * members.count ? compacted : undefined;
     });

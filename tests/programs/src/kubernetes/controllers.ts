@@ -1,6 +1,6 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findFreePort, ProgramProcess } from "@quorate/tests-compat";
+import { findFreePort, ProgramProcess } from "@quorate/tests-harness";
 import type { ApiServer } from "./api-server.js";
 import type { Identity } from "./identity.js";
 

@@ -1,4 +1,4 @@
-import { eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
 import type { ConfigMaps } from "./collection.js";
 
 const writers = 8;
@@ -21,7 +21,7 @@ export class CreateStream {
   /** Waits until so many more objects are made. */
   async go(count: number): Promise<void> {
     const wanted = this.made.length + count;
-    await eventually(`${count} more objects`, async () => (this.made.length >= wanted ? true : undefined));
+    await until(`${count} more objects`, async () => (this.made.length >= wanted ? true : undefined));
   }
 
   async end(): Promise<void> {

@@ -1,6 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import type { SecureCluster } from "@quorate/tests-compat";
-import { type Checks, eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
+import type { Checks } from "../checks.js";
 import { namesOf, versionOf } from "./api-client.js";
 import type { ApiServer } from "./api-server.js";
 import { ConfigMaps } from "./collection.js";
@@ -22,7 +23,7 @@ export async function checkFaults(
     const stream = new CreateStream(maps);
     try {
       await stream.go(100);
-      const leader = await eventually("a leader", () => members.leader());
+      const leader = await until("a leader", () => members.leader());
       await leader.stop("SIGKILL");
       await stream.go(100);
       await server.waitUntilReady();
@@ -39,7 +40,7 @@ export async function checkFaults(
     );
     const wanted = names.map((name) => `ADDED ${name}`).toSorted();
     const seen = () => watch.changes.filter((change) => change.includes("stream-"));
-    await eventually("the events of all objects", async () => (seen().length >= wanted.length ? true : undefined));
+    await until("the events of all objects", async () => (seen().length >= wanted.length ? true : undefined));
     deepEqual(seen().toSorted(), wanted);
   });
   await checks.check("the API server is killed and finds everything when it is back", async () => {

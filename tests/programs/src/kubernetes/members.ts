@@ -1,4 +1,5 @@
-import type { MemberProcess, SecureCluster } from "@quorate/tests-compat";
+import type { SecureCluster } from "@quorate/tests-compat";
+import type { MemberProcess } from "@quorate/tests-harness";
 import { readText } from "../read-text.js";
 
 /** What the members' metrics tell. */

@@ -1,7 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { MemberProcess, programPaths } from "@quorate/tests-compat";
+import { programPaths } from "@quorate/tests-compat";
+import { MemberProcess } from "@quorate/tests-harness";
 import type { Checks } from "../checks.js";
 import { type ApiObject, given, versionOf } from "./api-client.js";
 import { ApiServer } from "./api-server.js";

@@ -1,5 +1,6 @@
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
-import { type Checks, eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
+import type { Checks } from "../checks.js";
 import { type ApiClient, type ApiObject, given, versionOf } from "./api-client.js";
 import { ConfigMaps } from "./collection.js";
 import { Watch } from "./watch.js";
@@ -134,11 +135,11 @@ export async function checkCustomResource(checks: Checks, client: ApiClient): Pr
       },
     });
     const path = "/apis/example.com/v1/boats";
-    const list = await eventually("the new kind", () => client.ask("GET", path));
+    const list = await until("the new kind", () => client.ask("GET", path));
     using watch = new Watch(client, path, versionOf(list));
     const body = { apiVersion: "example.com/v1", kind: "Boat", metadata: { name: "one" }, spec: { sails: 2 } };
     // The first list is answered a moment before objects can be made.
-    await eventually("an object of the new kind", () => client.ask("POST", path, { body }));
+    await until("an object of the new kind", () => client.ask("POST", path, { body }));
     const { object } = await watch.until("the boat", ({ type }) => type === "ADDED");
     deepEqual(object.spec, { sails: 2 });
   });

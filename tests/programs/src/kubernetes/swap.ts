@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import { findFreePort, isInstalled, MemberProcess, makeCertificates, memberBinary } from "@quorate/tests-compat";
-import { Checks, eventually, skip } from "../checks.js";
+import { isInstalled, makeCertificates } from "@quorate/tests-compat";
+import { Cluster, memberBinary, type MemberProcess, until } from "@quorate/tests-harness";
+import { Checks, skip } from "../checks.js";
 import { namesOf, versionOf } from "./api-client.js";
 import { ApiServer } from "./api-server.js";
 import { ConfigMaps } from "./collection.js";
@@ -16,22 +17,10 @@ import { Watch } from "./watch.js";
 
 const { peer } = parseArgs({ options: { peer: { type: "string", default: "etcd" } } }).values;
 
-async function startEtcd(): Promise<MemberProcess[]> {
-  const ports = [await findFreePort(), await findFreePort(), await findFreePort()];
-  const flags = [`--initial-cluster=${ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`)}`];
-  // etcd ignores the variable.
-  const environment = { ETCD_MIGRATE_FROM_ETCD: "true" };
-  const members = await Promise.all(
-    ports.map((peerPort, at) => MemberProcess.prepare({ binary: peer, name: `m${at}`, peerPort, flags, environment })),
-  );
-  for (const member of members) member.start();
-  return members;
-}
-
 /** Repeats a command until it succeeds. */
 async function quoratectl(member: MemberProcess, ...words: string[]): Promise<void> {
   const program = join(dirname(memberBinary()), "quoratectl");
-  await eventually(words.join(" "), () => promisify(execFile)(program, [`--endpoints=${member.clientUrl}`, ...words]));
+  await until(words.join(" "), () => promisify(execFile)(program, [`--endpoints=${member.clientUrl}`, ...words]));
 }
 
 async function swapUnderLoad(directory: string, members: readonly MemberProcess[]): Promise<void> {
@@ -62,7 +51,7 @@ async function swapUnderLoad(directory: string, members: readonly MemberProcess[
     stream.made.filter((name) => !names.includes(name)),
     [],
   );
-  await eventually("the events of all objects", async () => (watch.changes.length >= names.length ? true : undefined));
+  await until("the events of all objects", async () => (watch.changes.length >= names.length ? true : undefined));
   deepEqual(watch.changes.toSorted(), names.map((name) => `ADDED ${name}`).toSorted());
   equal(watch.ends, 0, "the watch was interrupted");
   for (const member of members) equal(member.unexpectedExit, undefined, member.log.slice(-2000));
@@ -72,12 +61,18 @@ const missing = ["kube-apiserver", peer].find((program) => !isInstalled(program)
 if (missing !== undefined) skip(missing, 1);
 else {
   const directory = mkdtempSync(join(tmpdir(), "quorate-kubernetes-"));
-  const members = await startEtcd();
+  // etcd ignores the variable.
+  const cluster = await new Cluster({
+    size: 3,
+    binary: peer,
+    environment: { ETCD_MIGRATE_FROM_ETCD: "true" },
+  }).prepare();
+  for (const member of cluster.members) member.start();
   const checks = new Checks();
   await checks.check("the API server serves, and its watch continues, through a swap of all members", () =>
-    swapUnderLoad(directory, members),
+    swapUnderLoad(directory, cluster.members),
   );
-  for (const member of members) await member.dispose();
+  await cluster.dispose();
   rmSync(directory, { recursive: true, force: true });
   checks.finish();
 }

@@ -1,4 +1,4 @@
-import { eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
 import { type ApiClient, type ApiObject, versionOf } from "./api-client.js";
 
 export type WatchEvent = { readonly type: string; readonly object: ApiObject };
@@ -36,7 +36,7 @@ export class Watch implements Disposable {
 
   /** Waits for an event that is like this. */
   async until(what: string, isWanted: (event: WatchEvent) => boolean, withinMs?: number): Promise<WatchEvent> {
-    return eventually(what, async () => this.events.find(isWanted), withinMs);
+    return until(what, async () => this.events.find(isWanted), { withinMs });
   }
 
   [Symbol.dispose](): void {

@@ -1,5 +1,6 @@
 import { notEqual } from "node:assert/strict";
-import { type Checks, eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
+import type { Checks } from "../checks.js";
 import { type ApiClient, type ApiObject, given } from "./api-client.js";
 
 const node = "node-1";
@@ -12,8 +13,8 @@ export async function checkWorkloads(checks: Checks, client: ApiClient): Promise
   await checks.check("the controller manager and the scheduler lead, and renew their leases", async () => {
     for (const name of ["kube-controller-manager", "kube-scheduler"]) {
       const renewed = async () => (await client.ask("GET", `${leases}/${name}`)).spec?.renewTime;
-      const first = await eventually(`${name} leads`, renewed);
-      const next = await eventually(`${name} goes on leading`, async () => {
+      const first = await until(`${name} leads`, renewed);
+      const next = await until(`${name} goes on leading`, async () => {
         const time = await renewed();
         return time === first ? undefined : time;
       });
@@ -42,7 +43,7 @@ export async function checkWorkloads(checks: Checks, client: ApiClient): Promise
     await client.ask("POST", `${apps}/deployments`, { body: makeDeployment(2) });
     await untilPods(client, 2);
     await client.ask("DELETE", namespace);
-    await eventually("the end of the namespace", async () => {
+    await until("the end of the namespace", async () => {
       const { status } = await client.askText("GET", namespace);
       return status === 404 ? true : undefined;
     });
@@ -53,7 +54,7 @@ export async function checkWorkloads(checks: Checks, client: ApiClient): Promise
 
 /** Waits until there are so many pods, all of them on the node. */
 async function untilPods(client: ApiClient, count: number): Promise<void> {
-  await eventually(`${count} pods on the node`, async () => {
+  await until(`${count} pods on the node`, async () => {
     const pods = given((await client.ask("GET", `${namespace}/pods`)).items, "pods");
     const placed = pods.filter(({ spec }) => spec?.nodeName === node);
     if (pods.length !== count || placed.length !== count)
@@ -63,7 +64,7 @@ async function untilPods(client: ApiClient, count: number): Promise<void> {
 }
 
 async function untilEmpty(client: ApiClient, path: string): Promise<void> {
-  await eventually(`nothing in ${path}`, async () => {
+  await until(`nothing in ${path}`, async () => {
     const { items = [] } = await client.ask("GET", path);
     return items.length === 0 ? true : undefined;
   });

@@ -1,5 +1,5 @@
 import type { SecureCluster } from "@quorate/tests-compat";
-import { eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
 import { readText } from "../read-text.js";
 
 /**
@@ -7,7 +7,7 @@ import { readText } from "../read-text.js";
  * them was late at the first start. Patroni does not log in to such a cluster, and asks under paths of that time.
  */
 export async function versionAgreed({ members, certificates }: SecureCluster): Promise<void> {
-  await eventually("a version of the cluster", async () => {
+  await until("a version of the cluster", async () => {
     const answers = await Promise.all(members.map(({ clientUrl }) => readText(`${clientUrl}/version`, certificates)));
     const early = answers.find((answer) => /"etcdcluster":"(?:3\.0\.0|not_decided)"/.test(answer));
     if (early !== undefined) throw new Error(`a member answers ${early}`);

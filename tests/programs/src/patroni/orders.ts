@@ -1,4 +1,4 @@
-import { eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
 import type { PatroniNode } from "./patroni-node.js";
 import type { Roles } from "./patroni-cluster.js";
 
@@ -16,7 +16,7 @@ export class Orders {
     await leader.query(`INSERT INTO orders (name) VALUES ('${name}')`);
     this.#committed.push(name);
     await this.expectAll(leader);
-    await eventually("all orders at the replica", async () => {
+    await until("all orders at the replica", async () => {
       await this.expectAll(replica);
       return true;
     });

@@ -3,8 +3,8 @@ import { chmodSync, copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { findFreePort, type SecureCluster } from "@quorate/tests-compat";
-import { eventually } from "../checks.js";
+import type { SecureCluster } from "@quorate/tests-compat";
+import { findFreePort, until } from "@quorate/tests-harness";
 import type { Installation } from "./installation.js";
 import { PatroniNode } from "./patroni-node.js";
 import { namespace } from "./settings.js";
@@ -81,7 +81,7 @@ export class PatroniCluster {
 
   /** Waits until one node leads and the other streams from it. @param leader the one that has to lead; any when absent */
   async replicating(leader?: PatroniNode): Promise<Roles> {
-    return eventually("a leader and a replica that streams", async () => {
+    return until("a leader and a replica that streams", async () => {
       const members = await Promise.any(this.nodes.map((node) => node.members()));
       const find = (role: string, state: string) => {
         const name = members.find((one) => one.role === role && one.state === state)?.name;

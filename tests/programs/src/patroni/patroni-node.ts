@@ -2,7 +2,7 @@ import { execFile, spawnSync } from "node:child_process";
 import { chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { ProgramProcess } from "@quorate/tests-compat";
+import { ProgramProcess } from "@quorate/tests-harness";
 import type { User } from "./installation.js";
 import { type NodeSettings, patroniConfiguration, superuser } from "./settings.js";
 

@@ -1,5 +1,5 @@
 import type { SecureCluster } from "@quorate/tests-compat";
-import { eventually } from "../checks.js";
+import { until } from "@quorate/tests-harness";
 import type { Orders } from "./orders.js";
 import type { PatroniCluster } from "./patroni-cluster.js";
 import { scope } from "./settings.js";
@@ -54,7 +54,7 @@ async function killMembersInTurn({ quorate, patroni, orders }: Stage): Promise<v
   for (const member of quorate.members) {
     await member.stop("SIGKILL");
     const enough = leader.renewals + 2; // the first one may have been answered before
-    await eventually("renewals of the leader's lock", async () => leader.renewals >= enough || undefined);
+    await until("renewals of the leader's lock", async () => leader.renewals >= enough || undefined);
     await orders.add("without a member", roles);
     await quorate.restart(member);
   }
@@ -64,7 +64,7 @@ async function killMembersInTurn({ quorate, patroni, orders }: Stage): Promise<v
 async function killLeader({ patroni, orders }: Stage): Promise<void> {
   const { leader, replica } = await patroni.replicating();
   await leader.kill();
-  await eventually("a promotion", async () => (await replica.isWritable()) || undefined);
+  await until("a promotion", async () => (await replica.isWritable()) || undefined);
   await orders.expectAll(replica);
   leader.start();
   await orders.add("after the takeover", await patroni.replicating(replica));
@@ -73,7 +73,7 @@ async function killLeader({ patroni, orders }: Stage): Promise<void> {
 async function killAllMembers({ quorate, patroni, orders }: Stage): Promise<void> {
   const { leader } = await patroni.replicating();
   await Promise.all(quorate.members.map((member) => member.stop("SIGKILL")));
-  await eventually("a leader that steps down", async () => !(await leader.isWritable()) || undefined);
+  await until("a leader that steps down", async () => !(await leader.isWritable()) || undefined);
   await Promise.all(quorate.members.map((member) => quorate.restart(member)));
   await orders.add("after the outage", await patroni.replicating());
 }

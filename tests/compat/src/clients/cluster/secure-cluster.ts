@@ -1,55 +1,44 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Cluster, type MemberProcess } from "@quorate/tests-harness";
 import { Etcd3 } from "etcd3";
-import { findFreePort } from "../../member/free-port.js";
-import { MemberProcess } from "../../member/member-process.js";
 import { type Certificates, makeCertificates } from "./certificates.js";
 
 const ready = "ready to serve client requests";
-const startWithinMs = 300_000;
+
+/** `users` are names; each one's password is its name with "-password" after it. */
+type SecureOptions = { readonly users: readonly string[]; readonly tokenTtlSeconds?: number };
 
 /**
  * Three members with TLS towards clients and each other. With users, auth is on and `user` may read and write below `user/`;
  * without, clients have to show a certificate of the same authority.
  */
-export class SecureCluster {
-  readonly members: readonly MemberProcess[];
+export class SecureCluster extends Cluster {
   readonly certificates: Certificates;
   readonly #directory: string;
 
-  private constructor(members: readonly MemberProcess[], certificates: Certificates, directory: string) {
-    this.members = members;
+  private constructor({ users, tokenTtlSeconds }: SecureOptions, directory: string) {
+    const certificates = makeCertificates(directory);
+    const { ca, cert, key } = certificates;
+    const flags = [
+      ...[`--cert-file=${cert}`, `--key-file=${key}`],
+      ...[`--peer-cert-file=${cert}`, `--peer-key-file=${key}`, `--peer-trusted-ca-file=${ca}`],
+      "--peer-client-cert-auth",
+      ...(tokenTtlSeconds === undefined ? [] : [`--auth-token-ttl=${tokenTtlSeconds}`]),
+      ...(users.length === 0 ? ["--client-cert-auth", `--trusted-ca-file=${ca}`] : ["--bcrypt-cost=4"]),
+    ];
+    super({ size: 3, scheme: "https", peerScheme: "https", flags });
     this.certificates = certificates;
     this.#directory = directory;
   }
 
-  /** @param options.users names; each one's password is its name with "-password" after it */
-  static async launch(options: { users: readonly string[]; tokenTtlSeconds?: number }): Promise<SecureCluster> {
-    const directory = mkdtempSync(join(tmpdir(), "quorate-secure-"));
-    const members: MemberProcess[] = [];
-    const certificates = makeCertificates(directory);
-    const cluster = new SecureCluster(members, certificates, directory);
+  static async launch(options: SecureOptions): Promise<SecureCluster> {
+    const cluster = new SecureCluster(options, mkdtempSync(join(tmpdir(), "quorate-secure-")));
     try {
-      const ports = [await findFreePort(), await findFreePort(), await findFreePort()];
-      const { ca, cert, key } = certificates;
-      const peers = ports.map((port, at) => `m${at + 1}=https://127.0.0.1:${port}`).join(",");
-      for (const [at, peerPort] of ports.entries()) {
-        const flags = [
-          `--listen-peer-urls=https://127.0.0.1:${peerPort}`,
-          `--initial-advertise-peer-urls=https://127.0.0.1:${peerPort}`,
-          `--initial-cluster=${peers}`,
-          ...[`--cert-file=${cert}`, `--key-file=${key}`],
-          ...[`--peer-cert-file=${cert}`, `--peer-key-file=${key}`, `--peer-trusted-ca-file=${ca}`],
-          "--peer-client-cert-auth",
-          ...(options.tokenTtlSeconds === undefined ? [] : [`--auth-token-ttl=${options.tokenTtlSeconds}`]),
-          ...(options.users.length === 0 ? ["--client-cert-auth", `--trusted-ca-file=${ca}`] : ["--bcrypt-cost=4"]),
-        ];
-        members.push(await MemberProcess.prepare({ name: `m${at + 1}`, peerPort, scheme: "https", flags }));
-      }
-      for (const member of members) member.start();
-      for (const member of members) await serving(member, 1);
-      if (options.users.length > 0) await enableAuth(members[0]?.clientUrl ?? "", ca, options.users);
+      const { members, certificates } = await cluster.prepare();
+      await Promise.all(members.map((member) => cluster.restart(member)));
+      if (options.users.length > 0) await enableAuth(members[0]?.clientUrl ?? "", certificates.ca, options.users);
       return cluster;
     } catch (error) {
       await cluster.dispose();
@@ -57,30 +46,16 @@ export class SecureCluster {
     }
   }
 
-  /** Starts a member that was killed, and waits until it serves. */
+  /** Starts a member that does not run, and waits until it serves. */
   async restart(member: MemberProcess): Promise<void> {
     const starts = member.log.split(ready).length;
     member.start();
-    await serving(member, starts);
+    await member.waitForLog(ready, starts);
   }
 
-  async dispose(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.dispose()));
+  override async dispose(): Promise<void> {
+    await super.dispose();
     rmSync(this.#directory, { recursive: true, force: true });
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.dispose();
-  }
-}
-
-/** Waits until the member has said `times` times that it serves. */
-async function serving(member: MemberProcess, times: number): Promise<void> {
-  const until = performance.now() + startWithinMs;
-  while (member.log.split(ready).length <= times) {
-    if (!member.isRunning || performance.now() > until)
-      throw new Error(`a member does not serve:\n${member.log.slice(-4000)}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
 

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { MemberProcess } from "../../member/member-process.js";
+import { MemberProcess } from "@quorate/tests-harness";
 import { Names } from "../names.js";
 import { foldHelp, foldUsage, normalise, normaliseHex, withoutLogs } from "../normalise.js";
 import { RunningProgram } from "../program.js";

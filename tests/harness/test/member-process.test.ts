@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { MemberProcess } from "../../src/index.js";
+import { MemberProcess } from "../src/index.js";
 
-const binary = fileURLToPath(new URL("../fixtures/fake-member.mjs", import.meta.url));
+const binary = fileURLToPath(new URL("fixtures/fake-member.mjs", import.meta.url));
 
 describe("MemberProcess", () => {
   it("gives the process ports and a directory of its own, and cleans up", async () => {
@@ -45,6 +45,15 @@ describe("MemberProcess", () => {
     await expect(MemberProcess.launch({ binary: "/nonexistent/etcd" })).rejects.toThrow(
       "cannot start /nonexistent/etcd",
     );
+  });
+
+  it("waits for a line of each start, and not for one that an ended process cannot print", async () => {
+    await using member = await MemberProcess.launch({ binary });
+    await member.stop();
+    await expect(member.waitForLog("started with", 2)).rejects.toThrow("it ended");
+    member.start();
+    await member.waitForLog("started with", 2);
+    expect(member.log.match(/started with/g)).toHaveLength(2);
   });
 
   it("kills a process that does not stop, and says so", async () => {

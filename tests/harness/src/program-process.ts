@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { connect } from "node:net";
+import { until } from "./until.js";
 
 /** What to run, and where; the environment is added to that of this process. */
 export type ProgramOptions = {
@@ -21,12 +22,19 @@ const logBytesMax = 1_000_000;
 /** Waiting ends here when nothing else ends it: far more than a busy machine needs. */
 const hangMs = 300_000;
 const running = new Set<ChildProcess>();
-process.once("exit", killPrograms);
-for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
-  process.once(signal, () => {
-    killPrograms();
-    process.kill(process.pid, signal); // as if nobody had listened
-  });
+let isGuarded = false;
+
+/** Called at the first start and not on import, so that a test which only needs a port keeps its own signal handling. */
+function killProgramsAtExit(): void {
+  if (isGuarded) return;
+  isGuarded = true;
+  process.once("exit", killPrograms);
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
+    process.once(signal, () => {
+      killPrograms();
+      process.kill(process.pid, signal); // as if nobody had listened
+    });
+  }
 }
 
 /** Ends every program that this process has started and that still runs. */
@@ -77,6 +85,7 @@ export class ProgramProcess {
 
   start(): void {
     if (this.#child !== undefined) throw new Error("it runs already");
+    killProgramsAtExit();
     this.#isStopping = false;
     const { program, words, directory, environment, user, logFile } = this.#options;
     const child = spawn(program, words, {
@@ -112,13 +121,22 @@ export class ProgramProcess {
 
   /** Waits until something accepts connections on the port. @throws when the process ends first, or after `withinMs`. */
   async waitForPort(port: number, withinMs = hangMs): Promise<void> {
-    const until = performance.now() + withinMs;
-    while (!(await accepts(port))) {
-      if (!this.isRunning) throw new Error(`it ended while starting:\n${this.#log.slice(-4000)}`);
-      if (performance.now() > until)
-        throw new Error(`nothing listens on ${port} after ${withinMs} ms:\n${this.#log.slice(-4000)}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    await this.#waitFor(`a listener on port ${port}`, () => accepts(port), withinMs);
+  }
+
+  /** Waits until the log has `text` at least `times` times. @throws when the process ends first. */
+  async waitForLog(text: string, times = 1): Promise<void> {
+    await this.#waitFor(`"${text}" in the log`, () => this.#log.split(text).length > times, hangMs);
+  }
+
+  async #waitFor(what: string, isSo: () => boolean | Promise<boolean>, withinMs: number): Promise<void> {
+    const describe = () => `${what}:\n${this.#log.slice(-4000)}`;
+    const check = async () => {
+      if (await isSo()) return true;
+      if (!this.isRunning) throw new Error(`it ended while starting, before ${describe()}`);
+      return false;
+    };
+    await until(describe, check, { withinMs, everyMs: 10, failsOnError: true });
   }
 
   /** Sends a signal and waits for the end. @throws after `withinMs` (the process is then killed by SIGKILL). */

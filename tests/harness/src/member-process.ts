@@ -18,6 +18,10 @@ export type MemberOptions = {
   readonly peerPort?: number | undefined;
   /** Scheme of the client URLs. */
   readonly scheme?: "http" | "https" | undefined;
+  /** Scheme of the peer URLs. */
+  readonly peerScheme?: "http" | "https" | undefined;
+  /** The port at which other members reach this one, when a proxy is in front of `peerPort`. */
+  readonly advertisedPeerPort?: number | undefined;
   /** A file to which all output and the cause of each exit are appended. */
   readonly logFile?: string | undefined;
 };
@@ -32,7 +36,7 @@ export function killMembers(): void {
 
 /** The program under test: `$QUORATE_BINARY`, else `bin/quorate` of this checkout. */
 export function memberBinary(): string {
-  return process.env.QUORATE_BINARY ?? fileURLToPath(new URL("../../../../bin/quorate", import.meta.url));
+  return process.env.QUORATE_BINARY ?? fileURLToPath(new URL("../../../bin/quorate", import.meta.url));
 }
 
 /**
@@ -40,11 +44,14 @@ export function memberBinary(): string {
  * directory; a process that is forgotten dies with this one.
  */
 export class MemberProcess {
+  readonly name: string;
   readonly directory: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly clientPort: number;
   readonly peerPort: number;
+  readonly advertisedPeerPort: number;
+  readonly advertisedPeerUrl: string;
   readonly #process: ProgramProcess;
 
   private constructor(options: MemberOptions, directory: string, ports: { client: number; peer: number }) {
@@ -52,16 +59,19 @@ export class MemberProcess {
     this.clientPort = ports.client;
     this.peerPort = ports.peer;
     this.clientUrl = `${options.scheme ?? "http"}://127.0.0.1:${ports.client}`;
-    this.peerUrl = `http://127.0.0.1:${ports.peer}`;
-    const name = options.name ?? "default";
+    const peerScheme = options.peerScheme ?? "http";
+    this.peerUrl = `${peerScheme}://127.0.0.1:${ports.peer}`;
+    this.advertisedPeerPort = options.advertisedPeerPort ?? ports.peer;
+    this.advertisedPeerUrl = `${peerScheme}://127.0.0.1:${this.advertisedPeerPort}`;
+    this.name = options.name ?? "default";
     const defaults = [
-      `--name=${name}`,
+      `--name=${this.name}`,
       `--data-dir=${join(directory, "data")}`,
       `--listen-client-urls=${this.clientUrl}`,
       `--advertise-client-urls=${this.clientUrl}`,
       `--listen-peer-urls=${this.peerUrl}`,
-      `--initial-advertise-peer-urls=${this.peerUrl}`,
-      `--initial-cluster=${name}=${this.peerUrl}`,
+      `--initial-advertise-peer-urls=${this.advertisedPeerUrl}`,
+      `--initial-cluster=${this.name}=${this.advertisedPeerUrl}`,
     ];
     const flags = options.flags ?? [];
     const flagName = (flag: string) => flag.split("=", 1)[0];
@@ -133,6 +143,11 @@ export class MemberProcess {
   /** Waits until something accepts connections on the port. @throws when the process ends first, or after `withinMs`. */
   async waitForPort(port: number, withinMs?: number): Promise<void> {
     await this.#process.waitForPort(port, withinMs);
+  }
+
+  /** Waits until the log has `text` at least `times` times. @throws when the process ends first. */
+  async waitForLog(text: string, times?: number): Promise<void> {
+    await this.#process.waitForLog(text, times);
   }
 
   /** Sends a signal and waits for the end. @throws after `withinMs` (the process is then killed by SIGKILL). */

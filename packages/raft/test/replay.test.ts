@@ -1,25 +1,32 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { replayFolder } from "./replay/replay-folder.js";
 import { countDirectives, replay } from "./replay/run-file.js";
 import { parseScript } from "./replay/script.js";
 
-/** The data-driven tests of etcd's Raft library: another project's files, which are read where they lie beside a checkout. */
-const root = fileURLToPath(new URL("../../../../shared/raft-testdata/", import.meta.url));
+/** The data-driven tests of etcd's Raft library are another project's files. CONTRIBUTING.md says where to get them. */
+const named = process.env.RAFT_TESTDATA || undefined;
+const root = resolve(fileURLToPath(new URL("../../..", import.meta.url)), named ?? "../shared/raft-testdata");
+
+/** Either a checkout of go.etcd.io/raft, or one folder per suite. */
+function folderOf(suite: string): string {
+  if (!existsSync(join(root, "testdata"))) return join(root, suite);
+  return join(root, suite === "interaction" ? "" : suite, "testdata");
+}
 
 describe("etcd's data-driven tests of Raft", () => {
-  if (!existsSync(root)) {
+  if (named === undefined && !existsSync(root)) {
     // They are not ours to ship. What they pin, `scripts/` tests in every clone.
-    it.skip("replays them: there is no ../shared/raft-testdata beside this checkout", () => {});
+    it.skip("replays them: RAFT_TESTDATA is not set (see CONTRIBUTING.md)", () => {});
     return;
   }
   for (const suite of ["quorum", "confchange", "interaction"]) {
-    for (const name of readdirSync(join(root, suite)).sort()) {
+    for (const name of readdirSync(folderOf(suite)).sort()) {
       it(`replays ${suite}/${name}`, () => {
-        const text = readFileSync(join(root, suite, name), "utf8");
+        const text = readFileSync(join(folderOf(suite), name), "utf8");
         expect(countDirectives(text)).toBeGreaterThan(0);
         const difference = replay(text);
         expect(difference?.actual, `line ${difference?.directive.line}`).toBe(difference?.expected);

@@ -195,6 +195,9 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@types/better-sqlite3':
         specifier: 9.6.0
         version: 9.6.0
@@ -237,6 +240,9 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
 
   packages/bbolt:
     dependencies:

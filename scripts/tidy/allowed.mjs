@@ -45,7 +45,7 @@ export const edges = {
  * exists for tests. A ring of packages is reported all the same, so it cannot use what it is used by.
  */
 export const testEdges = {
-  "packages/backup": ["testkit"],
+  "packages/backup": ["tests-harness", "testkit"],
   "packages/bbolt": ["testkit"],
   "packages/datadir": ["testkit"],
   "packages/wal": ["testkit"],
@@ -55,7 +55,7 @@ export const testEdges = {
   "packages/auth": ["testkit"],
   "packages/transport": ["testkit"],
   "packages/telemetry": ["testkit"],
-  "apps/server": ["testkit"],
+  "apps/server": ["tests-harness", "testkit"],
 };
 
 /**

@@ -1,5 +1,4 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -8,6 +7,7 @@ import type { Config } from "../../src/config/config.js";
 import { readConfig } from "../../src/config/read-config.js";
 import { type SettingName, settingNames } from "../../src/config/settings.js";
 import { RealClock, RealRandom } from "@quorate/common";
+import { findFreePort } from "@quorate/tests-harness";
 import { realTurn } from "../../src/ports/turn.js";
 import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/process/daemon.js";
 import { realProcess, realProcessView, realWait } from "../../src/process/real-process.js";
@@ -207,14 +207,6 @@ function recording<Value>(value: Value, paths: Set<string>, path = ""): Value {
   });
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 describe("every setting is read by the member, refused, or said to have no effect", () => {
   const paths = new Set<string>();
   let member: RunningMember | undefined;
@@ -223,7 +215,7 @@ describe("every setting is read by the member, refused, or said to have no effec
   beforeAll(async () => {
     // It has to last as long as the member: a scratch directory goes after the first test.
     directory = mkdtempSync(join(tmpdir(), "quorate-settings-"));
-    const port = await freePort();
+    const port = await findFreePort();
     const files = join(import.meta.dirname, "..", "..", "..", "..", "packages", "common", "test", "fixtures");
     const argv = [
       ...common.filter((flag) => !/data-dir|file=|listen-client/.test(flag)),

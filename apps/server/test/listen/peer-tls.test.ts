@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { X509Certificate } from "node:crypto";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
+import { until } from "@quorate/tests-harness";
 import {
   createListener,
   createPeerNetwork,
@@ -120,24 +121,22 @@ async function start(server: PeerTlsSettings, client: PeerTlsSettings) {
   return { rejections, isConnected: () => caller.status(two)?.isConnected === true };
 }
 
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 2));
-}
+const soon = (isSo: () => boolean) => until(`${isSo}`, isSo, { withinMs: 600_000, everyMs: 2, failsOnError: true });
 
 const here = ["127.0.0.1"];
 
 describe("TLS between members", () => {
   it("connects members with certificates of one authority", async () => {
     const { isConnected } = await start(await settingsFor("b", here), await settingsFor("a", here));
-    await until(isConnected);
+    await soon(isConnected);
   });
 
   it("lets in who has an allowed common name, and speaks to nobody else", async () => {
     const allowed = { allowedCommonNames: ["member"] };
     const good = await start(await settingsFor("member", here, allowed), await settingsFor("member", here, allowed));
-    await until(good.isConnected);
+    await soon(good.isConnected);
     const bad = await start(await settingsFor("member", here, allowed), await settingsFor("other", here));
-    await until(() => bad.rejections.includes("client certificate authentication failed"));
+    await soon(() => bad.rejections.includes("client certificate authentication failed"));
     expect(bad.isConnected()).toBe(false);
   });
 
@@ -145,19 +144,19 @@ describe("TLS between members", () => {
     const allowed = { allowedHostnames: ["members.example.com"] };
     const names = [...here, "members.example.com"];
     const good = await start(await settingsFor("a", names, allowed), await settingsFor("b", names, allowed));
-    await until(good.isConnected);
+    await soon(good.isConnected);
     const bad = await start(await settingsFor("a", names, allowed), await settingsFor("b", here));
-    await until(() => bad.rejections.includes("client certificate authentication failed"));
+    await soon(() => bad.rejections.includes("client certificate authentication failed"));
     expect(bad.isConnected()).toBe(false);
   });
 
   it("refuses a certificate that names another address, unless that is not to be looked at", async () => {
     const elsewhere = await settingsFor("b", ["10.9.9.9"]);
     const bad = await start(await settingsFor("a", here), elsewhere);
-    await until(() => bad.rejections.some((text) => text.includes("certificate is valid for 10.9.9.9, not 127.0.0.1")));
+    await soon(() => bad.rejections.some((text) => text.includes("certificate is valid for 10.9.9.9, not 127.0.0.1")));
     expect(bad.isConnected()).toBe(false);
     const good = await start(await settingsFor("a", here, { checksClientAddress: false }), elsewhere);
-    await until(good.isConnected);
+    await soon(good.isConnected);
   });
 
   it("refuses a certificate that was revoked, also when it is so later", async () => {
@@ -166,10 +165,10 @@ describe("TLS between members", () => {
     writeFileSync(revocationFile, await makeRevocationList(ca, []));
     const server = await settingsFor("a", here, { revocationFile });
     const { isConnected } = await start(server, await settingsFor("b", here));
-    await until(isConnected);
+    await soon(isConnected);
     writeFileSync(revocationFile, await makeRevocationList(ca, ["09"]));
     const bad = await start(server, await settingsFor("b", here));
-    await until(() => bad.rejections.includes("transport: certificate serial 09 revoked"));
+    await soon(() => bad.rejections.includes("transport: certificate serial 09 revoked"));
     expect(bad.isConnected()).toBe(false);
   });
 
@@ -196,17 +195,17 @@ describe("TLS between members", () => {
       });
     };
     const { isConnected } = await start(await makeOwn(), await makeOwn());
-    await until(isConnected);
+    await soon(isConnected);
   });
 
   it("reads certificates that were replaced", async () => {
     const server = await settingsFor("b", ["10.9.9.9"]);
     const { isConnected, rejections } = await start(server, await settingsFor("a", here));
-    await until(() => rejections.length > 0); // the caller does not find its host in the certificate
+    await soon(() => rejections.length > 0); // the caller does not find its host in the certificate
     const made = await issue("b", here);
     writeFileSync(server.keyFile, made.key);
     writeFileSync(server.certFile, made.cert);
-    await until(isConnected);
+    await soon(isConnected);
   });
 });
 

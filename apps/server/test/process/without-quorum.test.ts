@@ -1,8 +1,9 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, type ClientOptions, createClient, rpcs } from "@quorate/client";
+import { findFreePort } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { freePort, serve, type ServingMember } from "../support/serving-member.js";
+import { serve, type ServingMember } from "../support/serving-member.js";
 import { scratchDirectory } from "./scratch.js";
 
 const fast = ["--heartbeat-interval=10", "--election-timeout=100", "--bcrypt-cost=4"];
@@ -28,7 +29,7 @@ describe("a member that is restarted without a quorum", () => {
   it.each([0, 2])(
     "serves its own data with %i front threads, and is ready when the quorum is back",
     async (threads) => {
-      const [own, other] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+      const [own, other] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`];
       const at = (url: string): string[] => [`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`];
       const cluster = `--initial-cluster=one=${own},two=${other}`;
       const [one, two] = [{ directory: scratchDirectory() }, { directory: scratchDirectory() }];
@@ -85,7 +86,7 @@ describe("a member that is restarted without a quorum", () => {
       await alice.auth.grantRole(user, "root");
     }
     await alice.auth.enable();
-    await alice.cluster.add([`http://127.0.0.1:${await freePort()}`]);
+    await alice.cluster.add([`http://127.0.0.1:${await findFreePort()}`]);
     await first.stop();
 
     const survivor = await serve(flags, { ...place, awaitsReadiness: false });

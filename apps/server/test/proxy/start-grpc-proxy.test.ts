@@ -1,23 +1,15 @@
-import { createServer } from "node:net";
 import { RealClock } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
+import { findFreePort } from "@quorate/tests-harness";
 import { expect, describe, it, onTestFinished } from "vitest";
 import type { ProcessWorld } from "../../src/process/daemon.js";
 import { startGrpcProxy } from "../../src/proxy/start-grpc-proxy.js";
 import { readFlags } from "../../src/proxy/words/flag-table.js";
 import { grpcProxyFlags } from "../../src/proxy/words/flags.js";
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /** What the proxy asks a member for its page of metrics with, when it was started with these flags. */
 async function asksWith(...words: string[]) {
-  const port = await freePort();
+  const port = await findFreePort();
   const flags = readFlags([`--listen-addr=127.0.0.1:${port}`, ...words], grpcProxyFlags);
   if (flags.kind !== "values") throw new Error(JSON.stringify(flags));
   const asked: unknown[] = [];

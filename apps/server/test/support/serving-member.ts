@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RealClock, RealRandom } from "@quorate/common";
+import { findFreePort } from "@quorate/tests-harness";
 import { onTestFinished } from "vitest";
 import { memberStarter } from "../../src/compose.js";
 import { realTurn } from "../../src/ports/turn.js";
@@ -31,8 +31,8 @@ export async function serve(
     awaitsReadiness?: boolean;
   } = {},
 ): Promise<ServingMember> {
-  const port = given.port ?? (await freePort());
-  const peer = `http://127.0.0.1:${await freePort()}`;
+  const port = given.port ?? (await findFreePort());
+  const peer = `http://127.0.0.1:${await findFreePort()}`;
   const client = `${given.scheme ?? "http"}://127.0.0.1:${port}`;
   const directory = given.directory ?? mkdtempSync(join(tmpdir(), "quorate-serving-"));
   const logFile = join(directory, "log");
@@ -80,12 +80,4 @@ export async function serve(
       .filter(Boolean)
       .map((line) => JSON.parse(line) as ReturnType<ServingMember["log"]>[number]);
   return { port, directory, running, log, stop };
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }

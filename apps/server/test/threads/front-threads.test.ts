@@ -2,9 +2,10 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { type Client, type ClientOptions, createClient, prefix } from "@quorate/client";
+import { findFreePort } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
-import { freePort, serve, type ServingMember } from "../support/serving-member.js";
+import { serve, type ServingMember } from "../support/serving-member.js";
 
 const threads = "--front-threads=2";
 /** The system spreads connections by chance: with so many, each thread has some but once in a million runs. */
@@ -82,7 +83,7 @@ for (const count of [0, 2]) {
 }
 
 it("front threads of followers and of the leader know every write that any member has acknowledged", async () => {
-  const peers = await Promise.all([1, 2, 3].map(async (at) => [`m${at}`, `http://127.0.0.1:${await freePort()}`]));
+  const peers = await Promise.all([1, 2, 3].map(async (at) => [`m${at}`, `http://127.0.0.1:${await findFreePort()}`]));
   const initial = peers.map((peer) => peer.join("=")).join(",");
   const members = await Promise.all(
     peers.map(([name, url]) => {
@@ -249,7 +250,7 @@ describe("a member with two front threads", () => {
 
   it("serves a socket in the file system as well, from the main thread", async () => {
     const path = join(scratchDirectory(), "socket");
-    const port = await freePort();
+    const port = await findFreePort();
     const member = await serve([threads, `--listen-client-urls=http://127.0.0.1:${port},unix://${path}`], { port });
     const [near, far] = [`unix://${path}`, `http://127.0.0.1:${port}`].map((endpoints) => createClient({ endpoints }));
     await near?.text.put("a", "1");
@@ -264,7 +265,7 @@ describe("a member with two front threads", () => {
 
   it("does not start with a certificate that cannot be read", async () => {
     const flags = [threads, `--cert-file=${certificates}/server.crt`, `--key-file=${certificates}/client.key`];
-    const member = await serve(flags, { scheme: "https", port: await freePort() });
+    const member = await serve(flags, { scheme: "https", port: await findFreePort() });
     expect(member.running).toBeUndefined();
   });
 });

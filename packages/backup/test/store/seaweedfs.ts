@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { S3 } from "@aws-sdk/client-s3";
+import { findFreePort } from "@quorate/tests-harness";
 
 const startMsMax = 120_000;
 const bucket = "backups";
@@ -31,7 +31,8 @@ export const s3Environment = (endpoint: string): Record<string, string> => ({
 export async function startSeaweedFs() {
   const directory = mkdtempSync(join(tmpdir(), "quorate-s3-"));
   const services = ["master", "volume", "filer", "s3"];
-  const ports = await freePorts(services.length * 2);
+  const ports: number[] = [];
+  while (ports.length < services.length * 2) ports.push(await findFreePort());
   const endpoint = `http://127.0.0.1:${ports[6]}`;
   const keys = [{ accessKey: credentials.accessKeyId, secretKey: credentials.secretAccessKey }];
   const identities = [{ name: "test", credentials: keys, actions: ["Admin", "Read", "Write", "List"] }];
@@ -83,12 +84,4 @@ export async function startSeaweedFs() {
   };
   await start();
   return { endpoint, bucket, credentials, client, environment: s3Environment(endpoint), start, kill, stop };
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
 }

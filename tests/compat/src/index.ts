@@ -10,7 +10,6 @@ export { type CtlCase, type CtlStep, parseCtlCase } from "./ctl/ctl-case.js";
 export { type CtlReplayOptions, commandDirectory, programPaths, replayCtlCase } from "./ctl/ctl-replay.js";
 export { type HttpCase, type HttpStep, parseHttpCase } from "./http/http-case.js";
 export { replayHttpCase } from "./http/http-replay.js";
-export { findFreePort, MemberProcess, memberBinary } from "@quorate/tests-harness";
 export { Mismatch } from "./mismatch.js";
 export {
   checkExpectations,

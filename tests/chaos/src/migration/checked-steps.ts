@@ -1,9 +1,9 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { type Client, createClient, everything, type Watch } from "@quorate/client";
+import { until } from "@quorate/tests-harness";
 import type { ChaosMember } from "../chaos-cluster.js";
 import { ChaosLoop } from "../chaos-loop.js";
 import type { MixedCluster } from "./mixed-cluster.js";
-import { until } from "./until.js";
 
 const leaseSeconds = 45;
 

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Client, prefix, rpcs } from "@quorate/client";
 import { type EtcdDifference, etcdDifference, etcdDifferences } from "@quorate/common";
+import { eventually } from "@quorate/tests-harness";
 import { hashOfDirectory, type Listing, quorateutl } from "../backup/tools.js";
 import type { ChaosMember } from "../chaos-cluster.js";
 import type { MixedCluster } from "./mixed-cluster.js";
 import { nested, put, type RequestOp, read } from "./operations.js";
-import { until } from "./until.js";
 import { addUpdatedLearner, judgeLearner } from "./updated-learner.js";
 
 const [activate, clear, noSpace, corrupt] = [1, 2, 1, 2];
@@ -60,7 +60,7 @@ export async function differences(cluster: MixedCluster, _seed: number, director
 
   await using root = cluster.connect(etcd, { user: "root", password: "secret" });
   await root.auth.disable();
-  for (const member of cluster.members) await until("open access", () => cluster.client(member).text.get("any"));
+  for (const member of cluster.members) await eventually(() => cluster.client(member).text.get("any"));
   await cluster.assertEqualData();
   deepEqual(cluster.chaos.unexpectedExits, []);
   await cluster.lead(quorate);

@@ -1,9 +1,9 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, prefix, rpcs } from "@quorate/client";
+import { eventually, until } from "@quorate/tests-harness";
 import type { ChaosMember } from "../chaos-cluster.js";
 import type { Kind, MixedCluster } from "./mixed-cluster.js";
-import { until } from "./until.js";
 
 const leaseSeconds = 4;
 const noSpace = { action: 1, alarm: 1 };
@@ -92,7 +92,7 @@ async function authentication(cluster: MixedCluster, leader: Kind): Promise<void
     await auth.grantRole(user, user);
   }
   await cluster.client(cluster.one(leader)).auth.enable();
-  for (const member of members) await until("authentication", () => rejects(cluster.client(member).text.get("any")));
+  for (const member of members) await eventually(() => rejects(cluster.client(member).text.get("any")));
   for (const name of members.map(userOf)) {
     for (const issuer of members) {
       const logIn = (password: string) => cluster.client(issuer).call(rpcs.authenticate, { name, password });
@@ -113,7 +113,7 @@ async function authentication(cluster: MixedCluster, leader: Kind): Promise<void
   );
   await using root = cluster.connect(cluster.one("quorate"), { user: "root", password: "secret" });
   await root.auth.disable();
-  for (const member of members) await until("open access", () => cluster.client(member).text.get("any"));
+  for (const member of members) await eventually(() => cluster.client(member).text.get("any"));
 }
 
 /** A member of the other kind joins by snapshot; a follower of the other kind forwards each request. */

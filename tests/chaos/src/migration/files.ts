@@ -2,11 +2,10 @@ import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Client, createClient, prefix, rpcs } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-compat";
+import { MemberProcess, until } from "@quorate/tests-harness";
 import { programPath, run } from "../backup/tools.js";
 import type { ChaosMember } from "../chaos-cluster.js";
 import type { MixedCluster } from "./mixed-cluster.js";
-import { until } from "./until.js";
 
 const root = { user: "root", password: "secret" };
 const asRoot = "--user=root:secret";

@@ -1,7 +1,7 @@
 // What must keep a migration from starting, before it harms the cluster.
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { until } from "@quorate/tests-harness";
 import type { MixedCluster } from "./mixed-cluster.js";
-import { until } from "./until.js";
 
 /** A learner whose quota is too small stops without an alarm, and runs with the quota that it names. */
 export async function quota(cluster: MixedCluster): Promise<void> {

@@ -1,8 +1,8 @@
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
+import { eventually, until } from "@quorate/tests-harness";
 import type { ChaosMember } from "../chaos-cluster.js";
 import { CheckedSteps } from "./checked-steps.js";
 import type { MixedCluster } from "./mixed-cluster.js";
-import { until } from "./until.js";
 
 type Three = [ChaosMember, ChaosMember, ChaosMember];
 
@@ -84,7 +84,7 @@ export async function finishing(cluster: MixedCluster, seed: number): Promise<vo
     const refused = await cluster.migration(asked, "finish");
     notEqual(refused.code, 0);
     match(refused.output, /m3/);
-    await until(`the status from ${asked.name}`, async () => {
+    await eventually(async () => {
       const { phase, members } = await status(asked);
       equal(phase, "migrating");
       const rows = members.map(({ name, runs, hash }: Record<string, string>) => `${name} ${runs} ${hash}`);
@@ -102,7 +102,7 @@ export async function finishing(cluster: MixedCluster, seed: number): Promise<vo
     match(refused.output, /m3/);
     m3.process.start();
     await cluster.chaos.waitUntilServing(m3);
-    await until("the finish", () => succeeds(cluster, m2, "finish"));
+    await eventually(() => succeeds(cluster, m2, "finish"));
   });
   await steps.inject("kill-all");
   cluster.removeSetting();

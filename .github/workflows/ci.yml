@@ -1,0 +1,119 @@
+name: CI
+
+on:
+  pull_request:
+  push:
+    tags: ["v*"]
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    if: github.event_name == 'pull_request' || github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Fetch etcd's Raft test scripts
+        run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
+      - run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test
+
+  # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, systemd) cannot run here.
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        sections: ["--all", "tools binary etcd-releases"]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Fetch etcd's Raft test scripts
+        run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
+      # As root, it installs what it needs and can use namespaces and cgroups.
+      - name: Run .ci/run ${{ matrix.sections }}
+        env:
+          SECTIONS: ${{ matrix.sections }}
+        run: |
+          read -ra sections <<<"$SECTIONS"
+          sudo git config --system --add safe.directory '*'
+          sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" .ci/run "${sections[@]}"
+
+  release-files:
+    if: github.event_name == 'push'
+    needs: test
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Check that the tag names the version
+        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - name: Build
+        run: |
+          files=$RUNNER_TEMP/files
+          name=quorate-${GITHUB_REF_NAME#v}-linux-$(node -p process.arch)-executable
+          mkdir "$files"
+          sh scripts/release/binary.sh "$RUNNER_TEMP/$name"
+          tar -czf "$files/$name.tar.gz" --owner=0 --group=0 -C "$RUNNER_TEMP" "$name"
+          QUORATE_BUILT=true sh scripts/release/archive.sh "$files"
+          QUORATE_BUILT=true sh scripts/release/command-line.sh "$files"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.runner }}
+          path: ${{ runner.temp }}/files
+          if-no-files-found: error
+
+  publish:
+    needs: release-files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          merge-multiple: true
+      - name: Publish the files with their checksums
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          sha256sum -- *.tar.gz >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" ./*.tar.gz SHA256SUMS --verify-tag \
+            --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)."

@@ -1,7 +1,7 @@
 // pnpm bench [--peer PATH] [--no-peer] [--rounds 1] [--keys 1000000] [--seconds 4] [--rows put,get-hot] [--headline] [--quick] [--json FILE] [--list]
 //
 // Measures Quorate and a peer that runs beside it, in short bursts in turns: A B, B A. Prints a table of both with their ratio and its spread. The peer is
-// the binary given, else `etcd` if that is found. `--rows` takes ids or their beginnings, `--list` prints them. `--headline` takes the rows of the README.
+// the binary given, else `etcd` if that is found. `--rows` takes ids or their beginnings, `--list` prints them. `--headline` takes six main rows.
 // Needs a built checkout.
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -1,10 +1,12 @@
 // pnpm bench:report [--check]
 //
-// Makes docs/performance.md, and the table in README.md, from the JSON that the benchmarks have left in bench/results. `--check` changes nothing and ends
+// Makes docs/performance.md, its chart, bench/RESULTS.md and the table in README.md from the JSON in bench/results. `--check` changes nothing and ends
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { makePage } from "./report/page.mjs";
+import { makeChart } from "./report/chart.ts";
+import { makeFullResults } from "./report/full-results.mjs";
+import { makeManual } from "./report/manual.ts";
 import { fillReadme } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
 
@@ -12,7 +14,7 @@ const root = join(import.meta.dirname, "..");
 const read = (path) => readFileSync(join(root, path), "utf8");
 const results = (name) => JSON.parse(read(`bench/results/${name}.json`));
 
-/** The two files, as the committed results make them. */
+/** The files, as the committed results make them. */
 export function makeReport() {
   const optional = (name) => (existsSync(join(root, `bench/results/${name}.json`)) ? results(name) : undefined);
   const [full, goClient] = [results("bench"), optional("go-client")];
@@ -26,7 +28,12 @@ export function makeReport() {
     scale: results("scale"),
     kubernetes: results("kubernetes"),
   };
-  return { "docs/performance.md": makePage(data), "README.md": fillReadme(read("README.md"), data.bench) };
+  return {
+    "docs/performance.md": makeManual(data),
+    "docs/performance.svg": makeChart(data.goClient),
+    "bench/RESULTS.md": makeFullResults(data),
+    "README.md": fillReadme(read("README.md"), data.goClient),
+  };
 }
 
 if (process.argv[1] === import.meta.filename) {

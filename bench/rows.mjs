@@ -306,5 +306,5 @@ export const rows = [
   noted("allocations", "allocated-get", "main thread allocation per get, 400 in flight", "B"),
 ];
 
-/** The rows of the README's table, in its order. `pnpm bench --headline` measures only these. */
+/** The main rows of this project's load generator. `pnpm bench --headline` measures only these. */
 export const headlineIds = ["put-random", "get-hot", "watch-one", "cluster-put", "cluster-lone-put", "memory-peak"];

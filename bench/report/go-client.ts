@@ -1,4 +1,4 @@
-// The sections of docs/performance.md on the official Go client and on failover.
+// The Go client's section of bench/RESULTS.md, and the failover section of docs/performance.md.
 import { goTables } from "../go-client/table.ts";
 import { markdownTable, median, shown } from "../table.mjs";
 import { provenance, type Run } from "./runs.ts";
@@ -33,8 +33,8 @@ export function failoverText({ date, rounds, rows }: FailoverRun): string {
     "## Failover",
     "",
     `Time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing (\`node bench/failover.ts\`, median of ${rounds} interleaved`,
-    `rounds, ${date.slice(0, 10)}). The target ratio is at most 0.25.`,
+    `rounds, ${date.slice(0, 10)}).`,
     "",
-    markdownTable(["cluster", "Quorate ms", "peer ms", "ratio"], lines),
+    markdownTable(["cluster", "Quorate, ms", "etcd, ms", "ratio"], lines),
   ].join("\n");
 }

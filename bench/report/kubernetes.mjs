@@ -8,7 +8,7 @@ export function kubernetesTable({ rows, machine }) {
   return markdownTable(["benchmark", "unit", "Quorate", "peer", "ratio"], lines);
 }
 
-/** The section of docs/performance.md. */
+/** The section of bench/RESULTS.md. */
 export function kubernetesText(results) {
   const { machine, peer, settings } = results;
   return [

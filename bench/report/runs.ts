@@ -14,9 +14,10 @@ export interface Row {
 /** What `pnpm bench --json` writes. */
 export interface Run {
   date: string;
+  version: string;
   peer?: string;
   machine: { processors: number; processor: string; commit: string; isCommitClean: boolean };
-  settings: { valueBytes: number; seconds: number; isQuick: boolean };
+  settings: { keys: number; valueBytes: number; seconds: number; isQuick: boolean };
   rows: Row[];
 }
 
@@ -43,4 +44,9 @@ export const titleOf = (row: Row): string => (row.isRemeasured ? `${row.name} ${
 /** When and at which commit a run was measured. */
 export function provenance({ date, machine }: Pick<Run, "date" | "machine">): string {
   return `${date.slice(0, 10)} at commit ${machine.commit}${machine.isCommitClean ? "" : " with uncommitted changes"}`;
+}
+
+/** What was compared, when and on which processors. The manual names versions, not commits. */
+export function conditionsOf({ version, peer, date, machine }: Run): string {
+  return `Quorate ${version} against ${peer} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
 }

@@ -26,7 +26,7 @@ export function stepsTable(kinds) {
 
 /** By the kind's id. */
 const limits = {
-  watchers: "A [share of the memory budget](sizing.md#shares); then `too many watchers`.",
+  watchers: "A [share of the memory budget](../docs/sizing.md#shares); then `too many watchers`.",
   leases:
     "A share of the memory budget; then `etcdserver: too many leases for the memory of this member`. With short TTLs, renewal throughput is the limit first.",
   connections:
@@ -53,7 +53,7 @@ function kneeText(kind) {
   return knee === undefined ? `none up to ${whole(kind.steps.at(-1).size)}` : `by ${whole(knee.size)}: ${knee.why}`;
 }
 
-/** The section of docs/performance.md. */
+/** The section of bench/RESULTS.md. */
 export function scaleText({ kinds }) {
   const runs = new Set(kinds.map(provenance));
   const { machine } = kinds[0];

@@ -48,16 +48,19 @@ describe("currentResults", () => {
 describe("fillReadme", () => {
   const empty = "<!-- performance: made by pnpm bench:report -->\n<!-- performance: end -->";
 
-  it("omits rows that were not measured", () => {
-    const text = fillReadme(empty, currentResults(full));
-    assert.match(text, /\| 200 \|.*2026-01-02 at commit aaaaaaa/s);
-    assert.doesNotMatch(text, /peak/);
+  const samples = (values, p99us) => values.map((value) => ({ value, p99us }));
+  const single = { id: "go-3-fresh-single", quorate: samples([100, 900, 200], 15_000), peer: samples([400], 8000) };
+  const goRun = { ...run("2026-01-02", "aaaaaaa", single, row("put-random", 777)), version: "1.2.3", peer: "etcd 9" };
+
+  it("shows the Go client's medians, also where the peer is ahead, and no other row", () => {
+    const lines = fillReadme(empty, goRun).split("\n");
+    assert.deepEqual(lines.filter((line) => line.startsWith("|")).slice(2), [
+      "| 3 members, fresh: one client, 256 B puts | 200 | 400 | 15.0 | 8.00 |",
+    ]);
   });
 
-  it("shows a newer headline run with its own date and commit", () => {
-    const text = fillReadme(empty, currentResults(full, headlineOn("2026-01-03")));
-    assert.match(text, /\| 300 \|.*peak.*\| 400 \|.*2026-01-03 at commit bbbbbbb/s);
-    assert.doesNotMatch(text, /\| 200 \||aaaaaaa/);
+  it("names the versions and the date of the run", () => {
+    assert.match(fillReadme(empty, goRun), /Quorate 1\.2\.3 against etcd 9 on 2026-01-02/);
   });
 
   it("says when the README has no place for the table", () => {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks one package, also in a fresh clone: builds its dependencies, lints, type-checks and tests it.
+# Checks one package as `npm test` would, also in a fresh clone. It leaves out only the tests of other packages and of the scripts.
 # Usage: npm run verify -- NAME [arguments of Vitest, such as --coverage or part of a file name]
 set -eu
 cd "$(dirname "$0")/.."
@@ -19,5 +19,10 @@ pnpm="npx --yes pnpm@12.21.0"
 $pnpm install --frozen-lockfile --prefer-offline --reporter=append-only
 $pnpm exec biome check "$directory"
 $pnpm exec node scripts/tidy/main.mjs
-$pnpm exec turbo run build check --filter="./$directory" --output-logs=errors-only
+# The reference pages, the scripts and the released programs use built packages, and a change can break any of them.
+$pnpm run build
+for step in check:exports unused docs:check check:scripts; do $pnpm run "$step"; done
+# The leading dots add the package's dependents, whose types break when its interface changes.
+$pnpm exec turbo run check --filter="...{./$directory}" --output-logs=errors-only
+$pnpm exec turbo run test --filter=@quorate/tests-released --output-logs=errors-only
 $pnpm --dir "$directory" run --if-present test "$@"

@@ -1,4 +1,4 @@
-# docs/kubernetes.md in the repository explains these values.
+# The comments explain the values. docs/kubernetes.md in the repository has the procedures: install, upgrade, scale and restore.
 
 # Number of members: 1, 3 or 5. Read the guide before you lower it.
 replicas: 3

@@ -35,7 +35,7 @@ export type ClientOptions = {
   readonly tls?: TlsOptions | undefined;
   /** User and password, or a token. */
   readonly credentials?: Credentials | undefined;
-  /** For each call that does not say otherwise, repetitions included. Default 15,000. */
+  /** The deadline of a call that sets none, retries included. Default 15,000. */
   readonly timeoutMs?: number | undefined;
   /** How long one attempt waits for a connection before another endpoint is asked. Default 2,000. */
   readonly connectTimeoutMs?: number | undefined;
@@ -47,11 +47,11 @@ export type ClientOptions = {
   readonly retryBackoff?: Backoff | undefined;
   /** Refuses to be served by members that know no leader; streams leave them. Default false. */
   readonly hasLeader?: boolean | undefined;
-  /** Signs of life while something is open, so that a dead connection is noticed. Default: every 10 s, answered within 5 s. */
+  /** Keep-alive pings while a call is open, which detect a dead connection. Default: every 10 s, answered within 5 s. */
   readonly pings?: KeepAlivePings | "off" | undefined;
 };
 
-/** What a client needs of the world; the defaults are the real ones. */
+/** Injected dependencies, mainly for tests. Each has a default. */
 export type ClientPorts = {
   readonly tracer?: Tracer | undefined;
   readonly clock?: Clock | undefined;

@@ -121,7 +121,11 @@ function createMetrics(meter: Meter) {
       unit: "1",
       description: "Changes written to the database file.",
     }),
-    flushedBytes: meter.counter({ name: "mvcc.flush.bytes", unit: "By", description: "Bytes of the runs written." }),
+    flushedBytes: meter.counter({
+      name: "mvcc.flush.bytes",
+      unit: "By",
+      description: "Bytes flushed to the database.",
+    }),
     checkpointSeconds: meter.histogram({
       name: "mvcc.checkpoint.duration",
       unit: "s",

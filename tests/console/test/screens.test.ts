@@ -43,6 +43,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   it("comes with less than 200 kB, all of it from the member, and shows the cluster", async () => {
     ({ page, problems } = await visit(browser, cluster.url, { reducedMotion: "reduce" }));
     await see("All members are reachable");
+    await page.getByText(/^Quorate \d+\.\d+\.\d+\S* \(m\d, m\d, m\d\)$/).waitFor();
     const bytes = await page.evaluate(() =>
       [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
         .filter(({ name }) => name.includes("/console/"))

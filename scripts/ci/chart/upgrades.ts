@@ -1,6 +1,7 @@
 // Upgrades a release of the released chart, then tries the upgrades that would cost its quorum.
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { versionOf } from "../../release/version-copies.ts";
 import { eventually } from "../../../tests/harness/dist/index.js";
 import { root, run, temporaryDirectory } from "../binary/processes.ts";
 import { chart } from "./helm.ts";
@@ -28,12 +29,12 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   using old = temporaryDirectory();
   const unpack = `git archive ${released} contrib/helm contrib/prometheus | tar -x -C "$0"`;
   await run(["bash", "-o", "pipefail", "-c", unpack, old.path], { cwd: root });
-  // The tag is pinned, because a new default image would rightly restart the pods.
+  // Both charts get the one image that a kubelet has. A change of image would rightly restart the pods.
   await helm(
     "install",
     "quorate",
     join(old.path, "contrib/helm/quorate"),
-    "--set=antiAffinity=preferred,image.tag=0.1.0",
+    `--set=antiAffinity=preferred,image.tag=${versionOf(root)}`,
   );
   await rollout();
   await ctl("put", "greeting", "hello");

@@ -54,7 +54,11 @@ export const etcdDifference = {
     "3.7.1",
   ),
   noSpacePermission: stops(8, "permissions are not checked during a NOSPACE or CORRUPT alarm", "3.5.36", "3.6.0"),
-  clearedAlarm: stops(9, "writes are applied after only one of the NOSPACE and CORRUPT alarms is cleared", "3.6.0"),
+  clearedAlarm: stops(
+    9,
+    "of the NOSPACE and CORRUPT alarms, only the one that was last raised or cleared decides about writes",
+    "3.6.0",
+  ),
   learnerUpdate: stops(10, "a learner whose peer URLs are updated can no longer be promoted", "3.5.31", "3.6.12"),
   secondLearner: handled(11, "a second learner is always refused", "3.6.0"),
   plainPassword: handled(12, "passwords are written to the log in plain text", "3.5.0"),

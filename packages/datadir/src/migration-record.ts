@@ -18,6 +18,8 @@ export type MigrationRecord = Readonly<{
   mislistedLearners?: Readonly<Record<string, number>> | undefined;
   /** The same for learners that were updated in the log of the converted member. It holds only for older releases. */
   updatedLearners?: Readonly<Record<string, number>> | undefined;
+  /** By the low 16 bits of a member's ID, the entry that shows its first start since the active alarms last changed. */
+  restartsDuringAlarm?: Readonly<Record<number, number>> | undefined;
   /** The member joined empty, and has not yet compared the cluster's data with its quota. */
   isQuotaUnchecked?: boolean | undefined;
   /** Why the member stopped itself. It does not start again on this data. */

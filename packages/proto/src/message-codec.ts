@@ -21,9 +21,10 @@ export interface MessageCodec<T> {
    * Decodes `bytes` from `start` (default 0) to `end` (default: all). Bytes fields are views of `bytes`: who keeps one for long
    * keeps all of it, and sees later changes. Unknown fields, and known ones with an unexpected wire type, are passed over.
    * @param messagesMax how many nested messages it may contain in all. Each takes far more memory than its encoding.
+   * @param depthMax how deep messages may be nested; by default 300, unless the message type sets another limit.
    * @throws ProtoError "proto/malformed"
    */
-  decode(bytes: Uint8Array, start?: number, end?: number, messagesMax?: number): T;
+  decode(bytes: Uint8Array, start?: number, end?: number, messagesMax?: number, depthMax?: number): T;
 }
 
 /** What the generator makes for each message; everything else is the same for all. */
@@ -70,10 +71,10 @@ export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
       idlePool = writer;
       return writer.take();
     },
-    decode(bytes, start = 0, end = bytes.length, messagesMax = anyNumberOfMessages) {
+    decode(bytes, start = 0, end = bytes.length, messagesMax = anyNumberOfMessages, depth = depthMax) {
       const reader = idleReader ?? new Reader();
       idleReader = undefined;
-      reader.start(bytes, start, end, depthMax);
+      reader.start(bytes, start, end, depth);
       reader.messagesLeft = Math.min(messagesMax, anyNumberOfMessages);
       const message = read(reader, make());
       reader.finish();

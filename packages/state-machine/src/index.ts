@@ -68,5 +68,6 @@ export {
 export { encodeMigrationFinish, encodeV2Attributes, timelessRevision } from "./wire/etcd-entries.js";
 export { rangeQueryFromWire, requestedRevision } from "./wire/from-wire.js";
 export { MessageBuilder } from "./wire/message-builder.js";
+export { decodeLeniently, loggedDepthMax, normalizeMessage } from "./wire/normalize-message.js";
 export { encodeRangeReply, lengthOf, writeRange } from "./wire/range-reply.js";
 export { type ResponseBody, ResponseWriter } from "./wire/response-writer.js";

@@ -5,13 +5,26 @@ import type { OpenReplica } from "@quorate/backup";
 import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
 import { Lessor } from "@quorate/lease";
 import { openMvcc } from "@quorate/mvcc";
+import { InternalRaftRequest, ProtoError } from "@quorate/proto";
 import { applyRequest } from "./apply/apply-request.js";
 import { type KvOutcome, loadState } from "./state/replicated-state.js";
 import { signerOf, viewEntry } from "./wire/entry-codec.js";
+import { normalizeMessage } from "./wire/normalize-message.js";
 
 const mebibyte = 1 << 20;
 /** The side tables that a restore keeps. */
 const restoredTables = ["alarm", "auth", "authRoles", "authUsers", "lease"];
+
+/** An entry from an etcd member may need normalizing. A request is decoded before it changes anything. */
+function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T {
+  try {
+    return apply(data);
+  } catch (error) {
+    const normalized = error instanceof ProtoError ? normalizeMessage(InternalRaftRequest.name, data) : undefined;
+    if (normalized === undefined) throw error;
+    return apply(normalized);
+  }
+}
 
 /** Opens a copy of a member's database and applies log entries to it as the member did. */
 export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
@@ -58,13 +71,16 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
         permissions: departures.includes("permissions"),
         grantRange: departures.includes("grantRange"),
       };
-      const view = viewEntry(data);
-      const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
-      const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax, waived };
+      const start = (bytes: Uint8Array) => {
+        const view = viewEntry(bytes);
+        const identity = view.authRevision === 0 ? undefined : signerOf(bytes, view);
+        const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax, waived };
+        return applyRequest(state, bytes, view, context);
+      };
       const finish = ({ kind }: KvOutcome): void => {
         if (kind === "refused") mvcc.markApplied({ index, term });
       };
-      const outcome = applyRequest(state, data, view, context);
+      const outcome = withNormalizing(data, start);
       if ("kind" in outcome) return finish(outcome);
       const first = outcome.next();
       if (first.done === true) return finish(first.value);

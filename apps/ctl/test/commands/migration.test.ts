@@ -24,14 +24,18 @@ type Cluster = {
   v2?: string;
   v2Roles?: string;
   token?: string;
+  /** The one user and the one role, in ISO 8859-1. */
+  names?: { user?: string; role?: string };
   v2Writes?: number;
   pages?: Record<string, string>;
 };
 
 const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
 
+const listOf = (name = "root") => Uint8Array.of(0x12, name.length, ...Buffer.from(name, "latin1"));
+
 /** Three etcd members on ports 1 to 3, of which the command is given the first. */
-function run(words: readonly string[], { all, last, v2, v2Roles, token, v2Writes = 0, pages }: Cluster = {}) {
+function run(words: readonly string[], { all, last, v2, v2Roles, token, v2Writes = 0, pages, names }: Cluster = {}) {
   const idAt = (endpoint: string) => BigInt(endpoint.at(-1) ?? 0);
   const at = (endpoint: string) => ({ version: "3.4.23", ...all, ...(idAt(endpoint) === 3n ? last : {}) });
   const header = (url: string) =>
@@ -57,6 +61,8 @@ function run(words: readonly string[], { all, last, v2, v2Roles, token, v2Writes
         token === undefined
           ? refusal(9, "etcdserver: authentication is not enabled")
           : () => AuthenticateResponse.encode({ token }),
+      "/etcdserverpb.Auth/UserList": () => listOf(names?.user),
+      "/etcdserverpb.Auth/RoleList": () => listOf(names?.role),
       "/quoratepb.Migration/Status": refusal(12, "unknown service"),
       "/quoratepb.Migration/Finish": refusal(12, "unknown service"),
     },
@@ -91,6 +97,8 @@ test.each<[Cluster, RegExp]>([
   [{ last: { hash: 2 } }, /Different at revision 9: m1 1, m2 1, m3 2/],
   [{ last: { authRevision: 2 } }, /auth revisions differ/],
   [{ last: { errors: ["memberID:3 alarm:NOSPACE "] } }, /NOSPACE is active/],
+  [{ names: { user: "jörg" } }, /A user has a name that is not UTF-8/],
+  [{ names: { role: "jörg" } }, /A role has a name that is not UTF-8/],
   [{ last: { answersAs: 1 } }, /m3 cannot be reached/],
   [{ v2: '{"node":{"dir":true,"nodes":[{"key":"/a"}]}}' }, /there are v2 keys \(\/a\)/],
   [{ v2: '{"node":{"dir":true}}', v2Roles: '{"roles":[{"role":"guest"},{"role":"root"}]}' }, /roles of the v2 API/],

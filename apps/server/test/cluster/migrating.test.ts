@@ -1,11 +1,12 @@
 import { join } from "node:path";
-import type { LeaseId, LogIndex, MemberId, Term } from "@quorate/common";
+import type { LeaseId, MemberId } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, readMigration, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
 import {
   InternalRaftRequest,
   MigrationMember_Kind as Kind,
   MigrationStatusResponse_Phase as Phase,
   RaftpbEntry,
+  Writer,
 } from "@quorate/proto";
 import { encodeMigrationFinish, EntryField, viewEntry } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
@@ -15,7 +16,7 @@ import { clusters } from "../support/clusters.js";
 import { FakeUnary } from "../support/fake-call.js";
 import { pathOf } from "../support/method-codec.js";
 import { type Ask, guard, logIn, READ, READWRITE, WRITE, withToken } from "../support/guarded.js";
-import { entryOf, first, migratingCluster, second, third } from "../support/migrating-cluster.js";
+import { entryOf, first, migratingCluster, putWith, second, third } from "../support/migrating-cluster.js";
 import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
@@ -117,6 +118,9 @@ describe("a migrating cluster", () => {
     await refuses("reads at a given revision", "KV/Txn", { failure: [read(2n), put("a")] });
     await refuses("permission denied", "KV/Txn", { success: [read(0n), put("mine/1")] }, user);
     await refuses("permission denied", "KV/Txn", { success: [nested(put("other"))] }, user);
+    // An earlier entry may still make the comparison true.
+    const compare = [{ key: "mine/flag", target: 3, targetUnion: { kind: "value", value: "on" } }];
+    await refuses("permission denied", "KV/Txn", { compare, success: [put("mine/1")], failure: [read(0n)] }, user);
     await refuses("permission denied", "KV/Txn", { success: [put("blind", { prevKv: true })] }, user);
     const reversed = { permType: READ, key: "b", rangeEnd: "a" };
     await refuses("invalid auth management", "Auth/RoleGrantPermission", { name: "ann", perm: reversed });
@@ -178,6 +182,7 @@ describe("an entry proposed through etcd", () => {
   const full: Row[4] = [[activate, noSpace]];
   const damaged: Row[4] = [[activate, corrupt]];
   const halfCleared: Row[4] = [...full, [activate, corrupt], [clear, corrupt]];
+  const overridden: Row[4] = [...damaged, ...full];
   const txn = (...success: PlainMessage[]) => ({ txn: { success } });
   const read = (key: string, revision = 0n) => op("requestRange", { key, revision });
   /** How many changes the first member makes for ann's request. The stand-in for etcd applies as 3.7.1. */
@@ -200,6 +205,7 @@ describe("an entry proposed through etcd", () => {
     ["a new role without permission during NOSPACE", "3.5.33", "3.6.0", { authRoleAdd: { name: "r" } }, full],
     ["a new role without permission during CORRUPT", "3.5.35", "3.5.36", { authRoleAdd: { name: "r" } }, damaged],
     ["a put after one of two alarms is cleared", "3.5.33", "3.6.0", { put: { key: "mine/1" } }, halfCleared],
+    ["a deletion after CORRUPT and then NOSPACE", "3.5.35", "3.6.0", { deleteRange: { key: "k" } }, overridden],
   ])("%s", (_, older, newer, request, alarms) => {
     it.each([
       [older, 1],
@@ -215,25 +221,28 @@ describe("an entry proposed through etcd", () => {
     ["reads a key without permission", txn(read("k"), put("mine/1")), []],
     ["does so beside a nested put without permission", txn(read("k"), nested(put("other"))), []],
     ["lacks a permission after one of two alarms is cleared", txn(put("other")), halfCleared],
+    ["needs space after CORRUPT and then NOSPACE", txn(put("mine/1")), overridden],
+    ["deletes after NOSPACE and then CORRUPT", { deleteRange: { key: "k" } }, [...full, ...damaged]],
   ])("is refused as by its etcd member, and stops nobody, if it %s", async (_, request, alarms) => {
     const { harness, stopped, changes } = await changesOf("3.5.16", request, alarms);
     await harness.cluster.advance(12_000);
     expect([changes, stopped.size]).toEqual([0, 0]);
   });
 
-  it.each<[string, Row[4], boolean]>([
-    ["3.5.35", full, true],
-    ["3.5.35", halfCleared, false],
-    ["3.5.36", full, false],
-  ])("stops a member only if etcd %s stores a name that is not UTF-8 (alarms %j)", async (release, alarms, stops) => {
-    const { harness, stopped, authRevision } = await changesOf(release, txn(), alarms);
-    // The stand-in for etcd cannot read such an entry either, so a migrating member examines it directly.
-    const data = Buffer.from(entryOf({ authRoleAdd: { name: "?" } }, { username: "ann", authRevision }));
-    data[data.length - 1] = 0xff;
-    const entry = { kind: "normal", index: 1000 as LogIndex, term: 1 as Term, data } as const;
-    harness.cluster.enter(first, ({ member }) => void member.core.migration.examine(entry));
-    await harness.cluster.advance(100);
-    expect([...stopped.keys()]).toEqual(stops ? [first] : []);
+  it("needs a permission during an alarm if its etcd member has restarted since", async () => {
+    const { harness, proposeAsEtcd, authRevision } = await changesOf("3.5.16", txn(), full);
+    // etcd proposes this at every start. The first member must remember it across its own restart.
+    await proposeAsEtcd(entryOf({ clusterMemberAttrSet: { memberID: third, memberAttributes: { name: "etcd" } } }));
+    await harness.cluster.finished(harness.cluster.stop(first));
+    await harness.start(first);
+    await harness.level();
+    const addRole = (name: string, through: MemberId) =>
+      proposeAsEtcd(entryOf({ authRoleAdd: { name } }, { username: "ann", authRevision, through }));
+    await addRole("refused", third);
+    await addRole("unchecked", 9n as MemberId);
+    for (const id of [first, second]) {
+      expect([...harness.member(id).state.auth.roleNames()]).toEqual(["ann", "unchecked"]);
+    }
   });
 
   it("is applied as by 3.7.1 if the etcd members' releases disagree", async () => {
@@ -327,6 +336,62 @@ describe("an entry proposed through etcd", () => {
   });
 });
 
+describe("an entry that only etcd's decoder accepts", () => {
+  const revisionsAfter = async (entry: Uint8Array) => {
+    const { harness, stopped, proposeAsEtcd } = await migratingCluster(mustStart, "3.5.33");
+    await proposeAsEtcd(entry);
+    await harness.cluster.advance(6000);
+    expect(stopped.size).toBe(0);
+    expect(harness.member(first).state.compatibility.unreplayableIndex).toBeGreaterThan(0);
+    return harness.founders.map((id) => revisionAt(harness, id));
+  };
+  const groups = (depth: number): string => "a306".repeat(depth) + "a406".repeat(depth);
+  const deepTxn = (depth: number): Uint8Array => {
+    const writer = new Writer();
+    writer.raw(entryOf({}));
+    const marks = [6, ...Array.from({ length: depth - 1 }, () => [2, 4]).flat(), 2, 2].map((one) => writer.begin(one));
+    writer.raw(Buffer.from("0a016b", "hex"));
+    for (const mark of marks.reverse()) writer.end(mark);
+    return writer.finish();
+  };
+  const latin1 = (entry: Uint8Array): Uint8Array =>
+    Buffer.from(Buffer.from(entry).toString("latin1").replaceAll("j?rg", "j\xf6rg"), "latin1");
+
+  it.each([
+    ["305 nested unknown groups", putWith("k", groups(305))],
+    ["50,000 nested unknown groups", putWith("k", groups(50_000))],
+    ["a tag of more than 32 bits", putWith("k", "a0868080800100")],
+    ["a group that ends with another number", putWith("k", "a306ac06")],
+    ["a group that holds another key", putWith("k", "a3060a00ac06")],
+    ["152 nested transactions", deepTxn(152)],
+    ["1,024 nested transactions", deepTxn(1024)],
+  ])("is applied with %s", async (_, entry) => {
+    expect(await revisionsAfter(entry)).toEqual([2, 2, 2]);
+  });
+
+  it.each([
+    ["a group that does not end", putWith("k", "a306")],
+    ["5,000 nested transactions", deepTxn(5000)],
+  ])("is skipped with %s", async (_, entry) => {
+    expect(await revisionsAfter(entry)).toEqual([1, 1, 1]);
+  });
+
+  it("is applied with names and passwords that are not UTF-8", async () => {
+    const { harness, stopped, proposeAsEtcd } = await migratingCluster(mustStart, "3.4.23");
+    await guard(at(harness, first), [ann]);
+    const { auth } = harness.member(first).state;
+    const send = (username: string, request: PlainMessage) =>
+      proposeAsEtcd(latin1(entryOf(request, { username, authRevision: auth.revision })));
+    await send("ann", { authRoleAdd: { name: "j?rg" } });
+    await send("root", { authUserAdd: { name: "j?rg", password: "j?rg" } });
+    await send("root", { authUserGrantRole: { user: "j?rg", role: "ann" } });
+    for (const key of ["mine/1", "other"]) await send("j?rg", { put: { key } });
+    expect([stopped.size, revisionAt(harness, first), [...auth.roleNames()]]).toEqual([0, 2, ["ann"]]);
+    const guess = { name: "j\ufffdrg", password: "j\ufffdrg" };
+    expect(await harness.ask(first, "Auth/Authenticate", guess)).toMatchObject(failure("authentication failed"));
+  });
+});
+
 describe("a member that has joined empty", () => {
   it.each([
     { quotaBytes: 1000, voters: 3, stops: true },
@@ -384,6 +449,35 @@ describe("a member that has diverged", () => {
     expect([...stopped]).toEqual([[first, expect.stringContaining("its data differs from that of")]]);
     expect(await harness.must(second, "Maintenance/Alarm", { action: 0 })).toMatchObject({ alarms: [] });
     await expect(harness.start(first)).rejects.toThrow(stopped.get(first));
+  });
+
+  it.each([
+    ["agrees with a majority", [third]],
+    ["has no majority against it", [first, third]],
+  ])("keeps running if it %s, although it differs from etcd", async (_, diverging) => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true });
+    for (const id of diverging) {
+      diverge(harness, id);
+      await harness.must(second, "KV/Put", { key: `a${id}` });
+      await harness.level();
+    }
+    await harness.cluster.advance(12_000);
+    const { members } = await harness.must(second, "Migration/Status", { compareHashes: true });
+    expect(members).toContainEqual(expect.objectContaining({ ID: third, hash: 2 }));
+    expect(stopped.size).toBe(0);
+  });
+
+  it("is found if only the others report a compaction at revision 0", async () => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true });
+    const { mvcc } = harness.member(first).state;
+    const hashKv = mvcc.hashKv.bind(mvcc);
+    vi.spyOn(mvcc, "hashKv").mockImplementation(async (at) => ({ ...(await hashKv(at)), compactRevision: undefined }));
+    await harness.must(second, "KV/Compact", { revision: 0n });
+    await harness.level();
+    diverge(harness, first);
+    await harness.must(second, "KV/Put", { key: "a" });
+    await harness.cluster.advance(12_000);
+    expect([...stopped.keys()]).toEqual([first]);
   });
 
   it("does not give etcd its hash", async () => {

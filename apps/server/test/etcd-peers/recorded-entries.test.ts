@@ -63,7 +63,7 @@ async function joiner(release: string) {
   const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const ports = { random: new SimulatedRandom(1), log: new MemoryLog({ entries: [] }) };
   const raft = new RaftNode({ id, start: { kind: "restart", hardState: undefined, confState } }, ports);
-  const watch = new EntryWatch({ state, halt: (reason) => expect.fail(reason) });
+  const watch = new EntryWatch(state, { error: (message) => expect.fail(message) });
   const apply = (entry: Entry): string => {
     const { kind, data, term } = entry;
     const index = (state.mvcc.applied.index + 1) as Entry["index"];

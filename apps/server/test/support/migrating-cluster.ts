@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import type { MemberId } from "@quorate/common";
 import { writeMigration } from "@quorate/datadir";
-import { InternalRaftRequest, RequestHeader, Writer } from "@quorate/proto";
+import { InternalRaftRequest, PutRequest, RequestHeader, Writer } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
+import { vi } from "vitest";
 import { anybody } from "../../src/core/contract/core-link.js";
 import { importMigration } from "../../src/features/migration/load-migration.js";
 import type { MemberOptions } from "../../src/member/open-member.js";
@@ -56,6 +57,7 @@ export async function migratingCluster(
   }
   const proposeAsEtcd = async (entry: Uint8Array): Promise<void> => {
     cluster.enter(third, ({ member }) => {
+      if (!keepsEtcd) vi.spyOn(member.core.migration, "admit").mockImplementationOnce((message) => message);
       member.core.send({ kind: "propose", serial: member.front.ids.next(), caller: anybody, entry, trace: undefined });
     });
     await cluster.advance(200);
@@ -63,12 +65,24 @@ export async function migratingCluster(
   return { harness, committed, stopped, proposeAsEtcd };
 }
 
+/** Who has made a request. `through` is the member that proposes it. */
+export type Signer = Readonly<{ username: string; authRevision: number; through?: MemberId }>;
+
 /** An entry with its header first, which the member that proposes it does not check for a caller. */
-export function entryOf(request: PlainMessage, signer?: { username: string; authRevision: number }): Uint8Array {
+export function entryOf(request: PlainMessage, signer?: Signer): Uint8Array {
   const writer = new Writer();
   writer.tag(100, 2);
-  const { username = "", authRevision = 0 } = signer ?? {};
-  writer.bytes(RequestHeader.encode({ ID: 1n << 60n, username, authRevision: BigInt(authRevision) }));
+  const { username = "", authRevision = 0, through = 1n << 12n } = signer ?? {};
+  writer.bytes(RequestHeader.encode({ ID: through << 48n, username, authRevision: BigInt(authRevision) }));
   InternalRaftRequest.write(messageOf(request) as object, writer);
+  return writer.finish();
+}
+
+/** An entry that puts a key, with these bytes after the fields of the put. */
+export function putWith(key: string, extraHex: string, signer?: Signer): Uint8Array {
+  const writer = new Writer();
+  writer.raw(entryOf({}, signer));
+  writer.tag(4, 2);
+  writer.bytes(Buffer.concat([PutRequest.encode({ key: Buffer.from(key) }), Buffer.from(extraHex, "hex")]));
   return writer.finish();
 }

@@ -20,6 +20,7 @@ import { checkPermission } from "../checks/traced-check.js";
 import { txnCost } from "../state/quota.js";
 import { type ApplyContext, type KvOutcome, type MemberState, refuse } from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
+import { loggedDepthMax } from "../wire/normalize-message.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
 import { applyAlarm, applyClusterVersion, applyDowngrade, applyMemberAttributes } from "./apply-cluster.js";
 import { applyLeaseCheckpoint, applyMigrationFinish, applyNothing, applyV2Request } from "./apply-etcd-entries.js";
@@ -68,7 +69,7 @@ export function applyRequest(
       return fault === undefined ? applyDeleteRange(state, request, context) : refuse(fault);
     }
     case EntryField.txn: {
-      const request = TxnRequest.decode(data, start, end);
+      const request = TxnRequest.decode(data, start, end, undefined, loggedDepthMax);
       if (!hasSpace && txnCost(request) > 0) return refuse({ code: "server/no-space" });
       const fault = isGuarded ? checkPermission(state, context, findTxnRefusal, request) : undefined;
       return fault === undefined ? applyTxn(state, request, context) : refuse(fault);

@@ -203,6 +203,20 @@ export class Compatibility {
     if (index > this.unreplayableIndex) this.#update({ unreplayableIndex: index });
   }
 
+  /** Records that a member has started during an alarm. `proposer` is the low 16 bits of its ID. */
+  noteRestart(proposer: number, index: number): void {
+    this.#update({ restartsDuringAlarm: { [proposer]: index, ...this.#record?.restartsDuringAlarm } });
+  }
+
+  /** Whether such a start precedes the entry at this index. */
+  hasRestarted(proposer: number, index: number): boolean {
+    return (this.#record?.restartsDuringAlarm?.[proposer] ?? index) < index;
+  }
+
+  forgetRestarts(): void {
+    if (this.#record?.restartsDuringAlarm !== undefined) this.#update({ restartsDuringAlarm: undefined });
+  }
+
   /** The member joined empty, and has not yet found that the cluster's data fits into its quota. */
   get isQuotaUnchecked(): boolean {
     return this.#record?.isQuotaUnchecked === true;

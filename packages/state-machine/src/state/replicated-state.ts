@@ -32,7 +32,13 @@ export type MemberState = Readonly<{
 export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; grantRange: boolean }>;
 
 /** How a migrating member departs from etcd 3.7.1 for one entry, to stay equal to the etcd members. */
-export type EtcdRuling = Readonly<{ refusal?: Fault; waived?: WaivedChecks; extraLearners?: number }>;
+export type EtcdRuling = Readonly<{
+  refusal?: Fault;
+  waived?: WaivedChecks;
+  extraLearners?: number;
+  /** Replaces the entry's bytes, which only etcd's decoder accepts. */
+  data?: Uint8Array;
+}>;
 
 /**
  * What applying an entry needs besides the entry. Only `index`, `term`, `identity` and `waived` may

@@ -1,6 +1,7 @@
 import type { AuthRecord, AuthRevision, Grant, Role, User } from "@quorate/auth";
 import { keyRangeFromWire, type KeyRange } from "@quorate/mvcc";
 import { type Permission, Role as StoredRole, User as StoredUser } from "@quorate/proto";
+import { decodeLeniently } from "../wire/normalize-message.js";
 
 /** The names and the contents of these side tables are etcd's. */
 const statusBucket = "auth";
@@ -18,7 +19,9 @@ interface AuthWriter {
 
 /** Users, roles and rights that a store holds. */
 export function loadAuth(store: { bucket(name: string): ReadonlyMap<string, Uint8Array> }): readonly AuthRecord[] {
-  const users = [...store.bucket(userBucket).values()].map((value) => userFromStored(StoredUser.decode(value)));
+  const users = [...store.bucket(userBucket).values()].map((value) =>
+    userFromStored(decodeLeniently(StoredUser, value)),
+  );
   const roles = [...store.bucket(roleBucket).values()].map((value) => roleFromStored(StoredRole.decode(value)));
   const status = store.bucket(statusBucket);
   const revision = status.get(revisionKey);

@@ -2,6 +2,7 @@ import { ClientError, rpcs } from "@quorate/client";
 import { errorText } from "../../connection/go-error.js";
 import { compareHashes, readThrough } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
+import { nameFindings } from "./name-findings.js";
 import { quotaFinding } from "./quota-finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
 import { v2Finding } from "./v2-finding.js";
@@ -11,7 +12,7 @@ type Verdict = readonly [result: Finding["result"], message: string];
 /** How clients authenticate. The token type is known only from a token. */
 export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" | "jwt" | "unknown" }>;
 
-/** What follows from the members' state. Apart from a login, none of the requests enters the log. */
+/** What follows from the members' state. Apart from a login and the lists of users and roles, none of the requests enters the log. */
 export async function clusterFindings(survey: Survey, authentication: Authentication): Promise<Finding[]> {
   const as = (check: Finding["check"], verdicts: readonly Verdict[]) =>
     verdicts.map(([result, message]): Finding => ({ check, result, message }));
@@ -22,6 +23,7 @@ export async function clusterFindings(survey: Survey, authentication: Authentica
     ...as("alarms", [alarms(survey)]),
     await quotaFinding(survey),
     ...as("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
+    ...(await nameFindings(survey)),
   ];
 }
 

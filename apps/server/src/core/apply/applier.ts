@@ -156,7 +156,9 @@ export class Applier {
 
   #applyNow(entry: Entry): WaitingSteps<void> | undefined {
     const ruling = this.#parts.logGuard.examine(entry);
-    if (entry.kind === "normal" && entry.data.length > 0) return this.#applyRequest(entry, ruling);
+    if (entry.kind === "normal" && entry.data.length > 0) {
+      return this.#applyRequest(ruling?.data === undefined ? entry : { ...entry, data: ruling.data }, ruling);
+    }
     const applied = { index: entry.index, term: entry.term };
     this.#parts.progress.applied = applied;
     if (entry.kind === "normal") this.#parts.state.mvcc.markApplied(applied);

@@ -1,7 +1,7 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import { LeaseGrantRequest, LeaseRevokeRequest } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
-import { EntryField, viewEntry } from "@quorate/state-machine";
+import { decodeLeniently, EntryField, viewEntry } from "@quorate/state-machine";
 import type { Progress } from "../contract/progress.js";
 
 type Parts = Readonly<{
@@ -58,7 +58,7 @@ export class UnappliedRevocations {
     const { field, start, end } = viewEntry(data);
     if (field !== EntryField.leaseRevoke && field !== EntryField.leaseGrant) return;
     const codec = field === EntryField.leaseRevoke ? LeaseRevokeRequest : LeaseGrantRequest;
-    const lease = codec.decode(data.subarray(start, end)).ID as LeaseId;
+    const lease = decodeLeniently<LeaseRevokeRequest>(codec, data.subarray(start, end)).ID as LeaseId;
     this.#found.delete(lease);
     this.#found.set(lease, index);
   }

@@ -57,10 +57,9 @@ export class ActiveMigration implements MigrationWork {
     this.#ports = ports;
     const { state, others } = parts;
     const halt = (reason: string): void => this.#halt(reason);
-    const isEtcd = (member: MemberId): boolean => this.#isEtcd(member);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
-    this.#entries = new EntryWatch({ state, halt });
-    this.#divergence = new DivergenceCheck({ state, others, isEtcd, caughtUp, halt }, ports);
+    this.#entries = new EntryWatch(state, ports.logger);
+    this.#divergence = new DivergenceCheck({ state, others, caughtUp, halt }, ports);
     parts.questions.register(PeerQuestion.etcdFacts, async () =>
       Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
     );
@@ -140,7 +139,7 @@ export class ActiveMigration implements MigrationWork {
       }
       case "propose": {
         if (fieldOf(message.entry) === EntryField.authStatus) return this.#run(this.#authStatus(message.serial));
-        const screened = screenEntry(state, message.entry, this.#entries);
+        const screened = screenEntry(state, message.entry, this.#entries.alarmOrder);
         if ("entry" in screened) return { ...message, entry: screened.entry };
         requests.fail(message.serial, screened.fault);
         return undefined;

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import { compareHashes, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
+import { compareHashes, type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 
 const intervalMsMin = 5000;
@@ -18,10 +18,12 @@ export type Comparison = Readonly<{
   members: ReadonlyMap<MemberId, Readonly<{ hash: number; isEqual: boolean }>>;
 }>;
 
+/** A compaction at revision 0 changes no hash, and members differ in whether they report it. */
+const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, compacted: Math.max(compacted, 0) });
+
 type CheckParts = Readonly<{
   state: MemberState;
   others: OtherMembers;
-  isEtcd(member: MemberId): boolean;
   /** Resolves to true once all that is committed now is applied; to false if that cannot be known. */
   caughtUp(): Promise<boolean>;
   halt(reason: string): void;
@@ -31,9 +33,8 @@ const unchecked: Comparison = { revision: 0, members: new Map() };
 
 /**
  * Compares this member's revision and HashKV with the other members', whoever leads, and stops this
- * member if it has diverged. The voting etcd members are the reference; without one, a majority is.
- * A majority also decides after an entry whose effect depends on the etcd release, until all members
- * are found equal again: etcd members can disagree about such an entry themselves.
+ * member if a majority of the voters agrees on other data. That majority is a quorum, so a stop never
+ * costs it. etcd members count like any other: they can disagree about an entry among themselves.
  */
 export class DivergenceCheck {
   readonly #parts: CheckParts;
@@ -102,12 +103,8 @@ export class DivergenceCheck {
   }
 
   #outvotedBy({ members }: Comparison): readonly MemberId[] {
-    const { state, isEtcd } = this.#parts;
+    const { state } = this.#parts;
     const voters = [...members].filter(([id]) => state.membership.get(id)?.isLearner === false);
-    const reference = voters.filter(([id]) => isEtcd(id));
-    if (reference.some(([, { isEqual }]) => isEqual)) return [];
-    const isDisputed = state.compatibility.unreplayableIndex > this.#settledIndex;
-    if (reference.length > 0 && !isDisputed) return reference.map(([id]) => id);
     const differing = voters.filter(([, { isEqual }]) => !isEqual);
     for (const [, { hash }] of differing) {
       const alike = differing.filter(([, other]) => other.hash === hash);
@@ -134,7 +131,7 @@ export class DivergenceCheck {
     const isCaughtUp = answers.some(isAhead) && !this.#isStopped && (await caughtUp());
     const members = new Map<MemberId, { hash: number; isEqual: boolean }>();
     for (const one of answers) {
-      const verdict = isCaughtUp && isAhead(one) ? "different" : compareHashes(own, one);
+      const verdict = isCaughtUp && isAhead(one) ? "different" : compareHashes(comparable(own), comparable(one));
       if (verdict !== "incomparable") members.set(one.member, { hash: one.hash, isEqual: verdict === "equal" });
     }
     return { revision, members };

@@ -1,27 +1,22 @@
-import { type EtcdDifference, etcdDifference } from "@quorate/common";
-import { V2Keyspace, whyUnsafeProposal } from "@quorate/datadir";
-import { AlarmType, InternalRaftRequest } from "@quorate/proto";
+import { type EtcdDifference, etcdDifference, type Logger } from "@quorate/common";
+import { readFormerRequest, V2Keyspace } from "@quorate/datadir";
+import type { InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
 import {
   decodeMemberChanges,
   EntryField,
   type EtcdRuling,
   findMemberFault,
-  isAuthField,
   type MemberState,
-  signerOf,
   viewEntry,
 } from "@quorate/state-machine";
 import { readConfChange } from "../../core/wire/conf-change-id.js";
-import { findDifference, findWaivedChecks, skipsPermissions } from "./find-difference.js";
+import { AlarmHistory, type AlarmOrder } from "./alarm-history.js";
+import { findDifference, findWaivedChecks } from "./find-difference.js";
+import { readEntry } from "./read-entry.js";
 
 /** With more v2 keys than this, further v2 requests are not followed. */
 const v2KeysMax = 100_000;
-
-type WatchParts = Readonly<{
-  state: MemberState;
-  halt(reason: string): void;
-}>;
 
 /**
  * Examines each committed entry before it is applied, and rules as the etcd members' release does.
@@ -29,21 +24,20 @@ type WatchParts = Readonly<{
  * comparison of hashes shows whether any data differs.
  */
 export class EntryWatch {
-  readonly #parts: WatchParts;
+  readonly #state: MemberState;
+  readonly #logger: Pick<Logger, "error">;
+  readonly #alarms: AlarmHistory;
   readonly #v2 = new V2Keyspace();
   #v2KeyCount = 0;
-  #hadBothAlarms = false;
 
-  constructor(parts: WatchParts) {
-    this.#parts = parts;
+  constructor(state: MemberState, logger: Pick<Logger, "error">) {
+    this.#state = state;
+    this.#logger = logger;
+    this.#alarms = new AlarmHistory(state);
   }
 
-  /** NOSPACE and CORRUPT were both active, and exactly one of them still is. */
-  get isAlarmHalfCleared(): boolean {
-    const { alarms } = this.#parts.state;
-    const active = Number(alarms.isActive(AlarmType.NOSPACE)) + Number(alarms.isActive(AlarmType.CORRUPT));
-    if (active !== 1) this.#hadBothAlarms = active === 2;
-    return active === 1 && this.#hadBothAlarms;
+  get alarmOrder(): AlarmOrder {
+    return this.#alarms.update();
   }
 
   /** A key that the log has written through the v2 API and has not deleted again. */
@@ -55,41 +49,46 @@ export class EntryWatch {
 
   /** Whether some release of the cluster's version may apply the entry differently. */
   dependsOnRelease({ kind, data }: Entry): boolean {
-    const { state } = this.#parts;
+    const state = this.#state;
     const isOlder = (difference: EtcdDifference): boolean => state.compatibility.mayMeet(difference);
     if (kind !== "normal") {
       return isOlder(etcdDifference.learnerUpdate) && state.membership.list().some(({ isLearner }) => isLearner);
     }
-    let request: InternalRaftRequest;
-    try {
-      request = InternalRaftRequest.decode(data);
-    } catch {
-      return false; // `examine` deals with it
-    }
-    return findDifference(state, request, { isOlder, isAlarmHalfCleared: this.isAlarmHalfCleared }) !== undefined;
+    const request = readEntry(data)?.request;
+    return request !== undefined && findDifference(state, request, { ...this.alarmOrder, isOlder }) !== undefined;
   }
 
   /** @returns undefined for an entry that is applied as by 3.7.1. */
   examine(entry: Entry): EtcdRuling | undefined {
-    const { state } = this.#parts;
+    const { kind, data, index } = entry;
+    if (kind !== "normal") return this.#examineChange(entry);
+    if (data.length === 0) return undefined;
+    if (viewEntry(data).field === EntryField.v2) return this.#followV2(entry);
+    const read = readEntry(data);
+    if (read === undefined) return this.#skip(index);
+    const ruling = this.#examineRequest(read.request, index);
+    if (read.normalized === undefined) return ruling;
+    // A member that is not migrating could not apply the entry.
+    this.#state.compatibility.noteUnreplayable(index);
+    return { ...ruling, data: read.normalized };
+  }
+
+  #examineRequest(request: InternalRaftRequest, index: number): EtcdRuling | undefined {
+    const state = this.#state;
     const { compatibility } = state;
-    if (entry.kind !== "normal") return this.#examineChange(entry);
-    if (entry.data.length === 0) return undefined;
-    let request: InternalRaftRequest;
-    try {
-      if (viewEntry(entry.data).field === EntryField.v2) return this.#followV2(entry.data);
-      request = InternalRaftRequest.decode(entry.data);
-    } catch (error) {
-      return this.#examineUnreadable(entry, error);
-    }
-    const { isAlarmHalfCleared } = this;
+    const { alarmOrder } = this;
+    this.#notePublished(request, index);
     const mayBeOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) !== "current";
-    const found = findDifference(state, request, { isOlder: mayBeOlder, isAlarmHalfCleared });
+    const found = findDifference(state, request, { ...alarmOrder, isOlder: mayBeOlder });
     if (found === undefined) return undefined;
-    compatibility.noteUnreplayable(entry.index);
-    const isOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) === "older";
+    compatibility.noteUnreplayable(index);
+    // An etcd that starts during an alarm checks permissions. Quorate follows the member whose client waits.
+    const isChecked = this.#alarms.hasProposerRestarted(request.header?.ID ?? 0n, index);
+    const isOlder = (difference: EtcdDifference): boolean =>
+      compatibility.behaviourOf(difference) === "older" &&
+      !(isChecked && difference === etcdDifference.noSpacePermission);
     if (found.difference === etcdDifference.rootRevoke && isOlder(found.difference)) return { refusal: found.fault };
-    return { waived: findWaivedChecks(state, request, { isOlder, isAlarmHalfCleared }) };
+    return { waived: findWaivedChecks(state, request, { ...alarmOrder, isOlder }) };
   }
 
   /**
@@ -97,7 +96,7 @@ export class EntryWatch {
    * learner in Raft. They refuse to promote it, and do not count it against the limit of learners.
    */
   #examineChange({ kind, data, index }: Entry): EtcdRuling | undefined {
-    const { membership, compatibility } = this.#parts.state;
+    const { membership, compatibility } = this.#state;
     const [change] = decodeMemberChanges(readConfChange(decodeConfChange(kind, data)).change);
     const behaviour = compatibility.behaviourOf(etcdDifference.learnerUpdate);
     if (change?.kind === "update") {
@@ -114,34 +113,20 @@ export class EntryWatch {
     return isRefused ? { refusal: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
   }
 
-  /** Before 3.7, etcd logs names and passwords that are not UTF-8. Most such requests change nothing. */
-  #examineUnreadable({ data, index }: Entry, error: unknown): EtcdRuling | undefined {
-    const { state, halt } = this.#parts;
-    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.behaviourOf(difference) === "older";
-    if (isIneffective(state, data, skipsPermissions(state, { isOlder, isAlarmHalfCleared: this.isAlarmHalfCleared }))) {
-      state.compatibility.noteUnreplayable(index);
-      return { refusal: { code: "auth/user-not-found" } };
-    }
-    halt(`log entry ${index} cannot be applied: ${whyUnsafeProposal(data) ?? String(error)}`);
-    return undefined;
+  /** The comparison of hashes shows whether the entry has changed any keys in etcd. */
+  #skip(index: number): EtcdRuling {
+    this.#logger.error("skipped a log entry that cannot be decoded", { index });
+    this.#state.compatibility.noteUnreplayable(index);
+    return { refusal: { code: "server/migrating", reason: "a request that cannot be decoded" } };
   }
 
-  #followV2(data: Uint8Array): undefined {
+  #followV2({ data, index }: Entry): undefined {
     if (this.#v2KeyCount < v2KeysMax) this.#v2.apply(data);
+    const request = readFormerRequest(data);
+    if (typeof request === "object") this.#notePublished(request, index);
   }
-}
 
-/** Whether an entry is an auth request that stores none of its text. No stored name can match that text. */
-function isIneffective({ auth, compatibility }: MemberState, data: Uint8Array, isUnchecked: boolean): boolean {
-  try {
-    const view = viewEntry(data);
-    const { field } = view;
-    if (!isAuthField(field)) return false;
-    const hasPassword = field === EntryField.userChangePassword && compatibility.needsPlainPasswords;
-    if (field !== EntryField.userAdd && field !== EntryField.roleAdd && !hasPassword) return true;
-    const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
-    return !isUnchecked && auth.authorizeAdmin(identity).kind === "refused";
-  } catch {
-    return false; // the header cannot be read either
+  #notePublished({ clusterMemberAttrSet }: Partial<InternalRaftRequest>, index: number): void {
+    if (clusterMemberAttrSet !== undefined) this.#alarms.notePublished(clusterMemberAttrSet.memberID, index);
   }
 }

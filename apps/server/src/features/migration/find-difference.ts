@@ -16,17 +16,19 @@ import {
   type TxnPlan,
   type WaivedChecks,
 } from "@quorate/state-machine";
+import type { AlarmOrder } from "./alarm-history.js";
 
 /** A request that an older etcd would apply differently, and the error of the side that refuses it. */
 export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
 
 /** What a request is judged by, besides the state. */
-export type Circumstances = Readonly<{
-  /** Whether the older behaviour has to be reckoned with. */
-  isOlder(difference: EtcdDifference): boolean;
-  /** NOSPACE and CORRUPT were both active, and one of them still is. */
-  isAlarmHalfCleared: boolean;
-}>;
+export type Circumstances = AlarmOrder &
+  Readonly<{
+    /** Whether the older behaviour has to be reckoned with. */
+    isOlder(difference: EtcdDifference): boolean;
+    /** The request is not logged yet, so keys and leases may change before it is applied. */
+    isProposal?: boolean;
+  }>;
 
 type Case = Circumstances & Readonly<{ state: MemberState; identity: Identity | undefined }>;
 
@@ -45,7 +47,9 @@ export function findDifference(
     state.alarms.isActive(AlarmType.CORRUPT) &&
     (put ?? deleteRange ?? txn ?? compaction ?? leaseGrant ?? leaseRevoke)
   ) {
-    return afterClearedAlarm(given, { code: "server/corrupt" });
+    const fault: Fault = { code: "server/corrupt" };
+    // With both alarms their order decides, which a member that has restarted does not know.
+    return isFull(state) ? found(given, etcdDifference.clearedAlarm, fault) : afterClearedAlarm(given, fault);
   }
   if (txn !== undefined) return ofTxn(given, txn);
   if ((put ?? leaseGrant) !== undefined) return isFull(state) ? afterClearedAlarm(given, noSpace) : undefined;
@@ -60,17 +64,20 @@ export function findWaivedChecks(
   request: InternalRaftRequest,
   circumstances: Circumstances,
 ): WaivedChecks {
-  const { isOlder, isAlarmHalfCleared } = circumstances;
-  const { txn } = request;
+  const { isOlder, isAlarmHalfCleared, isCorruptOverridden } = circumstances;
+  const { put, leaseGrant, txn } = request;
   // Clearing either alarm puts those releases back into their normal mode, which checks permissions.
   const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
-  const isCapped = isFull(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT);
+  // NOSPACE after CORRUPT replaces that mode, and allows whatever needs no space.
+  const isOverridden = isCorruptOverridden && isOlder(etcdDifference.clearedAlarm);
+  const needsSpace = (put ?? leaseGrant) !== undefined || (txn !== undefined && txnCost(txn) > 0);
+  const isCapped = isOverridden || (isFull(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT));
   const isFree = txn !== undefined && isOlder(etcdDifference.nestedNoSpace) && hasOnlyNestedPuts(txn);
   const given = { ...circumstances, state, identity: identityOf(request) };
   // The member whose client waits does check reads, and Quorate follows that member.
   const unchecked = txn && findUncheckedPermission(given, txn);
   return {
-    alarms: isCleared || (isCapped && isFree),
+    alarms: isCleared || (isCapped && isFree) || (isOverridden && !needsSpace),
     permissions:
       skipsPermissions(state, circumstances) ||
       (unchecked !== undefined && unchecked !== etcdDifference.txnReadPermission),
@@ -79,7 +86,7 @@ export function findWaivedChecks(
 }
 
 /** Whether an alarm has put the older releases into a mode that checks no permissions. */
-export function skipsPermissions(state: MemberState, { isOlder, isAlarmHalfCleared }: Circumstances): boolean {
+function skipsPermissions(state: MemberState, { isOlder, isAlarmHalfCleared }: Circumstances): boolean {
   const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
   return hasAlarm(state) && !isCleared && isOlder(etcdDifference.noSpacePermission);
 }
@@ -91,7 +98,7 @@ function identityOf({ header }: InternalRaftRequest): Identity | undefined {
 
 function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   const { state, identity } = given;
-  const writes = (): boolean => hasWrite(planOf(state, txn));
+  const writes = (): boolean => (given.isProposal === true ? mayWrite(txn) : hasWrite(planOf(state, txn)));
   if (isFull(state) && txnCost(txn) > 0) {
     const nested = hasOnlyNestedPuts(txn) ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
     const difference = nested ?? afterClearedAlarm(given, noSpace);
@@ -99,7 +106,9 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   }
   const fault = state.auth.isEnabled ? findTxnRefusal(state, identity, txn) : undefined;
   if (fault !== undefined) {
-    const unchecked = findUncheckedPermission(given, txn);
+    // The permission for a lease depends on its keys, which may change before a proposal is applied.
+    const judged = given.isProposal === true ? mapOperations(txn, withoutPutOptions) : txn;
+    const unchecked = findUncheckedPermission(given, judged);
     const difference = uncheckedDuringAlarm(given, fault) ?? (unchecked && { difference: unchecked, fault });
     return difference && writes() ? difference : undefined;
   }
@@ -196,6 +205,13 @@ function planOf({ mvcc }: MemberState, txn: TxnRequest): TxnPlan {
 function hasWrite({ steps }: TxnPlan): boolean {
   return steps.some(({ operation: { request }, nested }) =>
     nested === undefined ? request?.kind === "requestPut" || request?.kind === "requestDeleteRange" : hasWrite(nested),
+  );
+}
+
+/** Whether any branch writes, at any depth. */
+function mayWrite({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].some(({ request }) =>
+    request?.kind === "requestTxn" ? mayWrite(request.value) : request?.kind !== "requestRange",
   );
 }
 

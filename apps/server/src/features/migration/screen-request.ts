@@ -8,6 +8,7 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import { type Fault, type MemberRequest, type MemberState, timelessRevision } from "@quorate/state-machine";
+import type { AlarmOrder } from "./alarm-history.js";
 import { type Circumstances, findDifference, revisionFaultOf } from "./find-difference.js";
 
 const unsupported = (reason: string): Fault => ({ code: "server/migrating", reason });
@@ -21,12 +22,13 @@ const unsupported = (reason: string): Fault => ({ code: "server/migrating", reas
 export function screenEntry(
   state: MemberState,
   entry: Uint8Array,
-  { isAlarmHalfCleared }: Pick<Circumstances, "isAlarmHalfCleared">,
+  alarmOrder: AlarmOrder,
 ): Readonly<{ entry: Uint8Array } | { fault: Fault }> {
   const { compatibility, auth } = state;
   const request = InternalRaftRequest.decode(entry);
   const isOlder: Circumstances["isOlder"] = (difference) => compatibility.mayMeet(difference);
-  const fault = findDifference(state, request, { isOlder, isAlarmHalfCleared })?.fault ?? findUnsafe(state, request);
+  const fault =
+    findDifference(state, request, { ...alarmOrder, isOlder, isProposal: true })?.fault ?? findUnsafe(state, request);
   if (fault !== undefined) return { fault };
   const { header } = request;
   const isCurrent = header !== undefined && header.authRevision >= auth.revision;

@@ -2,11 +2,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCatalog, type Timeline, verifyTimeline } from "@quorate/backup";
+import type { LogIndex, Term } from "@quorate/common";
 import { DepartureLog } from "@quorate/state-machine";
 import { openReplica } from "@quorate/state-machine/replay";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { guard, logIn } from "../../support/guarded.js";
-import { entryOf, first, migratingCluster, second, third } from "../../support/migrating-cluster.js";
+import { entryOf, first, migratingCluster, putWith, second, third } from "../../support/migrating-cluster.js";
 import { backedUpCluster } from "./backed-up-cluster.js";
 
 /** The first member uploads, beside a stand-in for etcd 3.4.23. */
@@ -87,6 +88,16 @@ describe("a backup of entries that are applied as by an older etcd", () => {
     ]);
     await expectRestored();
   });
+});
+
+it("a restore applies a put that only etcd's decoder accepts", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-replica-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const replica = openReplica(join(directory, "db"), { minLeaseTtlSeconds: 2 });
+  replica.apply({ kind: "normal", index: 1 as LogIndex, term: 1 as Term, data: putWith("k", "a306ac06") }, undefined);
+  await replica.settle();
+  expect(replica.revision).toBe(2);
+  await replica.close();
 });
 
 it("a full log of departures says which it has forgotten", () => {

@@ -1,0 +1,54 @@
+import { AlarmType } from "@quorate/proto";
+import type { MemberState } from "@quorate/state-machine";
+
+/** Before 3.6, etcd's mode follows the last change of the alarms, not the alarms that are active. */
+export type AlarmOrder = Readonly<{
+  /** NOSPACE and CORRUPT were both active, and one of them still is. */
+  isAlarmHalfCleared: boolean;
+  /** Both are active, and NOSPACE was raised last. */
+  isCorruptOverridden: boolean;
+}>;
+
+type Active = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
+
+/** Follows the order in which alarms change, and which members restart while one is active. */
+export class AlarmHistory {
+  readonly #state: MemberState;
+  #active: Active;
+  #order: AlarmOrder = { isAlarmHalfCleared: false, isCorruptOverridden: false };
+
+  constructor(state: MemberState) {
+    this.#state = state;
+    this.#active = this.#read();
+  }
+
+  /** Takes note of the present alarms. It must be called between any two changes of them. */
+  update(): AlarmOrder {
+    const [before, now] = [this.#active, this.#read()];
+    if (before.isFull === now.isFull && before.isCorrupt === now.isCorrupt) return this.#order;
+    this.#active = now;
+    this.#order = {
+      isAlarmHalfCleared: before.isFull && before.isCorrupt && now.isFull !== now.isCorrupt,
+      isCorruptOverridden: before.isCorrupt && now.isCorrupt && now.isFull,
+    };
+    this.#state.compatibility.forgetRestarts();
+    return this.#order;
+  }
+
+  /** etcd publishes its attributes at every start, so the log shows restarts. */
+  notePublished(member: bigint, index: number): void {
+    this.update();
+    const { isFull, isCorrupt } = this.#active;
+    if (isFull || isCorrupt) this.#state.compatibility.noteRestart(Number(member & 0xffffn), index);
+  }
+
+  /** Whether the member that proposed a request has restarted since the alarms last changed. */
+  hasProposerRestarted(requestId: bigint, index: number): boolean {
+    return this.#state.compatibility.hasRestarted(Number(requestId >> 48n), index);
+  }
+
+  #read(): Active {
+    const { alarms } = this.#state;
+    return { isFull: alarms.isActive(AlarmType.NOSPACE), isCorrupt: alarms.isActive(AlarmType.CORRUPT) };
+  }
+}

@@ -44,6 +44,7 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   assert.equal(await podIds(), before, "the new chart alone restarts no pod");
 
   await assert.rejects(upgrade("replicas=1"), /quorate-1 is still a member/);
+  await assert.rejects(upgrade("tls.peerSecret=peers"), /changes the members' peer URLs from http:.* to https:/);
 
   await takeDown("quorate-0");
   await eventually(() => ctl("put", "one", "down"));

@@ -4,9 +4,19 @@ policy it replaces the highest pod whatever the state of the lower ones, and nei
 */}}
 {{- if and .Release.IsUpgrade (ne (int .Values.skipQuorumCheckForRevision) (int .Release.Revision)) }}
 {{- $name := include "quorate.name" . }}
-{{- $running := int (dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $running := int (dig "spec" "replicas" 0 $set) }}
 {{- $kept := min $running (int .Values.replicas) }}
 {{- $override := printf "To upgrade anyway, add --set skipQuorumCheckForRevision=%d" (int .Release.Revision) }}
+{{- /* The members keep the peer URLs that they joined with, so they could not reach each other after the last restart. */}}
+{{- $peerUrl := get (mergeOverwrite (include "quorate.settings" . | fromYaml) .Values.settings) "initial-advertise-peer-urls" }}
+{{- range dig "spec" "template" "spec" "containers" list $set }}
+  {{- range .env }}
+    {{- if and (eq .name "ETCD_INITIAL_ADVERTISE_PEER_URLS") (ne (toString .value) $peerUrl) (gt (max $running $.Values.replicas) 1) }}
+      {{- fail (printf "this changes the members' peer URLs from %s to %s, which would cost the quorum. Keep tls.peerSecret and clusterDomain as they are, or restore a backup into a new release. %s" .value $peerUrl $override) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- $down := list }}
 {{- range $ordinal := until $running }}
   {{- $podName := printf "%s-%d" $name $ordinal }}

@@ -1,4 +1,4 @@
-// node bench/caches.ts
+// node bench/caches.ts [--only "recent keys"] [--rounds N]
 // Runs the load that each cache of the store exists for, with the cache on and off, each in a process of its own.
 // Prints CPU time per operation (all threads) and peak anonymous memory, for the table in packages/mvcc/README.md.
 import { execFileSync } from "node:child_process";
@@ -6,6 +6,7 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
+import { parseArgs } from "node:util";
 import { anonymousBytes } from "../apps/server/dist/ports/process-memory.js";
 import { LentRecords } from "../packages/mvcc/dist/cache/lent-records.js";
 import { type Mvcc, openMvcc } from "../packages/mvcc/dist/index.js";
@@ -56,7 +57,9 @@ async function repeat(store: Mvcc, count: number, run: Case["run"]): Promise<num
   return peak;
 }
 
-const [path, name, side] = process.argv.slice(2);
+const options = { only: { type: "string" }, rounds: { type: "string", default: "1" } } as const;
+const { values, positionals } = parseArgs({ options, allowPositionals: true });
+const [path, name, side] = positionals;
 if (path === undefined) {
   const directory = mkdtempSync(join(tmpdir(), "quorate-caches-"));
   try {
@@ -64,7 +67,8 @@ if (path === undefined) {
     await repeat(store, keys, (_, i) => put(store, scattered(i)));
     await repeat(store, 20, (_, i) => put(store, keys + i - 1, large));
     await store.close();
-    for (const title of Object.keys(cases)) {
+    const titles = Object.keys(cases).filter((title) => title === (values.only ?? title));
+    for (const title of titles.flatMap((one) => Array<string>(Number(values.rounds)).fill(one))) {
       const cells = ["on", "off"].map((state) => {
         copyFileSync(`${directory}/db`, `${directory}/copy`);
         return execFileSync(process.execPath, [

@@ -87,8 +87,8 @@ type DriverParts = Readonly<{
 
 /**
  * Moves the consensus core, which does no work itself: steps everything that has arrived in one
- * turn of the event loop, and has the results carried out by the other parts. Only this class steps
- * raft's inputs and takes its `Ready`.
+ * turn of the event loop, and has the results carried out by the other parts. Only this class takes
+ * raft's `Ready`. A leader's own lease entries and applied changes of members are stepped elsewhere.
  */
 export class Driver {
   readonly #parts: DriverParts;

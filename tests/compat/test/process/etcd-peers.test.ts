@@ -312,12 +312,17 @@ async function loadedSources(flags: readonly string[]): Promise<readonly string[
 }
 
 it("loads etcd's peer protocol only with the setting", { timeout: testMs }, async () => {
+  // Every member has the few files by which a feature registers with the kernel.
   const isEtcdSide = (source: string): boolean =>
-    /\/etcd-peers\/|\/core\/migrate\/|\/rafthttp\/(?!load-rafthttp)/.test(source);
+    /\/etcd-peers\/|\/features\/migration\/(?!(feature|rpcs|load-migration)\.)|\/rafthttp\/(?!load-rafthttp)/.test(
+      source,
+    );
   const [ordinary, withSetting] = await Promise.all([loadedSources([]), loadedSources(["--migrate-from-etcd"])]);
   expect(ordinary.some((source) => source.includes("/compose."))).toBe(true);
   expect(ordinary.filter(isEtcdSide)).toEqual([]);
   // Nor does an ordinary member load continuous backup or the S3 SDK.
-  expect(ordinary.filter((source) => /\/backup\/|@aws-sdk|@smithy/.test(source))).toEqual([]);
+  expect(
+    ordinary.filter((source) => /\/backup\/(?!(feature|rpcs|backup-port)\.)|@aws-sdk|@smithy/.test(source)),
+  ).toEqual([]);
   expect(withSetting.filter(isEtcdSide).join()).toMatch(/mixed-network/);
 });

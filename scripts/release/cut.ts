@@ -19,6 +19,9 @@ export function cutRelease(root: string, version: string, check: () => void): vo
   const tag = `v${version}`;
   const current = versionOf(root);
 
+  if (git("status", "--porcelain") !== "") {
+    throw new Error('commit or remove the uncommitted changes first; "git reset --hard" undoes an interrupted release');
+  }
   if (!/^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/.test(version)) throw new Error(`"${version}" is not MAJOR.MINOR.PATCH`);
   if (version.localeCompare(current, "en", { numeric: true }) < 0) {
     throw new Error(`${version} is lower than the current version, ${current}`);
@@ -26,7 +29,6 @@ export function cutRelease(root: string, version: string, check: () => void): vo
   if (git("tag", "--list", tag) !== "" || changelog.includes(`\n## ${version} - `)) {
     throw new Error(`${version} is already released`);
   }
-  if (git("status", "--porcelain") !== "") throw new Error("commit or remove the uncommitted changes first");
   const notes = changelog.split(unreleased)[1]?.split(/^## /m)[0]?.trim() ?? "";
   if (notes === "") throw new Error('CHANGELOG.md needs the changes under "## Unreleased"');
 

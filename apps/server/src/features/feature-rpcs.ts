@@ -1,10 +1,19 @@
+import type { Feature } from "../core/contract/feature.js";
 import type { Rpc } from "../core/contract/rpc.js";
 import { backupRpcs } from "./backup/rpcs.js";
 import { diagnosisRpcs } from "./diagnosis/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
 
+const declared = {
+  maintenance: maintenanceRpcs,
+  diagnosis: diagnosisRpcs,
+  backup: backupRpcs,
+  migration: migrationRpcs,
+};
+
+/** The features that a member must open, so that every declared RPC has a handler. */
+export type OpenedFeatures = { [Name in keyof typeof declared]: Feature<keyof (typeof declared)[Name] & string> };
+
 /** The RPCs of all features. API threads load this file, but not the handlers. */
-export const featureRpcs: readonly Rpc[] = [maintenanceRpcs, diagnosisRpcs, backupRpcs, migrationRpcs].flatMap((rpcs) =>
-  Object.values<Rpc>(rpcs),
-);
+export const featureRpcs: readonly Rpc[] = Object.values(declared).flatMap((rpcs) => Object.values<Rpc>(rpcs));

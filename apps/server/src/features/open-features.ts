@@ -4,6 +4,7 @@ import type { MemberBackup } from "./backup/backup-port.js";
 import { type BackupParts, openBackupFeature } from "./backup/feature.js";
 import { openDiagnosis } from "./diagnosis/feature.js";
 import type { RequestTraces } from "./diagnosis/request-traces.js";
+import type { OpenedFeatures } from "./feature-rpcs.js";
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
@@ -34,10 +35,11 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const migration = new Migration(kernel, given.openMigration);
   const diagnosis = openDiagnosis(kernel);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
+  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration };
   const { origins, corruptionCheck } = maintenance;
   const { changes, traces } = diagnosis;
   return {
-    features: { all: [maintenance, diagnosis, backup, migration], origins, logGuard: migration, changes },
+    features: { all: Object.values(opened), origins, logGuard: migration, changes },
     access: { corruptionCheck, migration, traces, backup: backup.backup },
   };
 }

@@ -8,7 +8,7 @@ export class FeatureSet {
   readonly #routes: ReadonlyMap<string, Route>;
 
   constructor(features: readonly Feature[]) {
-    const routes = features.flatMap((feature) => feature.routes);
+    const routes = features.flatMap((feature) => Object.values(feature.routes));
     this.#features = features;
     this.#routes = new Map(routes.map((route) => [route.path, route]));
     assert(this.#routes.size === routes.length, "an RPC has one handler");

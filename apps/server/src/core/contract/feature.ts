@@ -3,11 +3,11 @@ import type { MemberId, OriginJudge, Wait } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import type { ApplyContext, EntryView, EtcdRuling } from "@quorate/state-machine";
 import type { ToCore } from "./core-link.js";
-import type { Route } from "./rpc.js";
+import type { Routes } from "./rpc.js";
 
 /** A feature's RPCs and lifecycle. The kernel calls each hook for all features, in their order. */
-export interface Feature {
-  readonly routes: readonly Route[];
+export type Feature<Name extends string = string> = {
+  readonly routes: Routes<Name>;
   start(): void;
   /** The member has applied an entry of the current term. Called at each tick and after each run of entries. */
   upToDate?(): void;
@@ -18,7 +18,7 @@ export interface Feature {
   /** Finishes work while the kernel still runs. It has a time limit of its own, and never rejects. */
   drain?(): Promise<void>;
   stop?(): void;
-}
+};
 
 /** Can refuse peers, and keep clients waiting, because of this member's data. */
 export interface OriginGuard extends OriginJudge {

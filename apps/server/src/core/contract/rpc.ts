@@ -24,17 +24,22 @@ export type RpcCall<Request> = Readonly<{ serial: number; request: Request; meta
 
 export type Route = Pick<Rpc, "path" | "permission"> & Readonly<{ handle(call: RpcCall<unknown>): void }>;
 
+export type Routes<Name extends string = string> = Readonly<Record<Name, Route>>;
+
 type Handlers<Declared extends Rpcs> = {
   readonly [Name in keyof Declared]: (call: RpcCall<ReturnType<Declared[Name]["request"]["decode"]>>) => void;
 };
 
 /** Pairs RPCs with their handlers. One without a handler does not compile. */
-export function routesOf<Declared extends Rpcs>(rpcs: Declared, handlers: Handlers<NoInfer<Declared>>): Route[] {
-  return Object.entries(rpcs).map(([name, { path, permission }]) => ({
-    path,
-    permission,
-    handle: handlers[name] as Route["handle"],
-  }));
+export function routesOf<Declared extends Rpcs>(
+  rpcs: Declared,
+  handlers: Handlers<NoInfer<Declared>>,
+): Routes<keyof Declared & string> {
+  const routes = Object.entries(rpcs).map(([name, { path, permission }]) => [
+    name,
+    { path, permission, handle: handlers[name] },
+  ]);
+  return Object.fromEntries(routes);
 }
 
 /** A response without its header, or why there is none. */

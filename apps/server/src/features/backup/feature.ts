@@ -19,7 +19,7 @@ export type BackupParts = Pick<BackupSource, "departures"> &
 export function openBackupFeature(
   kernel: Kernel,
   { create, departures }: BackupParts,
-): Feature & Readonly<{ backup: MemberBackup | undefined }> {
+): Feature<keyof typeof backupRpcs> & Readonly<{ backup: MemberBackup | undefined }> {
   const { state, log, leadership, witness, conditions, questions, others } = kernel;
   const ask = async (member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined> => {
     const [found] = await others.ask(

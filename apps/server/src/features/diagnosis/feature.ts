@@ -26,7 +26,9 @@ type Kernel = KernelView<
 >;
 
 /** Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. */
-export function openDiagnosis(kernel: Kernel): Feature & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
+export function openDiagnosis(
+  kernel: Kernel,
+): Feature<keyof typeof diagnosisRpcs> & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
   const { options, ports } = kernel;
   const traces = new RequestTraces(kernel, options.limits, ports);
   const traceAnswers = new TraceAnswers({ ...kernel, traces });

@@ -16,7 +16,7 @@ type Kernel = KernelView<
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,
-): Feature & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
+): Feature<keyof typeof maintenanceRpcs> & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
   const { options, ports } = kernel;
   const origins = new OriginCheck({ ...kernel, origin }, options, ports);
   const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);

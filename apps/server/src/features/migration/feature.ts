@@ -47,7 +47,7 @@ export interface MigrationWork extends LogGuard {
 export type OpenMigration = (parts: MigrationParts, options: CoreOptions, ports: CorePorts) => MigrationWork;
 
 /** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
-export class Migration implements Feature, LogGuard {
+export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard {
   readonly routes = routesOf(migrationRpcs, {
     status: ({ serial, request }) =>
       this.#work ? this.#work.status(serial, request.compareHashes) : this.#status(serial),

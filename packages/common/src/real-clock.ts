@@ -3,6 +3,9 @@ import type { Clock, Timer } from "./clock.js";
 /** The longest delay a timer of Node's takes; a longer one is waited for in pieces. */
 const delayMsMax = 2 ** 31 - 1;
 
+/** The wall time at which `performance.now()` was 0. All clocks of a thread share it, so that their times are in order. */
+let originMs: number | undefined;
+
 /** The machine's clock. */
 export class RealClock implements Clock {
   readonly #monotonicMs: () => number;
@@ -16,11 +19,19 @@ export class RealClock implements Clock {
     return this.#monotonicMs();
   }
 
-  /** Fractions of a millisecond come from the monotonic clock, for as long as the wall clock was not set since the process began. */
+  /**
+   * `Date.now()` gives the millisecond, and the monotonic clock the fraction. When they disagree, as they do after the
+   * wall clock was set, the origin moves by the least amount that makes them agree.
+   */
   wallMs(): number {
-    const steadyMs = performance.timeOrigin + performance.now();
-    const nowMs = Date.now();
-    return Math.abs(nowMs - steadyMs) < 1 ? steadyMs : nowMs;
+    originMs ??= performance.timeOrigin;
+    const earliestMs = Date.now();
+    const steadyMs = originMs + performance.now();
+    if (steadyMs >= earliestMs && steadyMs < earliestMs + 1) return steadyMs;
+    // The thread may have been suspended between the two readings.
+    const nowMs = Math.max(earliestMs, Math.min(steadyMs, Date.now() + 0.999));
+    originMs += nowMs - steadyMs;
+    return nowMs;
   }
 
   after(delayMs: number, run: () => void): Timer {

@@ -1,7 +1,8 @@
 import { ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
 import { getNumberFromEnv, W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import type { Logger } from "@quorate/common";
+import { type Logger, RealClock } from "@quorate/common";
+import { preciseTracer } from "./precise-tracer.js";
 import { serviceResource } from "./service-resource.js";
 import { openSpanExporter } from "./span-exporter.js";
 import { TraceSampler } from "./trace-sampler.js";
@@ -34,8 +35,10 @@ export async function startExport(options: TracingOptions, logger: Logger): Prom
     ],
   });
   const propagator = new W3CTraceContextPropagator();
+  const clock = new RealClock();
   return {
-    tracer: (name) => Object.assign(provider.getTracer(name), { sample: sampler.sample.bind(sampler) }),
+    tracer: (name) =>
+      Object.assign(preciseTracer(provider.getTracer(name), clock), { sample: sampler.sample.bind(sampler) }),
     propagator,
     contextOf: (get) => propagator.extract(ROOT_CONTEXT, get, headers),
     flush: () => provider.forceFlush(),

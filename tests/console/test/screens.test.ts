@@ -43,7 +43,9 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   it("comes with less than 200 kB, all of it from the member, and shows the cluster", async () => {
     ({ page, problems } = await visit(browser, cluster.url, { reducedMotion: "reduce" }));
     await see("All members are reachable");
-    await page.getByText(/^Quorate \d+\.\d+\.\d+\S* \(m\d, m\d, m\d\)$/).waitFor();
+    expect(await page.locator(".member h2").allTextContents()).toEqual(["m1", "m2", "m3"]);
+    const versions = () => page.locator('.member dt:text-is("Quorate") + dd').allTextContents();
+    await expect.poll(versions, { timeout: 60_000 }).toEqual(Array(3).fill(expect.stringMatching(/^\d+\.\d+\.\d+/)));
     const bytes = await page.evaluate(() =>
       [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
         .filter(({ name }) => name.includes("/console/"))
@@ -54,7 +56,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   });
 
   const screens = [
-    ["Cluster", "Round-trip time between members"],
+    ["Cluster", "marks the slowest links"],
     ["Keys", "locks/"],
     ["Watch", "Waiting for the first change."],
     ["Leases", "locks/one"],
@@ -73,6 +75,43 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
       await page.emulateMedia({ colorScheme: "light" });
     });
   }
+
+  it("has a heading above each column of Watch and Leases", async () => {
+    const leftEdges = (row: string) =>
+      page
+        .locator(`${row} > *`)
+        .evaluateAll((cells) => cells.map((cell) => Math.round(cell.getBoundingClientRect().x)));
+    await open("Leases");
+    await see("locks/one");
+    expect(await page.locator(".headings > *").allTextContents()).toEqual(["Id", "Remaining TTL", "Keys"]);
+    expect(await leftEdges(".headings")).toEqual(await leftEdges("a.lease"));
+    await open("Watch");
+    await see("Waiting for the first change.");
+    await cluster.put("app/config/web", web);
+    await see("1 event.");
+    expect(await page.locator(".headings > *").allTextContents()).toEqual([
+      "Time",
+      "Revision",
+      "Event",
+      "Key",
+      "Value",
+    ]);
+    expect(await leftEdges(".headings")).toEqual(await leftEdges("a.event"));
+    await takePicture(page, "watch");
+  });
+
+  it("leaves its own polling out of Requests, but not the same calls of other clients", async () => {
+    const methods = async (): Promise<string[]> => {
+      const response = await fetch(`${cluster.url}/quorate/v1/traces`, { method: "POST", body: '{"limit":1000}' });
+      const { traces } = (await response.json()) as { traces: { method: string }[] };
+      return traces
+        .map(({ method }) => method)
+        .filter((method) => /\/(Status|LeaseLeases|LeaseTimeToLive)$/.test(method));
+    };
+    expect(await methods()).toEqual([]);
+    await cluster.call("lease/leases", {});
+    expect(await methods()).toEqual(["etcdserverpb.Lease/LeaseLeases"]);
+  });
 
   it("shows a key that is opened with the keyboard alone, and keeps every digit", async () => {
     await open("Keys");

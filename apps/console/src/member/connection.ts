@@ -10,6 +10,7 @@ import {
   unauthenticated,
   unavailable,
 } from "./gateway.js";
+import { byName } from "./member-order.js";
 import type { WireMember } from "./messages.js";
 
 /** A member as the page knows it. */
@@ -32,7 +33,7 @@ export type Link =
 /** Whether a request can be sent once more when nobody knows if it was carried out. */
 export type Repeat = "repeatable" | "once";
 
-export type AskOptions = Readonly<{ signal?: AbortSignal; timeoutMs?: number; repeat?: Repeat }>;
+export type AskOptions = Readonly<{ signal?: AbortSignal; timeoutMs?: number; repeat?: Repeat; isPoll?: boolean }>;
 
 const ownOrigin = "";
 
@@ -112,7 +113,7 @@ export class Connection {
   }
 
   learn(members: readonly WireMember[]): void {
-    this.members.value = members.map((one) => ({
+    this.members.value = members.toSorted(byName).map((one) => ({
       id: one.ID,
       name: one.name ?? "",
       peerUrls: one.peerURLs ?? [],

@@ -30,6 +30,8 @@ export type CallOptions = Readonly<{
   token?: string | undefined;
   signal?: AbortSignal | undefined;
   timeoutMs?: number;
+  /** The page repeats this request by itself, so the member leaves it out of its recorded requests. */
+  isPoll?: boolean;
 }>;
 
 /**
@@ -42,9 +44,10 @@ export async function callMember<Answer>(
   origin: string,
   path: string,
   request: unknown,
-  { token, signal, timeoutMs = 5000 }: CallOptions,
+  { token, signal, timeoutMs = 5000, isPoll = false }: CallOptions,
 ): Promise<Answer> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
+  if (isPoll) headers.accept = "application/json; quorate=poll";
   const late = AbortSignal.timeout(timeoutMs);
   const stop = signal === undefined ? late : AbortSignal.any([signal, late]);
   try {

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
-import type { Connection, Member } from "./connection.js";
+import type { AskOptions, Connection, Member } from "./connection.js";
 import type { StatusAnswer, WireMember } from "./messages.js";
-import { readHistogram } from "./metrics-text.js";
+import { readHistogram, readVersion } from "./metrics-text.js";
 
 /** How a member answered at one moment: in milliseconds, or not at all. */
 export type Sample = Readonly<{ atMs: number; tookMs: number | undefined }>;
@@ -13,6 +13,8 @@ export type MemberHealth = Readonly<{
   status: StatusAnswer | undefined;
   isAnswering: boolean;
   samples: readonly Sample[];
+  /** Quorate's version. etcd and Quorate 0.1.0 report none. */
+  version: string | undefined;
   /** Mean time to each other member and back, by their ids, in milliseconds. */
   roundTripsMs: ReadonlyMap<string, number>;
 }>;
@@ -37,55 +39,52 @@ export class Health {
 
   async refresh(stop?: AbortSignal): Promise<void> {
     const connection = this.#connection;
-    const signal = stop === undefined ? {} : { signal: stop };
+    const options = stop === undefined ? { isPoll: true } : { isPoll: true, signal: stop };
     if (connection.home.value === undefined) {
-      const own = await connection.askAt<StatusAnswer>("", "maintenance/status", {}, signal).catch(() => undefined);
+      const own = await connection.askAt<StatusAnswer>("", "maintenance/status", {}, options).catch(() => undefined);
       if (own?.header.member_id !== undefined) connection.home.value = own.header.member_id;
     }
     const { members = [] } = await connection.ask<{ members?: readonly WireMember[] }>(
       "cluster/member/list",
       // Without a leader the list of this member is better than none.
       { linearizable: false },
-      signal,
+      options,
     );
     connection.learn(members);
     const withMetrics = this.#turn % turnsPerMetrics === 0;
     this.#turn += 1;
     this.members.value = await Promise.all(
-      connection.members.value.map((member) => this.#look(member, { ...signal, withMetrics })),
+      connection.members.value.map((member) => this.#look(member, { ...options, withMetrics })),
     );
   }
 
-  async #look(member: Member, options: { signal?: AbortSignal; withMetrics: boolean }): Promise<MemberHealth> {
+  async #look(
+    member: Member,
+    { withMetrics, ...options }: AskOptions & { withMetrics: boolean },
+  ): Promise<MemberHealth> {
     const origin = this.#connection.originOf(member);
     const before = this.members.value.find((one) => one.member.id === member.id);
     const startMs = performance.now();
-    const ask = { ...(options.signal === undefined ? {} : { signal: options.signal }), timeoutMs: statusTimeoutMs };
+    const ask = { ...options, timeoutMs: statusTimeoutMs };
     const status =
       origin === undefined
         ? undefined
         : await this.#connection.askAt<StatusAnswer>(origin, "maintenance/status", {}, ask).catch(() => undefined);
     const tookMs = status === undefined ? undefined : performance.now() - startMs;
-    const roundTripsMs =
-      options.withMetrics && origin !== undefined && status !== undefined
-        ? await this.#roundTrips(member.id, origin)
-        : (before?.roundTripsMs ?? new Map());
+    const metrics = withMetrics && origin !== undefined && status !== undefined ? await readMetrics(origin) : undefined;
     return {
       member,
       origin,
       status: status ?? before?.status,
       isAnswering: status !== undefined,
       samples: [...(before?.samples ?? []), { atMs: Date.now(), tookMs }].slice(-samplesMax),
-      roundTripsMs,
+      version: metrics === undefined ? before?.version : readVersion(metrics),
+      roundTripsMs: metrics === undefined ? (before?.roundTripsMs ?? new Map()) : this.#roundTrips(member.id, metrics),
     };
   }
 
   /** The mean since the last look; since the start of the member when this is the first. */
-  async #roundTrips(id: string, origin: string): Promise<ReadonlyMap<string, number>> {
-    const text = await fetch(`${origin}/metrics`, { signal: AbortSignal.timeout(statusTimeoutMs) }).then(
-      (answer) => answer.text(),
-      () => "",
-    );
+  #roundTrips(id: string, text: string): ReadonlyMap<string, number> {
     const totals = readHistogram(text, "etcd_network_peer_round_trip_time_seconds", "To");
     const before = this.#totals.get(id);
     this.#totals.set(id, totals);
@@ -98,6 +97,12 @@ export class Health {
     }
     return means;
   }
+}
+
+function readMetrics(origin: string): Promise<string | undefined> {
+  return fetch(`${origin}/metrics?quorate`, { signal: AbortSignal.timeout(statusTimeoutMs) })
+    .then((answer) => answer.text())
+    .catch(() => undefined);
 }
 
 /** The member that leads, as most of those say that answer. */

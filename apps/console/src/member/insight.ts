@@ -66,11 +66,37 @@ type MigrationStatus = Readonly<{
   next_step?: string;
 }>;
 
-/** Continuous backup at the member that uploads. */
-export type BackupState = Readonly<{ url?: string; uploader?: boolean; lag_us?: string; archived_revision?: string }>;
+/** Continuous backup at one member. Only the uploader reports the fields after `error`. */
+export type BackupState = Readonly<{
+  url?: string;
+  encrypted?: boolean;
+  uploader?: boolean;
+  max_lag_us?: string;
+  error?: string;
+  lag_us?: string;
+  archived_revision?: string;
+  archived_time_us?: string;
+  base_revision?: string;
+  base_time_us?: string;
+  base_bytes?: string;
+  base_pending?: boolean;
+  gap_after_revision?: string;
+  gap_before_revision?: string;
+  oldest_revision?: string;
+  oldest_time_us?: string;
+}>;
 
-/** Silent members, etcd and Quorate 0.1.0 report no version. */
-export type MemberVersion = Readonly<{ member_name?: string; version?: string }>;
+/** What a diagnosis says of one member. Silent members, etcd and Quorate 0.1.0 report no version. */
+export type MemberCondition = Readonly<{
+  member_id?: string;
+  member_name?: string;
+  silent?: boolean;
+  leader?: boolean;
+  version?: string;
+  backup?: BackupState;
+}>;
+
+type Diagnosis = Readonly<{ findings?: readonly Finding[]; members?: readonly MemberCondition[] }>;
 
 const diagnosisMs = 10_000;
 
@@ -116,20 +142,15 @@ export class Insight {
   /** With the hashes of the last periodic comparison. Empty for a member without this service. */
   async migration(stop: AbortSignal): Promise<MigrationStatus> {
     try {
-      return await this.#connection.ask("/quorate/v1/migration/status", {}, { signal: stop, timeoutMs: diagnosisMs });
+      const options = { signal: stop, timeoutMs: diagnosisMs, isPoll: true };
+      return await this.#connection.ask("/quorate/v1/migration/status", {}, options);
     } catch (error) {
       if (error instanceof Refusal && error.code === unimplemented) return {};
       throw error;
     }
   }
 
-  /** Problems, the members' versions, and the state of the backup if a member uploads one. */
-  async diagnosis(
-    stop: AbortSignal,
-  ): Promise<{ findings: readonly Finding[]; members: readonly MemberVersion[]; backup: BackupState | undefined }> {
-    type Answer = { findings?: Finding[]; members?: (MemberVersion & { backup?: BackupState })[] };
-    const options = { signal: stop, timeoutMs: diagnosisMs };
-    const { findings = [], members = [] } = await this.#connection.ask<Answer>("/quorate/v1/diagnosis", {}, options);
-    return { findings, members, backup: members.find(({ backup }) => backup?.uploader === true)?.backup };
+  diagnosis(stop: AbortSignal): Promise<Diagnosis> {
+    return this.#connection.ask("/quorate/v1/diagnosis", {}, { signal: stop, timeoutMs: diagnosisMs });
   }
 }

@@ -12,3 +12,10 @@ export function readHistogram(
   }
   return found;
 }
+
+/** Quorate's version from `quorate_build_info`, followed by "+" and the commit where that is known. */
+export function readVersion(text: string): string | undefined {
+  const labels = /^quorate_build_info\{(.*)\}/m.exec(text)?.[1] ?? "";
+  const [version, commit] = [/version="([^"]+)"/, /commit="([^"]+)"/].map((label) => label.exec(labels)?.[1]);
+  return commit === undefined ? version : `${version}+${commit}`;
+}

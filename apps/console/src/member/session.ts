@@ -47,7 +47,7 @@ export class Session {
     if (this.user.value === undefined) return;
     const anyKey = { key: toBase64(allKeys.from), serializable: true, count_only: true };
     // Whether the user may read this key does not matter: the token was used.
-    await this.#connection.ask("kv/range", anyKey).catch(() => undefined);
+    await this.#connection.ask("kv/range", anyKey, { isPoll: true }).catch(() => undefined);
   }
 
   /** Finds out what the user may do: everybody may read about himself and his own roles. */

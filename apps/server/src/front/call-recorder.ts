@@ -5,6 +5,8 @@ import type { ToCore } from "../core/contract/core-link.js";
 
 /** Metadata by which a client asks for the stages of its request in the trailers of the answer. */
 const askKey = "quorate-trace";
+/** Metadata that marks a periodic request of the console. Those are not remembered. */
+export const pollKey = "quorate-poll";
 /** Paths of our own service. Its calls are not remembered themselves. */
 export const insightPath = "/quoratepb.Insight/";
 /** Calls whose stages are asked for at once. More of them go without. */
@@ -72,7 +74,7 @@ export class CallRecorder {
     if (code === Code.OK) {
       if (!isAsked && !(isUnary && this.#memory.isSlow(call.path, endMs, endMs - startMs))) return;
     } else if (code === Code.Canceled && !isUnary) return; // that is how clients end their streams
-    if (call.path.startsWith(insightPath)) return;
+    if (call.path.startsWith(insightPath) || call.metadata.get(pollKey) !== undefined) return;
     this.#memory.keep({ ...this.#describe(call, startMs, endMs), code, isAsked });
   }
 

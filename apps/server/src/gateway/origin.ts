@@ -1,17 +1,20 @@
 import { Code, type HeaderPairs, type HttpInfo, type LocalOrigin, Metadata, type Status } from "@quorate/transport";
+import { pollKey } from "../front/call-recorder.js";
 
 /** What the headers of a request say, or why they are refused. */
 export type Origin =
   | Readonly<{ kind: "origin"; origin: LocalOrigin; isOverridden: boolean }>
   | Readonly<{ kind: "refused"; status: Status }>;
 
+/** A page may send `Accept` to other members without a CORS preflight, which would refuse `Grpc-Metadata-*`. */
+const pollMediaType = "application/json; quorate=poll";
 const metadataPrefix = "grpc-metadata-";
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
 /**
  * Turns headers into the metadata of a call: `Authorization` under its own name, where the server
  * looks for a token as it does for gRPC; `Grpc-Metadata-<name>` under `<name>`; the context of a
- * trace. `Grpc-Timeout` becomes the deadline. Others mean nothing to any method.
+ * trace. `Grpc-Timeout` becomes the deadline. `Accept` can mark a poll. Others mean nothing to any method.
  */
 export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
   const fields: [string, string][] = [];
@@ -21,6 +24,7 @@ export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
   for (const [given, value] of info.isWebSocket === true ? webSocketHeaders(headers) : headers) {
     const name = given.toLowerCase();
     if (name === "authorization" || name === "traceparent" || name === "tracestate") fields.push([name, value]);
+    else if (name === "accept" && value === pollMediaType) fields.push([pollKey, "1"]);
     else if (name === "content-type") contentType = value;
     else if (name === "x-http-method-override") override = value;
     else if (name === "grpc-timeout") {

@@ -18,7 +18,11 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
   const { value: alarms = [], askAgain } = usePolled(
     async (signal): Promise<readonly Alarm[]> => {
       if (!isRaised) return [];
-      const answer = await connection.ask<{ alarms?: Alarm[] }>("maintenance/alarm", { action: "GET" }, { signal });
+      const answer = await connection.ask<{ alarms?: Alarm[] }>(
+        "maintenance/alarm",
+        { action: "GET" },
+        { signal, isPoll: true },
+      );
       return answer.alarms ?? [];
     },
     isRaised ? alarmsEveryMs : undefined,

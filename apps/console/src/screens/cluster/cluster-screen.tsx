@@ -5,10 +5,12 @@ import { say, sayBytes, sayNumber } from "../../language/say.js";
 import type { MemberHealth } from "../../member/health.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { Icon } from "../../parts/icon.js";
+import { usePolled } from "../../parts/polled.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { AlarmList } from "./alarm-list.js";
 import { AnswerTimes } from "./answer-times.js";
 import { AddMember } from "./add-member.js";
+import { BackupPanel } from "./backup-panel.js";
 import { Diagnosis } from "./diagnosis.js";
 import { hexId, type MemberAction, MemberActionDialog } from "./member-actions.js";
 import { Migration } from "./migration.js";
@@ -18,6 +20,8 @@ import { RoundTrips } from "./round-trips.js";
 
 type Asked = Readonly<{ action: MemberAction; health: MemberHealth }>;
 
+const diagnosisEveryMs = 15_000;
+
 /** Who is in the cluster, how each member is, and what can be done about it. */
 export function ClusterScreen() {
   const { health, insight, isReadOnly, session } = useApp();
@@ -25,6 +29,13 @@ export function ClusterScreen() {
   const [asked, setAsked] = useState<Asked>();
   const [isAdding, setAdding] = useState(false);
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
+  const mayDiagnose = insight.isOffered.value && session.rights.value.isRoot;
+  const { value: diagnosis } = usePolled(
+    async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined),
+    diagnosisEveryMs,
+    [mayDiagnose],
+  );
+  const conditions = diagnosis?.members ?? [];
   return (
     <>
       <ScreenHead title={say("Cluster")}>
@@ -35,14 +46,16 @@ export function ClusterScreen() {
         ) : undefined}
       </ScreenHead>
       {members.length === 0 ? <p class="faint">{say("Loading member status…")}</p> : <Verdict members={members} />}
-      {insight.isOffered.value && session.rights.value.isRoot ? <Diagnosis /> : undefined}
-      {insight.isOffered.value && session.rights.value.isRoot ? <Migration /> : undefined}
+      <Diagnosis findings={diagnosis?.findings ?? []} />
+      {mayDiagnose ? <Migration /> : undefined}
       <AlarmList mayChange={mayChange} />
       <div class="members">
         {members.map((one) => (
           <MemberCard
             key={one.member.id}
             health={one}
+            // The diagnosis also covers members that this browser cannot reach.
+            version={one.version ?? conditions.find(({ member_id: id }) => id === one.member.id)?.version}
             ask={mayChange ? (action) => setAsked({ action, health: one }) : undefined}
           />
         ))}
@@ -54,6 +67,7 @@ export function ClusterScreen() {
             : say("Only users with the role root may change the cluster.")}
         </p>
       )}
+      <BackupPanel members={conditions} />
       <RoundTrips members={members} />
       <CommandLine command={plainCommand("endpoint", "status", "--cluster", "-w", "table")} />
       {asked === undefined ? undefined : <MemberActionDialog {...asked} onClose={() => setAsked(undefined)} />}
@@ -88,7 +102,13 @@ function Verdict({ members }: { members: readonly MemberHealth[] }) {
   );
 }
 
-function MemberCard({ health, ask }: { health: MemberHealth; ask: ((action: MemberAction) => void) | undefined }) {
+type CardProps = Readonly<{
+  health: MemberHealth;
+  version: string | undefined;
+  ask: ((action: MemberAction) => void) | undefined;
+}>;
+
+function MemberCard({ health, version, ask }: CardProps) {
   const app = useApp();
   const { member, status, isAnswering, origin } = health;
   const members = app.health.members.value;
@@ -124,16 +144,17 @@ function MemberCard({ health, ask }: { health: MemberHealth; ask: ((action: Memb
       <dl>
         <dt>{say("Replication lag")}</dt>
         <dd>{lag <= 0 ? "0" : say("{lag} {lag|entry|entries}", { lag })}</dd>
-        <dt>{say("Data")}</dt>
+        <dt>{say("Database size")}</dt>
+        <dd>{sayBytes(size)}</dd>
+        <dt>{say("In use")}</dt>
+        <dd>{sayBytes(Number(status?.dbSizeInUse ?? 0))}</dd>
+        <dt>{say("Quota used")}</dt>
         <dd>
-          {sayBytes(size)}
-          <span class="faint">
-            {" "}
-            {say("{used} in use", { used: sayBytes(Number(status?.dbSizeInUse ?? 0)) })}
-            {quota > 0 ? ` · ${say("{percent} % of the quota", { percent: percentOf(size, quota) })}` : ""}
-          </span>
+          {quota > 0 ? say("{percent}% of {quota}", { percent: percentOf(size, quota), quota: sayBytes(quota) }) : "–"}
         </dd>
-        <dt>{say("Version")}</dt>
+        <dt>Quorate</dt>
+        <dd>{version ?? "–"}</dd>
+        <dt>etcd API</dt>
         <dd>{status?.version ?? "–"}</dd>
         <dt>{say("Term and index")}</dt>
         <dd>

@@ -2,6 +2,7 @@ import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
 import type { MigrationMember } from "../../member/insight.js";
+import { byName } from "../../member/member-order.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { usePolled } from "../../parts/polled.js";
 
@@ -27,7 +28,7 @@ export function Migration() {
             </tr>
           </thead>
           <tbody>
-            {members.map((member) => (
+            {members.toSorted(byName).map((member) => (
               <tr key={member.ID}>
                 <th scope="row">{member.name ?? BigInt(member.ID).toString(16)}</th>
                 <td>{programOf(member)}</td>

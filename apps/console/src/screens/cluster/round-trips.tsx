@@ -1,6 +1,8 @@
 import { say } from "../../language/say.js";
 import type { MemberHealth } from "../../member/health.js";
 
+const slowMs = 10;
+
 /** How long a message takes from each member to each other and back, as the members measure it. */
 export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   if (members.every(({ roundTripsMs }) => roundTripsMs.size === 0)) return undefined;
@@ -26,7 +28,7 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
                 <th scope="row">{member.name}</th>
                 {members.map(({ member: to }) => {
                   const ms = roundTripsMs.get(to.id);
-                  const isSlow = ms !== undefined && ms > 10 && ms >= slowest / 2;
+                  const isSlow = ms !== undefined && ms > slowMs && ms >= slowest / 2;
                   return (
                     <td key={to.id} class={isSlow ? "slow" : ""}>
                       {to.id === member.id
@@ -42,6 +44,13 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
           </tbody>
         </table>
       </div>
+      <p class="faint legend">
+        <span class="slow">{say("Amber")}</span>{" "}
+        {say(
+          "marks the slowest links: over {ms} ms, and at least half of the highest time. Busy CPUs raise these times too.",
+          { ms: slowMs },
+        )}
+      </p>
     </section>
   );
 }

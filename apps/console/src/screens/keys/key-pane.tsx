@@ -31,9 +31,11 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const draft = drafts.of(name);
   const [isDeleting, setDeleting] = useState(false);
   const [tab, setTab] = useState<"value" | "history">("value");
-  const asked = usePolled(async (signal) => ({ entry: await store.read(name, undefined, { signal }) }), entryEveryMs, [
-    name,
-  ]);
+  const asked = usePolled(
+    async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }),
+    entryEveryMs,
+    [name],
+  );
   const entry = asked.value?.entry;
   const edit = (): void => {
     if (entry !== undefined)

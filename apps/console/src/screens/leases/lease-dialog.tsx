@@ -22,7 +22,8 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
   const [isRevoking, setRevoking] = useState(false);
   const { error, attempt } = useAttempt();
   const { value: lease, error: problem } = usePolled(
-    async (signal) => leaseOf(id, await connection.ask("lease/timetolive", { ID: id, keys: true }, { signal })),
+    async (signal) =>
+      leaseOf(id, await connection.ask("lease/timetolive", { ID: id, keys: true }, { signal, isPoll: true })),
     askEveryMs,
   );
   const prolong = (): Promise<void> =>

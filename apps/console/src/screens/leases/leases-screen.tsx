@@ -22,7 +22,7 @@ export function LeasesScreen() {
   const { connection } = useApp();
   const listed = usePolled(
     async (signal) =>
-      (await connection.ask<{ leases?: { ID: string }[] }>("lease/leases", {}, { signal })).leases ?? [],
+      (await connection.ask<{ leases?: { ID: string }[] }>("lease/leases", {}, { signal, isPoll: true })).leases ?? [],
     listEveryMs,
   );
   const ids = useMemo(() => (listed.value ?? []).map(({ ID }) => ID), [listed.value]);
@@ -46,6 +46,11 @@ export function LeasesScreen() {
                 count: ids.length,
               })}
       </p>
+      <div class="lease headings">
+        <span class="id">{say("Id")}</span>
+        <span>{say("Remaining TTL")}</span>
+        <span>{say("Keys")}</span>
+      </div>
       <LongList
         class="leases"
         count={ids.length}
@@ -71,7 +76,11 @@ function useLeases(ids: readonly string[]): [ReadonlyMap<string, Lease>, (first:
       const { first, count } = seen.current;
       const found = await Promise.all(
         ids.slice(first, first + count).map(async (id) => {
-          const answer = await connection.ask<LeaseAnswer>("lease/timetolive", { ID: id, keys: true }, { signal });
+          const answer = await connection.ask<LeaseAnswer>(
+            "lease/timetolive",
+            { ID: id, keys: true },
+            { signal, isPoll: true },
+          );
           return [id, leaseOf(id, answer)] as const;
         }),
       );
@@ -94,7 +103,7 @@ function LeaseRow({ id, lease }: { id: string; lease: Lease | undefined }) {
   const share = lease === undefined ? 0 : Math.min(1, left / Math.max(1, lease.grantedSeconds));
   return (
     <a class="lease" href={addressOf("leases", { lease: id })} style={{ height: `${rowHeight}px` }}>
-      <code>{BigInt(id).toString(16)}</code>
+      <code class="id">{BigInt(id).toString(16)}</code>
       <span class="left">
         {lease === undefined ? "…" : sayDuration(left)}
         <span class={`bar ${share < urgentShare ? "urgent" : ""}`}>

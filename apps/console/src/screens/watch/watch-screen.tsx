@@ -71,6 +71,13 @@ export function WatchScreen() {
       <p class="faint" role="status">
         {live === undefined ? "" : sayState(live, paused)}
       </p>
+      <div class="event headings">
+        <span>{say("Time")}</span>
+        <span class="revision">{say("Revision")}</span>
+        <span>{say("Event")}</span>
+        <span>{say("Key")}</span>
+        <span class="preview">{say("Value")}</span>
+      </div>
       <LongList
         class="events"
         count={shown?.events.length ?? 0}

@@ -174,12 +174,14 @@ class ServingMember implements RunningMember {
       this.#clients.flush();
       this.#threads.flush();
     };
+    const tracer = this.#context.tracing?.tracer("@quorate/server");
     const member = await startMember(memberSettings(config, prepared, this.#ports.process.heapBytesMax?.()), {
       ...this.#ports,
       logger: this.#context.logger,
       meter: createMeter(metrics),
       observe: observeCore(metrics.etcd, prefixes),
-      tracer: this.#context.tracing?.tracer("@quorate/server"),
+      tracer,
+      verboseTracer: config.tracing?.isVerbose === true ? tracer : undefined,
       tracerOf: this.#context.tracing?.tracer,
       fatal: this.#context.crash,
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),

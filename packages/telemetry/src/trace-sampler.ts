@@ -46,21 +46,27 @@ export class TraceSampler implements Sampler {
   /** `SamplingTracer.sample`. One random number costs far less than the trace id that the SDK decides by. */
   sample(parent: SpanContext | undefined): Context | undefined {
     if (parent === undefined) return this.#ratio > 0 && Math.random() < this.#ratio ? chosen : undefined;
-    const isPossible = this.#isParentBased ? (parent.traceFlags & TraceFlags.SAMPLED) !== 0 : this.#ratio > 0;
+    const isPossible = this.#isParentBased ? isSampled(parent) : this.#ratio > 0;
     return isPossible ? trace.setSpanContext(ROOT_CONTEXT, parent) : undefined;
   }
 
   shouldSample(...span: Parameters<Sampler["shouldSample"]>): SamplingResult {
-    const [context, , name, kind] = span;
+    const [context, , name, kind, , links] = span;
     // Elections are rare, and needed when no request gets through.
     const isKeptElection = name === "raft.election" && (this.#isParentBased || this.#ratio > 0);
-    if (isKeptElection || context.getValue(chosenKey) === true) return always.shouldSample();
+    // A renewal is a trace of its own, but follows the decision about the stream that it links to.
+    const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));
+    if (isKeptElection || isKeptRenewal || context.getValue(chosenKey) === true) return always.shouldSample();
     return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);
   }
 
   toString(): string {
     return (this.#isParentBased ? this.#byParent : this.#byRatio).toString();
   }
+}
+
+function isSampled({ traceFlags }: SpanContext): boolean {
+  return (traceFlags & TraceFlags.SAMPLED) !== 0;
 }
 
 function readEnvironment(logger: Logger): { ratio: number; isParentBased: boolean } | undefined {

@@ -1,181 +1,201 @@
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import { createClient } from "@quorate/client";
+import { type Client, createClient } from "@quorate/client";
 import { expect, it } from "vitest";
 import { ChaosCluster, type ChaosMember } from "../src/index.js";
 import type { ExportedSpan } from "./support/otlp-reader.js";
 import { SpanCollector } from "./support/span-collector.js";
 
-/** A put to that member by a client that is traced. @returns its span. */
-async function tracedPut(member: ChaosMember): Promise<ExportedSpan> {
+type Root = Pick<ExportedSpan, "traceId" | "spanId">;
+
+/** A call by a client that is traced. @returns its span. */
+async function traced(member: ChaosMember, call: (client: Client) => Promise<unknown>): Promise<Root> {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   await using client = createClient(
     { endpoints: member.process.clientUrl, timeoutMs: 60_000 },
     { tracer: provider.getTracer("test") },
   );
-  await client.text.put("key", "value");
+  await call(client);
   const [span] = exporter.getFinishedSpans();
   if (span === undefined) throw new Error("the client made no span");
-  const { traceId, spanId } = span.spanContext();
-  return {
-    at: "client",
-    scope: "test",
-    traceId,
-    spanId,
-    parentId: "",
-    name: span.name,
-    attributes: new Map(),
-    links: [],
-  };
+  return span.spanContext();
 }
 
+const put = (client: Client) => client.text.put("key", "value");
+
 /** Three members that export their spans, with elections that a busy machine does not cause. */
-function startTraced(collector: SpanCollector, samplingPerMillion: number): Promise<ChaosCluster> {
+function startTraced(collector: SpanCollector, samplingPerMillion: number, ...more: string[]): Promise<ChaosCluster> {
   const flags = [
     "--enable-distributed-tracing",
     `--distributed-tracing-address=${collector.address}`,
     `--distributed-tracing-sampling-rate=${samplingPerMillion}`,
     "--heartbeat-interval=500",
     "--election-timeout=5000",
+    ...more,
   ];
   return ChaosCluster.start({ size: 3, flags });
 }
 
-/** The server's spans below this one as lines, children under their parents. A span that was made twice (an entry that was sent again) is told once. */
-function treeOf(spans: readonly ExportedSpan[], root: ExportedSpan, roleOf: (at: string) => string): string[] {
-  const line = ({ name, at }: ExportedSpan, depth: number): string => `${"  ".repeat(depth)}${name} @${roleOf(at)}`;
-  const below = (parent: ExportedSpan, depth: number): string[] => {
-    const children = spans.filter(
-      ({ traceId, parentId, name }) =>
-        traceId === root.traceId && parentId === parent.spanId && /^(core|etcd)/.test(name),
-    );
-    const parts = children.map((child) => [line(child, depth), ...below(child, depth + 1)]);
-    const unique = new Map(parts.map((part) => [part.join("\n"), part]));
-    return [...unique].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, part]) => part);
-  };
-  return [line(root, 0), ...below(root, 1)];
-}
-
-/** The spans of the log's writes that link to the spans of this name in the trace, by who made them. */
-function syncsOf(spans: readonly ExportedSpan[], traceId: string, name: string): string[] {
-  const linked = spans.filter((span) => span.traceId === traceId && span.name === name);
-  const isLinked = ({ at, links }: ExportedSpan): boolean =>
-    linked.some((span) => span.at === at && links.includes(span.spanId));
-  return [...new Set(spans.filter((span) => span.name === "wal.sync" && isLinked(span)).map(({ at }) => at))].sort();
-}
-
-/** Their ids as attributes have them, by name. */
-async function idsOf(cluster: ChaosCluster): Promise<ReadonlyMap<string, string>> {
-  const ids = new Map<string, string>();
-  for (const member of cluster.members) {
-    const client = cluster.clientOf(member);
-    ids.set(member.name, BigInt((await client.status()).member).toString(16));
-    client.close();
-  }
-  return ids;
-}
-
-/** Puts at a member and waits for the tree that is expected. */
-async function traceAt(
-  collector: SpanCollector,
-  member: ChaosMember,
-  expected: { roleOf: (at: string) => string; tree: readonly string[]; stored: number },
-): Promise<ExportedSpan> {
-  const root = await tracedPut(member);
-  await collector.waitFor(
-    (spans) =>
-      treeOf(spans, root, expected.roleOf).join() === expected.tree.join() &&
-      syncsOf(spans, root.traceId, "core.sync").length === expected.stored,
-  );
-  expect(treeOf(collector.spans, root, expected.roleOf)).toEqual(expected.tree);
-  return root;
-}
-
-it("shows a put at the leader as one tree over all members, and who completed its quorum", async () => {
-  using collector = await SpanCollector.start();
-  await using cluster = await startTraced(collector, 1_000_000);
-  const { leader } = await cluster.waitForLeader();
-  const followers = cluster.members.filter((member) => member !== leader).map(({ name }) => name);
-  const roleOf = (at: string): string =>
-    at === leader.name ? "leader" : at === "client" ? at : `follower${followers.indexOf(at) + 1}`;
-  const tree = [
-    "etcdserverpb.KV/Put @client",
-    "  etcdserverpb.KV/Put @leader",
-    "    core.apply @leader",
-    "    core.propose @leader",
-    "    core.replicate @leader",
-    "      core.acknowledge @follower1",
-    "      core.acknowledge @follower2",
-    "      core.apply @follower1",
-    "      core.apply @follower2",
-    "      core.receive @follower1",
-    "      core.receive @follower2",
-    "      core.sync @follower1",
-    "      core.sync @follower2",
-  ];
-  const root = await traceAt(collector, leader, { roleOf, tree, stored: 2 });
-  const { spans } = collector;
-  expect(syncsOf(spans, root.traceId, "core.propose")).toEqual([leader.name]);
-  expect(syncsOf(spans, root.traceId, "core.sync")).toEqual([...followers].sort());
-  for (const follower of followers) {
-    const others = spans.filter(({ at }) => at !== follower);
-    expect(treeOf(others, root, roleOf)).not.toEqual(tree);
-  }
-  // With the last disk of a majority being the leader's own, it is the leader who completes it.
-  const replicate = spans.find(({ traceId, name }) => traceId === root.traceId && name === "core.replicate");
-  const ids = await idsOf(cluster);
-  expect([...ids.values()]).toContain(replicate?.attributes.get("raft.quorum.member"));
-  // These requests came without a trace context, so the members have sampled them by the rate.
-  const isOwnRoot = ({ name, parentId }: ExportedSpan): boolean => name.endsWith("/Status") && parentId === "";
-  await collector.waitFor((all) => all.some(isOwnRoot));
-  expect(spans.some(isOwnRoot)).toBe(true);
-  expect(spans.filter(({ name }) => name.startsWith("quorate.peer"))).toEqual([]);
-});
-
-it("shows a put at a follower as one tree through all layers, when only the caller samples", async () => {
-  using collector = await SpanCollector.start();
-  await using cluster = await startTraced(collector, 0);
+/** The members by their roles, once all of them replicate without probing. */
+async function rolesIn(cluster: ChaosCluster) {
   const { leader } = await cluster.waitForLeader();
   const [asked, other] = cluster.members.filter((member) => member !== leader) as [ChaosMember, ChaosMember];
-  const roles = new Map([
-    ["client", "client"],
-    [leader.name, "leader"],
-    [asked.name, "asked"],
-    [other.name, "other"],
-  ]);
-  const tree = [
-    "etcdserverpb.KV/Put @client",
-    "  etcdserverpb.KV/Put @asked",
-    "    core.apply @asked",
-    "    core.propose @asked",
-    "      core.apply @leader",
-    "      core.propose @leader",
-    "      core.replicate @leader",
-    "        core.acknowledge @asked",
-    "        core.acknowledge @other",
-    "        core.apply @other",
-    "        core.receive @asked",
-    "        core.receive @other",
-    "        core.sync @asked",
-    "        core.sync @other",
+  for (const member of cluster.members) await traced(member, put);
+  const roleOf = (at: string): string => (at === leader.name ? "leader" : at === asked.name ? "first" : "second");
+  return { leader, asked, other, roleOf };
+}
+
+/** Every span below `root` as a line, children under their parents, siblings in alphabetical order. */
+function treeOf(spans: readonly ExportedSpan[], root: Root, roleOf: (at: string) => string): string[] {
+  return spans
+    .filter(({ traceId, parentId }) => traceId === root.traceId && parentId === root.spanId)
+    .map((span) => [`${span.name} @${roleOf(span.at)}`, ...treeOf(spans, span, roleOf).map((line) => `  ${line}`)])
+    .sort((a, b) => (a.join() < b.join() ? -1 : 1))
+    .flat();
+}
+
+/** Waits for the tree, and checks that the trace has no span outside it. */
+async function expectTree(collector: SpanCollector, root: Root, roleOf: (at: string) => string, tree: string[]) {
+  await collector.waitFor((spans) => treeOf(spans, root, roleOf).join() === tree.join(), 20_000);
+  expect(treeOf(collector.spans, root, roleOf)).toEqual(tree);
+  const spans = collector.spans.filter(({ traceId }) => traceId === root.traceId);
+  expect(spans.filter(({ spanId }) => spanId !== root.spanId)).toHaveLength(tree.length);
+  return spans;
+}
+
+/** The spans that docs/tracing.md lists as asynchronous when no message is lost. */
+const asynchronous = ["raft.replicate", "lease.expire"];
+
+/** The rules about time, for all spans that were exported. */
+function expectTimes(spans: readonly ExportedSpan[]): void {
+  const whole = spans.flatMap(({ start, end }) => [start, end]).filter((time) => time % 1_000_000n === 0n);
+  expect(whole.length).toBeLessThan(spans.length / 4);
+  const byId = new Map(spans.map((span) => [span.spanId, span]));
+  const outside = spans.filter((span) => {
+    const parent = byId.get(span.parentId);
+    if (parent?.at !== span.at) return false;
+    return span.start < parent.start || (span.end > parent.end && !asynchronous.includes(span.name));
+  });
+  expect(outside.map(({ name, at }) => `${name} @${at}`)).toEqual([]);
+}
+
+/** Each of these steps of a member ends before the next one starts. */
+function expectOrder(spans: readonly ExportedSpan[], member: ChaosMember, names: readonly string[]): void {
+  const steps = names.map((name) => spans.find((span) => span.at === member.name && span.name === name));
+  const times = steps.flatMap((span) => [span?.start ?? -1n, span?.end ?? -2n]);
+  expect(times).toEqual(times.toSorted((a, b) => Number(a - b)));
+}
+
+const under = (parent: string, ...children: string[]): string[] => [parent, ...children.map((line) => `  ${line}`)];
+const stored = (at: string): string[] => under(`wal.append @${at}`, `wal.sync @${at}`);
+const applied = (at: string): string[] => under(`core.apply @${at}`, `mvcc.txn @${at}`);
+
+it("shows each step of a put once and in order, through the leader and through a follower", async () => {
+  using collector = await SpanCollector.start();
+  await using cluster = await startTraced(collector, 0);
+  const { leader, asked, other, roleOf } = await rolesIn(cluster);
+  const atLeader = (first: string[]): string[] => [
+    ...applied("leader"),
+    "raft.commit @leader",
+    "raft.propose @leader",
+    ...[
+      under("raft.replicate @leader", ...first),
+      under("raft.replicate @leader", ...applied("second"), ...stored("second")),
+    ]
+      .sort((a, b) => (a.join() < b.join() ? -1 : 1))
+      .flat(),
+    ...stored("leader"),
   ];
-  const root = await traceAt(collector, asked, { roleOf: (at) => roles.get(at) ?? "nobody", tree, stored: 0 });
-  const layersAt = ({ name }: ChaosMember): string[] => {
-    const own = collector.spans.filter(({ at, traceId }) => at === name && traceId === root.traceId);
-    return [
-      ...new Set(own.filter(({ scope }) => scope !== "@quorate/server").map((span) => `${span.scope} ${span.name}`)),
-    ].sort();
-  };
-  const stored = ["@quorate/mvcc mvcc.txn", "@quorate/wal wal.append", "@quorate/wal wal.sync"];
-  const agreed = [...stored, "@quorate/raft raft.commit", "@quorate/raft raft.propose"];
-  const expected = [
-    [...agreed, "@quorate/transport etcdserverpb.KV/Put"].sort(),
-    [...agreed, "@quorate/raft raft.replicate"].sort(),
-    stored,
-  ];
-  await collector.waitFor(() => [asked, leader, other].map(layersAt).join() === expected.join());
-  expect([asked, leader, other].map(layersAt)).toEqual(expected);
+  const direct = under("etcdserverpb.KV/Put @leader", ...atLeader([...applied("first"), ...stored("first")]));
+  const forwarded = under(
+    "etcdserverpb.KV/Put @first",
+    ...applied("first"),
+    ...under("raft.forward @first", ...atLeader(stored("first"))),
+  );
+  expect([direct.length, forwarded.length]).toEqual([17, 18]);
+  for (let round = 0; round < 3; round++) {
+    const spans = await expectTree(collector, await traced(leader, put), roleOf, direct);
+    expectOrder(spans, leader, ["raft.propose", "raft.commit", "core.apply"]);
+    const through = await expectTree(collector, await traced(asked, put), roleOf, forwarded);
+    expectOrder(through, asked, ["raft.forward", "core.apply"]);
+    expectOrder(through, leader, ["raft.propose", "raft.commit", "core.apply"]);
+    for (const { name, scope } of through.filter((span) => /^(raft|wal|mvcc)\./.test(span.name))) {
+      expect(scope).toBe(`@quorate/${name.split(".")[0]}`);
+    }
+    // The leader completes the quorum itself if its disk is the last.
+    const ids = await Promise.all([leader, asked, other].map((member) => idOf(cluster, member)));
+    expect(ids).toContain(spans.find(({ name }) => name === "raft.commit")?.attributes.get("raft.quorum.member"));
+  }
+  expectTimes(collector.spans);
   const isWon = ({ name, at, attributes }: ExportedSpan): boolean =>
     name === "raft.election" && at === leader.name && attributes.get("raft.election.outcome") === "won";
   expect(collector.spans.some(isWon)).toBe(true);
 });
+
+it.each([[[]], [["--front-threads=1"]]])("traces transactions and renewals at a follower, with %j", async (flags) => {
+  using collector = await SpanCollector.start();
+  await using cluster = await startTraced(collector, 0, ...flags);
+  const { asked, roleOf } = await rolesIn(cluster);
+  const traceId = "1".repeat(32);
+  const post = async (path: string, requests: object[], trace = traceId): Promise<void> => {
+    const response = await fetch(`${asked.process.clientUrl}/v3/${path}`, {
+      method: "POST",
+      headers: { traceparent: `00-${trace}-${"2".repeat(16)}-01` },
+      body: requests.map((request) => JSON.stringify(request)).join("\n"),
+    });
+    expect(await response.text()).not.toContain("error");
+  };
+  const key = btoa("key");
+  await post("kv/txn", [{ success: [{ request_put: { key } }, { request_range: { key } }] }]);
+  await post("lease/grant", [{ ID: 7, TTL: 600 }], "3".repeat(32));
+  await post("lease/keepalive", [{ ID: 7 }, { ID: 7 }], "4".repeat(32));
+  const named = (wanted: string) => collector.spans.filter(({ name }) => name.endsWith(wanted));
+  await collector.waitFor(() => named("/LeaseKeepAlive").length > 0 && named("mvcc.range").length > 0);
+
+  const txn = collector.spans.filter((span) => span.traceId === traceId);
+  expect(named("mvcc.range").map(({ parentId }) => parentId)).toEqual([named("/Txn")[0]?.spanId]);
+  expectOrder(txn, asked, ["raft.forward", "core.apply", "mvcc.range"]);
+
+  const [stream] = named("/LeaseKeepAlive") as [ExportedSpan];
+  const renewals = named("core.keep-alive");
+  expect(renewals.map(({ parentId, links }) => [parentId, links])).toEqual(Array(2).fill(["", [stream.spanId]]));
+  const tree = under("lease.renew @first", ...under("lease.forward @first", "lease.renew @leader"));
+  for (const renewal of renewals) await expectTree(collector, renewal, roleOf, tree);
+  expect(collector.spans.filter((span) => span.traceId === stream.traceId)).toEqual([stream]);
+  expectTimes(collector.spans);
+});
+
+it("exports the span names of 0.1.0 with --distributed-tracing-verbose, and samples by the rate", async () => {
+  using collector = await SpanCollector.start();
+  await using cluster = await startTraced(collector, 1_000_000, "--distributed-tracing-verbose");
+  const { leader, asked } = await rolesIn(cluster);
+  const roots = [await traced(asked, put), await traced(asked, (client) => client.text.get("key"))];
+  const released = [
+    ...["acknowledge", "apply", "propose", "range", "read-index", "receive", "replicate", "sync"].map(
+      (name) => `core.${name}`,
+    ),
+    ...["commit", "propose", "read-index", "replicate"].map((name) => `raft.${name}`),
+    ...["mvcc.range", "mvcc.txn", "wal.append", "wal.sync"],
+  ];
+  const names = () =>
+    collector.spans.filter((span) => roots.some(({ traceId }) => traceId === span.traceId)).map(({ name }) => name);
+  await collector.waitFor(() => released.every((name) => names().includes(name)));
+  expect(names()).toEqual(expect.arrayContaining(released));
+  // This request comes without a trace context.
+  await idOf(cluster, leader);
+  const isOwnRoot = ({ name, parentId }: ExportedSpan): boolean => name.endsWith("/Status") && parentId === "";
+  await collector.waitFor((all) => all.some(isOwnRoot));
+  expect(collector.spans.some(isOwnRoot)).toBe(true);
+  const isLinkedSync = ({ name, links }: ExportedSpan): boolean => name === "wal.sync" && links.length > 0;
+  expect(new Set(collector.spans.filter(isLinkedSync).map(({ at }) => at)).size).toBe(3);
+  expect(collector.spans.filter(({ name }) => name.startsWith("quorate.peer"))).toEqual([]);
+  expectTimes(collector.spans);
+});
+
+/** A member's ID as attributes have it. */
+async function idOf(cluster: ChaosCluster, member: ChaosMember): Promise<string> {
+  const client = cluster.clientOf(member);
+  const { member: id } = await client.status();
+  client.close();
+  return BigInt(id).toString(16);
+}

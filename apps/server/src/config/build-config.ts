@@ -262,6 +262,7 @@ function tracingConfig(settings: Settings): Config["tracing"] {
     instanceId: settings["distributed-tracing-instance-id"],
     defaultInstanceId: settings.name,
     samplingPerMillion: settings["distributed-tracing-sampling-rate"],
+    isVerbose: settings["distributed-tracing-verbose"],
   };
 }
 

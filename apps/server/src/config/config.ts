@@ -159,7 +159,7 @@ export type Config = Readonly<{
     /** Where metrics are sent to; undefined: they are only read. */
     export: Readonly<{ address: string; intervalMs: number; serviceName: string; instanceId: string }> | undefined;
   }>;
-  tracing: TracingOptions | undefined;
+  tracing: (TracingOptions & Readonly<{ isVerbose: boolean }>) | undefined;
   maintenance: MaintenanceOptions;
   backup: BackupSettings | undefined;
   /** Compare the data with that of the other members before clients are served. */

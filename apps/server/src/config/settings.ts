@@ -278,6 +278,10 @@ const monitoring = {
   "distributed-tracing-service-name": text("etcd", "Service name of the spans."),
   "distributed-tracing-instance-id": text("", "Service instance id of the spans. Default: the name of the member."),
   "distributed-tracing-sampling-rate": integer(0, "int", "Number of samples to collect per million spans."),
+  "distributed-tracing-verbose": flag(
+    false,
+    "Also export the core.* spans that repeat those of Raft, the WAL and the store.",
+  ),
 };
 
 const tuning = {

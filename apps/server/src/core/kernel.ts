@@ -104,10 +104,10 @@ export function openKernel(
   const headers = new AnswerHeaders({ state, progress });
   const spans = new ProposalSpans(
     ports.tracer,
-    { proposer: ids.proposer },
+    { proposer: ids.proposer, verboseTracer: ports.verboseTracer },
     { id: member, tracer: layerTracer(ports, "raft") },
   );
-  const readSpans = new ReadSpans(ports.tracer, spans.raft);
+  const readSpans = new ReadSpans(ports, spans.raft);
   const stages = new Stages(ports);
 
   const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);

@@ -1,4 +1,4 @@
-import { type Clock, IdMap, type Logger, RefusalLog, type Timer } from "@quorate/common";
+import { type Clock, IdMap, type Logger, RefusalLog, type Timer, type Tracer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
 import { type Fault, publicError } from "@quorate/state-machine";
@@ -81,6 +81,7 @@ export class Front {
   /** Remembers calls that are worth a look. */
   readonly recorder: CallRecorder;
   readonly refusedLeases: RefusalLog;
+  readonly tracer: Tracer | undefined;
   readonly #clock: Clock;
   readonly #calls = new IdMap<Asker>();
   readonly #largeReplies: LargeReplies;
@@ -101,7 +102,7 @@ export class Front {
       memory?: ResponseBounds | undefined;
       isRemote?: boolean;
     },
-    ports: { clock: Clock; logger: Logger },
+    ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined },
   ) {
     this.isRemote = options.isRemote ?? false;
     this.limits = options.limits;
@@ -110,6 +111,7 @@ export class Front {
     this.ids = parts.ids;
     this.bounds = responseBoundsOf(options);
     this.#largeReplies = new LargeReplies(parts.link, this.bounds);
+    this.tracer = ports.tracer;
     this.#clock = ports.clock;
     this.recorder = new CallRecorder(parts.memory, ports);
     this.refusedLeases = new RefusalLog("refused leases", ports);

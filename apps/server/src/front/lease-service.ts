@@ -1,4 +1,4 @@
-import type { LeaseId } from "@quorate/common";
+import type { LeaseId, Span } from "@quorate/common";
 import {
   LeaseGrantRequest,
   LeaseKeepAliveRequest,
@@ -69,7 +69,11 @@ const waitingMax = 1000;
 const askedMax = 64;
 
 /** A renewal that the core was asked for, and its outcome once that is known. */
-type Renewal = { readonly serial: number; outcome: { parts: readonly Uint8Array[] } | { fault: Fault } | undefined };
+type Renewal = {
+  readonly serial: number;
+  readonly span: Span | undefined;
+  outcome: { parts: readonly Uint8Array[] } | { fault: Fault } | undefined;
+};
 
 /**
  * Renews leases, and answers in the order of the stream. The stream ends when its client has ended
@@ -139,24 +143,39 @@ class KeepAliveStream {
   }
 
   #ask(lease: LeaseId): void {
+    const span = this.#startTrace(lease);
     const settle = (outcome: Renewal["outcome"]): void => {
       renewal.outcome = outcome;
+      if (outcome !== undefined && "fault" in outcome) span?.setAttribute("error.type", outcome.fault.code);
+      span?.end();
       this.#next();
     };
     const serial = this.#front.expectChunks({
       chunk: (parts) => settle({ parts }),
       fail: (fault) => settle({ fault }),
     });
-    const renewal: Renewal = { serial, outcome: undefined };
+    const renewal: Renewal = { serial, span, outcome: undefined };
     this.#asked.push(renewal);
-    const trace = this.#call.span?.spanContext();
+    const trace = span?.spanContext();
     this.#front.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#front, this.#call), lease, trace });
+  }
+
+  /** A stream lasts for hours, so each renewal of a traced one is a trace of its own, linked to the stream. */
+  #startTrace(lease: LeaseId): Span | undefined {
+    const stream = this.#call.span;
+    if (stream?.isRecording() !== true) return undefined;
+    const links = [{ context: stream.spanContext() }];
+    const attributes = { "lease.id": lease.toString(16) };
+    return this.#front.tracer?.startSpan("core.keep-alive", { root: true, links, attributes });
   }
 
   /** Nothing is asked or answered any more. */
   #leave(): void {
     this.#front.leaveStreams(this);
     this.#queue = [];
-    for (const { serial } of this.#asked.splice(0)) this.#front.forgetChunks(serial);
+    for (const { serial, span } of this.#asked.splice(0)) {
+      this.#front.forgetChunks(serial);
+      if (span?.isRecording() === true) span.end();
+    }
   }
 }

@@ -56,6 +56,8 @@ export type MemberPorts = Readonly<{
   meter: Meter;
   observe: CoreObserver;
   tracer?: Tracer | undefined;
+  /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
+  verboseTracer?: Tracer | undefined;
   /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
   tracerOf?: ((scope: string) => Tracer) | undefined;
   /** Makes and knows the tokens of logins; simple ones with etcd's defaults when absent. */

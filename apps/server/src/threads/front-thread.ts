@@ -117,7 +117,7 @@ class FrontThread {
     const front = new Front(
       { link: this.#link, ids, memory: this.#memory },
       { raft, limits, auth, memory, isRemote: true },
-      ports,
+      { ...ports, tracer: this.#tracing?.tracer("@quorate/server") },
     );
     const services = new FrontServices(front, ports);
     this.#clients?.join(front, (all) => services.register(all));

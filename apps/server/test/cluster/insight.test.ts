@@ -50,7 +50,7 @@ async function onlyPut(harness: ClusterHarness, at: MemberId): Promise<string> {
 }
 
 describe("a trace that a member remembers", () => {
-  it("of a put through a follower is the tree that OpenTelemetry shows", async () => {
+  it("of a put through a follower is the tree that a verbose OpenTelemetry trace shows", async () => {
     const exporters = new Map<MemberId, InMemorySpanExporter>();
     const tracers = new Map(
       [1n, 2n, 3n].map((id) => {
@@ -60,7 +60,8 @@ describe("a trace that a member remembers", () => {
         return [id as MemberId, provider.getTracer("@quorate/server")];
       }),
     );
-    const harness = await mustStart({ tracer: (id) => tracers.get(id)! });
+    const tracer = (id: MemberId) => tracers.get(id)!;
+    const harness = await mustStart({ tracer, verboseTracer: tracer });
     const leader = await harness.led();
     const at = harness.founders.find((id) => id !== leader) as MemberId;
     await harness.level();

@@ -16,7 +16,7 @@ import type { PlainMessage } from "../support/plain.js";
 const mustStart = clusters();
 
 /** A cluster each of whose members exports its own spans. */
-async function tracedCluster() {
+async function tracedCluster({ isVerbose = false } = {}) {
   const exporters = new Map<MemberId, InMemorySpanExporter>();
   const tracers = new Map(
     [1n, 2n, 3n].map((id) => {
@@ -31,7 +31,7 @@ async function tracedCluster() {
     if (tracer === undefined) throw new Error("no such member");
     return tracer;
   };
-  const harness = await mustStart({ tracer: tracerOf });
+  const harness = await mustStart({ tracer: tracerOf, verboseTracer: isVerbose ? tracerOf : undefined });
   await harness.level();
   for (const exporter of exporters.values()) exporter.reset();
   return { harness, exporters, tracerOf };
@@ -66,9 +66,9 @@ async function put(harness: ClusterHarness, at: MemberId, span: Span): Promise<v
   await harness.cluster.advance(500);
 }
 
-describe("a put whose caller is traced, in a cluster", () => {
+describe("a put whose caller is traced, in a cluster with verbose traces", () => {
   it("goes on in each follower: receive, sync, acknowledge, apply; and names who completed the quorum", async () => {
-    const { harness, exporters, tracerOf } = await tracedCluster();
+    const { harness, exporters, tracerOf } = await tracedCluster({ isVerbose: true });
     const leader = await harness.led();
     const root = tracerOf(leader).startSpan("KV/Put", { kind: SpanKind.SERVER }, ROOT_CONTEXT);
     await put(harness, leader, root);
@@ -112,7 +112,7 @@ describe("a put whose caller is traced, in a cluster", () => {
   });
 
   it("at a follower is one tree, too: there, at the leader, at both followers", async () => {
-    const { harness, exporters, tracerOf } = await tracedCluster();
+    const { harness, exporters, tracerOf } = await tracedCluster({ isVerbose: true });
     const leader = await harness.led();
     const [at] = harness.founders.filter((id) => id !== leader) as [MemberId];
     const root = tracerOf(at).startSpan("KV/Put", { kind: SpanKind.SERVER }, ROOT_CONTEXT);
@@ -143,7 +143,7 @@ describe("a put whose caller is traced, in a cluster", () => {
   });
 
   it("costs the others nothing when it is not sampled", async () => {
-    const { harness, exporters } = await tracedCluster();
+    const { harness, exporters } = await tracedCluster({ isVerbose: true });
     const leader = await harness.led();
     await harness.must(leader, "KV/Put", { key: "a" });
     await harness.level();
@@ -153,14 +153,14 @@ describe("a put whose caller is traced, in a cluster", () => {
 });
 
 /** A traced cluster, with requests made at a follower. */
-async function atFollower() {
-  const { harness, exporters, tracerOf } = await tracedCluster();
+async function atFollower(options = {}) {
+  const { harness, exporters, tracerOf } = await tracedCluster(options);
   const leader = await harness.led();
   const at = harness.founders.find((id) => id !== leader) as MemberId;
   const roleOf = (id: MemberId): string => (id === leader ? "leader" : id === at ? "asked" : "other");
-  const spansIn = (root: Span): Spans =>
+  const spansIn = (root: Pick<Span, "spanContext">): Spans =>
     spansOf(exporters).filter(({ span }) => span.spanContext().traceId === root.spanContext().traceId);
-  const treeIn = (root: Span): string[] => treeOf(spansIn(root), roleOf);
+  const treeIn = (root: Pick<Span, "spanContext">): string[] => treeOf(spansIn(root), roleOf);
   const start = (name: string): Span => tracerOf(at).startSpan(name, { kind: SpanKind.SERVER }, ROOT_CONTEXT);
   const ask = async (method: string, request: PlainMessage, metadata?: Metadata) => {
     const span = start(method);
@@ -183,6 +183,16 @@ describe("a traced request at a follower", () => {
     const { ask, treeIn } = await atFollower();
     expect(treeIn((await ask("KV/Range", { key: "a" })).span)).toEqual([
       "KV/Range @asked",
+      "  mvcc.range @asked",
+      "  raft.read-index @asked",
+      "    raft.read-index @leader",
+    ]);
+  });
+
+  it("to read has the core's spans around those in a verbose trace", async () => {
+    const { ask, treeIn } = await atFollower({ isVerbose: true });
+    expect(treeIn((await ask("KV/Range", { key: "a" })).span)).toEqual([
+      "KV/Range @asked",
       "  core.range @asked",
       "    mvcc.range @asked",
       "  core.read-index @asked",
@@ -192,19 +202,27 @@ describe("a traced request at a follower", () => {
   });
 
   it("shows a lease's grant, the hop of its renewal to the leader, and its expiry", async () => {
-    const { harness, at, ask, start, treeIn } = await atFollower();
+    const { harness, exporters, at, ask, start, treeIn } = await atFollower();
     const grant = await ask("Lease/LeaseGrant", { ID: 7n, TTL: 5n });
     const span = start("Lease/LeaseKeepAlive");
     const stream = harness.stream(at, pathOf("Lease/LeaseKeepAlive"), undefined, { span });
-    stream.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
-    await harness.cluster.until(() => stream.take().length > 0);
+    for (let i = 0; i < 2; i++) {
+      stream.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+      await harness.cluster.until(() => stream.take().length > 0);
+    }
+    const renewals = spansOf(exporters).filter((one) => one.span.name === "core.keep-alive");
+    expect(renewals).toHaveLength(2);
+    for (const renewal of renewals) {
+      expect(renewal.span.links.map(({ context }) => context)).toEqual([span.spanContext()]);
+      expect(treeIn(renewal.span)).toEqual([
+        "core.keep-alive @asked",
+        "  lease.renew @asked",
+        "    lease.forward @asked",
+        "      lease.renew @leader",
+      ]);
+    }
     span.end();
-    expect(treeIn(span)).toEqual([
-      "Lease/LeaseKeepAlive @asked",
-      "  lease.renew @asked",
-      "    lease.forward @asked",
-      "      lease.renew @leader",
-    ]);
+    expect(treeIn(span)).toEqual(["Lease/LeaseKeepAlive @asked"]);
     await harness.cluster.advance(7000);
     expect(grant.lines("lease.").sort()).toEqual([
       "lease.expire @leader",

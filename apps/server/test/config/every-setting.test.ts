@@ -143,6 +143,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "distributed-tracing-service-name": ["a", tracing],
   "distributed-tracing-instance-id": ["a", tracing],
   "distributed-tracing-sampling-rate": ["23", tracing],
+  "distributed-tracing-verbose": ["true", tracing],
   "corrupt-check-time": "1h",
   "compact-hash-check-time": "24s",
   "compaction-batch-limit": "25",

@@ -80,18 +80,17 @@ describe("a request whose caller is traced", () => {
     expect(treeOf(spans, mustFind(spans, "KV/Put"))).toEqual([
       "KV/Put",
       "  raft.propose",
-      "  core.propose",
-      "    wal.append",
-      "      wal.sync",
+      "  wal.append",
+      "    wal.sync",
       "  raft.commit",
       "  core.apply",
       "    mvcc.txn",
-      "(wal.sync -> core.propose)",
+      "(wal.sync -> KV/Put)",
       "(mvcc.flush -> core.apply)",
     ]);
     const { attributes } = mustFind(spans, "core.apply");
     expect(attributes).toEqual({ "raft.index": expect.any(Number), "mvcc.revision": 2, "mvcc.changes": 1 });
-    expect(mustFind(spans, "core.propose").attributes).toEqual({
+    expect(mustFind(spans, "raft.commit").attributes).toMatchObject({
       "raft.index": attributes["raft.index"],
       "raft.term": 2,
     });
@@ -126,10 +125,29 @@ describe("a request whose caller is traced", () => {
     await traced(harness, tracer, "KV/Txn", { success: [read] });
     const spans = exporter.getFinishedSpans();
     const [first, second] = spans.filter(({ name }) => name === "KV/Range");
-    const wait = ["  core.read-index", "    raft.read-index"];
-    expect(treeOf(spans, first as ReadableSpan)).toEqual(["KV/Range", ...wait, "  core.range", "    mvcc.range"]);
-    expect(treeOf(spans, second as ReadableSpan)).toEqual(["KV/Range", "  core.range", "    mvcc.range"]);
+    const wait = ["  raft.read-index"];
+    expect(treeOf(spans, first as ReadableSpan)).toEqual(["KV/Range", ...wait, "  mvcc.range"]);
+    expect(treeOf(spans, second as ReadableSpan)).toEqual(["KV/Range", "  mvcc.range"]);
     expect(treeOf(spans, mustFind(spans, "KV/Txn"))).toEqual(["KV/Txn", ...wait, "  core.read-txn", "    mvcc.range"]);
+  });
+
+  it("shows each range of a write transaction", async () => {
+    const { exporter, tracer } = buildTracing();
+    const harness = await mustStart({ tracer });
+    await harness.must("KV/Put", { key: "a" });
+    const range = (value: PlainMessage) => ({ request: { kind: "requestRange", value } });
+    const put = (key: string) => ({ request: { kind: "requestPut", value: { key } } });
+    const success = [range({ key: "a" }), put("b"), range({ key: "a", rangeEnd: "z" }), put("c")];
+    await traced(harness, tracer, "KV/Txn", { success });
+    const spans = exporter.getFinishedSpans();
+    expect(treeOf(spans, mustFind(spans, "KV/Txn")).filter((line) => /^ +(core|mvcc)/.test(line))).toEqual([
+      "  core.apply",
+      "    mvcc.txn",
+      "  mvcc.range",
+      "  mvcc.range",
+    ]);
+    const ranges = spans.filter(({ name }) => name === "mvcc.range");
+    expect(ranges.map(({ attributes }) => attributes["mvcc.count"])).toEqual([1, 2]);
   });
 
   it("shows the watchers its event went to, linked to their streams", async () => {
@@ -147,14 +165,13 @@ describe("a request whose caller is traced", () => {
     expect(treeOf(spans, mustFind(spans, "KV/Put"))).toEqual([
       "KV/Put",
       "  raft.propose",
-      "  core.propose",
-      "    wal.append",
-      "      wal.sync",
+      "  wal.append",
+      "    wal.sync",
       "  raft.commit",
       "  core.apply",
       "    mvcc.txn",
       "    core.watch -> Watch/Watch",
-      "(wal.sync -> core.propose)",
+      "(wal.sync -> KV/Put)",
       "(mvcc.flush -> core.apply)",
     ]);
     expect(mustFind(spans, "core.watch").attributes).toEqual({ "watch.watchers": 2 });
@@ -168,7 +185,7 @@ describe("a request whose caller is traced", () => {
     await traced(harness, tracer, "KV/Range", { key: "a", revision: 99n });
     const spans = exporter.getFinishedSpans();
     expect(mustFind(spans, "core.apply").attributes["error.type"]).toBe("lease/not-found");
-    expect(mustFind(spans, "core.range").attributes["error.type"]).toBe("mvcc/future-revision");
+    expect(mustFind(spans, "mvcc.range").attributes["error.type"]).toBe("mvcc/future-revision");
     expect(spans.filter(({ status }) => status.code !== 0)).toEqual([]);
   });
 });
@@ -196,13 +213,12 @@ describe("a call over a socket", () => {
     expect(treeOf(spans, root)).toEqual([
       "etcdserverpb.KV/Put",
       "  raft.propose",
-      "  core.propose",
-      "    wal.append",
-      "      wal.sync",
+      "  wal.append",
+      "    wal.sync",
       "  raft.commit",
       "  core.apply",
       "    mvcc.txn",
-      "(wal.sync -> core.propose)",
+      "(wal.sync -> etcdserverpb.KV/Put)",
       "(mvcc.flush -> core.apply)",
     ]);
   });
@@ -226,16 +242,15 @@ describe("the end of leases", () => {
     expect(treeOf(spans, mustFind(spans, "core.lease-expiry"))).toEqual([
       "core.lease-expiry",
       "  raft.propose",
-      "  core.propose",
-      "    wal.append",
-      "      wal.sync",
+      "  wal.append",
+      "    wal.sync",
       "  raft.commit",
       "  core.apply",
       "    mvcc.txn",
       "    lease.revoke",
       "    lease.revoke",
       "    core.watch",
-      "(wal.sync -> core.propose)",
+      "(wal.sync -> core.lease-expiry)",
       "(mvcc.flush -> core.apply)",
     ]);
     expect(mustFind(spans, "core.lease-expiry").attributes).toEqual({ "lease.count": 2 });

@@ -33,6 +33,7 @@ export type ClusterHarnessOptions = Readonly<{
   logger?: (member: MemberId) => Logger;
   observe?: (member: MemberId) => Partial<CoreObserver>;
   tracer?: (member: MemberId) => Tracer;
+  verboseTracer?: ((member: MemberId) => Tracer) | undefined;
   backup?: (world: MemberWorld) => CreateBackup | undefined;
   /** True for a member that was expected to stop itself. */
   onFatal?: (member: MemberId, error: Error) => boolean;
@@ -173,7 +174,7 @@ export class ClusterHarness {
 
   async #open(world: MemberWorld): Promise<ServerProcess> {
     const { member: id, network, directory } = world;
-    const { options = {}, logger, observe, tracer } = this.#given;
+    const { options = {}, logger, observe, tracer, verboseTracer } = this.#given;
     const initialMembers = this.founders.map(founder);
     const known = this.#joiners.get(id);
     this.networks.set(id, network);
@@ -196,6 +197,7 @@ export class ClusterHarness {
         meter: silentMeter,
         observe: { ...silentObserver, ...observe?.(id) },
         tracer: tracer?.(id),
+        verboseTracer: verboseTracer?.(id),
         createBackup: this.#given.backup?.(world),
       },
     );

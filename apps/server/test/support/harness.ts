@@ -42,6 +42,7 @@ export type HarnessOptions = Readonly<{
   seed?: number;
   options?: Partial<MemberOptions>;
   tracer?: Tracer;
+  verboseTracer?: Tracer;
   meter?: Meter;
   logger?: Logger;
   observe?: Partial<CoreObserver>;
@@ -177,7 +178,7 @@ export class Harness {
 
   async start(): Promise<void> {
     const clock = new LifeClock(this.clock);
-    const { tracer, meter, logger, observe, options } = this.#given;
+    const { tracer, verboseTracer, meter, logger, observe, options } = this.#given;
     const opening = openMember(
       { ...defaultOptions, ...options, databasePath: join(this.#directory, "db") },
       {
@@ -195,7 +196,7 @@ export class Harness {
           // A machine without power runs nothing, so it is not a mistake that the member cannot go on.
           if (!clock.isOver && !this.disk.isDark) this.fatal.push(error);
         },
-        ...(tracer === undefined ? {} : { tracer }),
+        ...(tracer === undefined ? {} : { tracer, verboseTracer }),
       },
     );
     const member = await this.finished(opening);

@@ -8,8 +8,9 @@ export class EntrySpans {
   age = 0;
   readonly #tracer: Tracer;
   readonly #parent: SpanContext;
-  /** `raft.propose` until the entry is in this member's log, then `raft.commit`. */
+  /** `raft.propose` until the entry is in this member's log, then `raft.commit`; or `raft.forward` for both. */
   #phase: Span | undefined;
+  #isForwardSpan = false;
   /** By peer; undefined once it has acknowledged. */
   readonly #replications = new Map<MemberId, Span | undefined>();
   #index: LogIndex | undefined;
@@ -25,15 +26,25 @@ export class EntrySpans {
     return this.#phase === undefined && [...this.#replications.values()].every((span) => span === undefined);
   }
 
-  forwarded(leader: MemberId): void {
-    if (this.#index === undefined) this.#phase?.setAttribute("raft.leader", leader.toString(16));
+  /** The open span of sending the entry to a follower, or else of forwarding it to the leader. */
+  contextFor(peer: MemberId): SpanContext | undefined {
+    return (this.#replications.get(peer) ?? (this.#isForwardSpan ? this.#phase : undefined))?.spanContext();
+  }
+
+  forwarded(leader: MemberId, options: { hasForwardSpan: boolean }): void {
+    if (this.#index !== undefined) return;
+    this.#phase?.setAttribute("raft.leader", leader.toString(16));
+    this.#isForwardSpan = options.hasForwardSpan;
+    if (this.#isForwardSpan) this.#phase?.updateName("raft.forward");
   }
 
   appended({ index, term, data }: Entry): void {
     if (this.#index !== undefined) return;
     this.#index = index;
     const attributes = { "raft.index": index, "raft.term": term };
-    this.#phase?.setAttributes({ ...attributes, "raft.entry.bytes": data.length }).end();
+    this.#phase?.setAttributes({ ...attributes, "raft.entry.bytes": data.length });
+    if (this.#isForwardSpan) return;
+    this.#phase?.end();
     this.#phase = this.#start("raft.commit", attributes);
   }
 

@@ -20,12 +20,21 @@ const ticksMax = 100;
 export class RaftSpans<Key = string> {
   readonly #tracer: Tracer;
   readonly #keyOf: (entry: ProposedEntry) => Key;
+  readonly #options: Readonly<{ hasForwardSpan: boolean }>;
   readonly #entries = new Map<Key, EntrySpans>();
   readonly #reads: ReadIndexSpans;
   readonly #elections: ElectionSpans;
 
-  /** @param options `keyOf` finds the key of a proposal, such as its request id, in any entry, also an empty one. */
-  constructor(options: { id: MemberId; keyOf: (entry: ProposedEntry) => Key }, ports: { tracer: Tracer }) {
+  /**
+   * @param options `keyOf` finds the key of a proposal, such as its request id, in any entry, also an empty one.
+   * With `hasForwardSpan`, a proposal that is forwarded to the leader has one span, `raft.forward`, in place of
+   * `raft.propose` and `raft.commit`. That suits a driver whose leader adds those two to the same trace.
+   */
+  constructor(
+    options: { id: MemberId; keyOf: (entry: ProposedEntry) => Key; hasForwardSpan?: boolean },
+    ports: { tracer: Tracer },
+  ) {
+    this.#options = { hasForwardSpan: options.hasForwardSpan === true };
     this.#tracer = ports.tracer;
     this.#keyOf = options.keyOf;
     this.#reads = new ReadIndexSpans(ports.tracer);
@@ -41,6 +50,14 @@ export class RaftSpans<Key = string> {
   proposed(key: Key, parent: SpanContext): void {
     if (this.#entries.has(key) || this.#entries.size >= tracedMax) return;
     this.#entries.set(key, new EntrySpans(this.#tracer, parent));
+  }
+
+  /**
+   * The open `raft.replicate` or `raft.forward` span of a proposal that leaves for `peer`. A driver sends it along with
+   * the message, as the parent for that member's spans.
+   */
+  entryContext(key: Key, peer: MemberId): SpanContext | undefined {
+    return this.#entries.get(key)?.contextFor(peer);
   }
 
   /** The driver gives a proposal up. @param fault becomes `error.type`. */
@@ -111,7 +128,8 @@ export class RaftSpans<Key = string> {
 
   #noteMessage({ to, message }: Envelope): void {
     if (message.kind === "append") for (const entry of message.entries) this.#find(entry)?.sent(entry, to);
-    else if (message.kind === "propose") for (const entry of message.entries) this.#find(entry)?.forwarded(to);
+    else if (message.kind === "propose")
+      for (const entry of message.entries) this.#find(entry)?.forwarded(to, this.#options);
     else if (message.kind === "read-index-response") this.#reads.end(message.context, { "raft.index": message.index });
   }
 

@@ -38,6 +38,7 @@ export function writeTxnResponse(out: ResponseWriter, txn: ExecutedTxn): Steps<u
 export class AppliedTxnBody extends HeldTxn implements ResponseBody {
   readonly #header: Uint8Array;
   readonly #counts: readonly number[];
+  #trace: SpanContext | undefined;
 
   constructor(header: Uint8Array, request: TxnRequest, { plan, snapshot, counts }: ExecutedTxn) {
     super(request, snapshot, plan);
@@ -48,7 +49,13 @@ export class AppliedTxnBody extends HeldTxn implements ResponseBody {
   write(out: ResponseWriter): Steps<undefined> {
     const { plan, snapshot } = this;
     if (plan === undefined) return this.#chooseAndWrite(out);
-    return writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: this.#counts });
+    const trace = this.#trace;
+    this.#trace = undefined;
+    return writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: this.#counts, trace });
+  }
+
+  traceNext(parent: SpanContext): void {
+    this.#trace = parent;
   }
 
   *#chooseAndWrite(out: ResponseWriter): Steps<undefined> {

@@ -1,4 +1,4 @@
-import { assert, free, type Steps, varintLength } from "@quorate/common";
+import { assert, free, type SpanContext, type Steps, varintLength } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
@@ -12,6 +12,8 @@ export type ResponseBody = Readonly<{
   release?(): void;
   /** Writes all of it, the same each time. @returns why there is none, before it has written anything. */
   write(out: ResponseWriter): Steps<Fault | undefined>;
+  /** Of a transaction: the ranges of the next `write` get spans under `parent`. */
+  traceNext?(parent: SpanContext): void;
 }>;
 
 /** A larger record is a part of the response by itself: joining it with others would copy it twice. */

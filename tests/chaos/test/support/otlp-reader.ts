@@ -8,6 +8,9 @@ export type ExportedSpan = Readonly<{
   spanId: string;
   parentId: string;
   name: string;
+  /** Nanoseconds since the Unix epoch. */
+  start: bigint;
+  end: bigint;
   attributes: ReadonlyMap<string, string>;
   /** Span ids it links to. */
   links: readonly string[];
@@ -34,6 +37,7 @@ export function readSpans(request: Buffer): ExportedSpan[] {
 
 function readSpan(at: string, scope: string, span: Buffer): ExportedSpan {
   const hex = (number: number): string => messagesOf(span, number).at(-1)?.toString("hex") ?? "";
+  const time = (number: number): bigint => messagesOf(span, number).at(-1)?.readBigUInt64LE() ?? 0n;
   return {
     at,
     scope,
@@ -41,6 +45,8 @@ function readSpan(at: string, scope: string, span: Buffer): ExportedSpan {
     spanId: hex(2),
     parentId: hex(4),
     name: messagesOf(span, 5).at(-1)?.toString() ?? "",
+    start: time(7),
+    end: time(8),
     attributes: attributesOf(span, 9),
     links: messagesOf(span, 13).map((link) => messagesOf(link, 2).at(-1)?.toString("hex") ?? ""),
   };

@@ -279,7 +279,10 @@ export class Applier {
       spaceAlarm.raise();
       this.#answer(view, entry.data, { fault: { code: "server/no-space" } });
     } else if (reply instanceof Uint8Array) this.#answer(view, entry.data, { reply });
-    else respond(responses, { serial: view.serial, body: reply, isApplied: true });
+    else {
+      if (span?.call !== undefined) reply.traceNext?.(span.call);
+      respond(responses, { serial: view.serial, body: reply, isApplied: true });
+    }
   }
 
   #warnSlow(view: EntryView, tookMs: number): void {

@@ -223,6 +223,8 @@ export type CorePorts = Readonly<{
   passwords: PasswordWork;
   logger: Logger;
   tracer?: Tracer | undefined;
+  /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
+  verboseTracer?: Tracer | undefined;
   /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
   tracerOf?: ((scope: string) => Tracer) | undefined;
   /** Absent: a member that is alone for ever. */

@@ -123,6 +123,14 @@ export class ReadGate {
   allowed({ context, index }: ReadState): void {
     if (this.#note(context, index)) this.applied();
     else this.#observe.readIndexSlow();
+    if (this.#spans?.isQuiet === false) this.#traceBehind(this.#spans);
+  }
+
+  #traceBehind(spans: ReadSpans): void {
+    for (const { reads, index } of this.#waiting) {
+      if (index === undefined) return;
+      for (const { serial } of reads) if (serial !== undefined) spans.behind(serial, index);
+    }
   }
 
   /** Entries have been applied: serves the reads that waited for them. */

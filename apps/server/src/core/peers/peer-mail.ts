@@ -293,7 +293,7 @@ export class PeerMail implements PeerReceiver {
     parts.push(encodeMessageHead(length, from), ...bytes);
     if (message.kind === "propose") box.proposals.push({ kind: "message", from: from ?? member, message });
     if (spans.isQuiet) return;
-    const leaving = spans.leaving(message);
+    const leaving = spans.leaving(message, box.to);
     if (leaving !== undefined) parts.push(encodeTraces(leaving));
   }
 

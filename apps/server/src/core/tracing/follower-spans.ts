@@ -1,6 +1,7 @@
-import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
+import { type Context, ROOT_CONTEXT, type Span, type SpanContext, trace } from "@opentelemetry/api";
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
+import type { VerboseTracer } from "./verbose-spans.js";
 
 /** Entries followed at once. With more, the oldest are not followed any further. */
 const followedMax = 10_000;
@@ -14,14 +15,14 @@ type Followed = { readonly entry: Entry; readonly parent: Context; span: Span; s
  * been told so. It remembers the parent for the span of each entry's apply.
  */
 export class FollowerSpans {
-  readonly #tracer: Tracer;
+  readonly #tracer: VerboseTracer;
   readonly #followed = new Map<number, Followed>();
   readonly #toApply = new Map<number, Context>();
   #acknowledging: Span[] = [];
   /** Up to here the log has been committed since messages left last; 0 when it has not. */
   #committed = 0;
 
-  constructor(tracer: Tracer) {
+  constructor(tracer: VerboseTracer) {
     this.#tracer = tracer;
   }
 
@@ -60,6 +61,11 @@ export class FollowerSpans {
       followed.state = "syncing";
       links.push(followed.span.spanContext());
     }
+  }
+
+  /** True when the entry came with its leader's trace context, and is not on disk yet. */
+  follows(entry: Entry): boolean {
+    return this.#find(entry) !== undefined;
   }
 
   /** The entries are on disk. */

@@ -5,6 +5,7 @@ import { type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } f
 import { type EntryView, viewEntry } from "@quorate/state-machine";
 import { FollowerSpans } from "./follower-spans.js";
 import { isSampled } from "./sampled.js";
+import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 
 /** The spans of one entry, from its arrival in the core until it is applied. */
 type Traced = {
@@ -34,6 +35,8 @@ export type Delivered = { watchers: number; readonly streams: SpanContext[] };
 export interface Applying {
   /** The span of the apply, for the store to link its flush to. */
   readonly context: SpanContext;
+  /** The span of the call, if this member responds to it. */
+  readonly call: SpanContext | undefined;
   /** Runs the delivery to watchers under a span of its own. */
   watch(deliver: (delivered: Delivered) => void): void;
   /** @param outcome why it was refused, or what it has changed. */
@@ -44,23 +47,16 @@ export interface Applying {
  * Spans of what goes through the log. Only requests whose caller is traced cost anything: the
  * others are recognised by an empty map.
  *
- * The tree of a put, under the call's server span:
- * - `core.propose` until its entry is on disk;
- * - `core.replicate` until a quorum has it, with the spans of each follower in it, their
- *   `core.apply` included;
- * - `core.apply`, and in that `core.watch`, which hands the changes to watchers and links to their
- *   streams.
- *
- * For a put at a follower, the leader's part is under the follower's `core.propose`. Work that is
- * done for a batch is one span that links to every request in it: the log's `wal.sync` to the
- * proposals, the store's `mvcc.flush` to what was applied. The end of leases is such a tree under
- * `core.lease-expiry`. The spans of raft stand beside these; those of the log, the store, leases
- * and permission checks are their children.
+ * docs/tracing.md shows the tree of a put. Raft, the WAL and the store make most of it; this class
+ * gives them their parents, carries trace contexts between members, and adds `core.apply` and
+ * `core.watch`. With a verbose tracer it also adds `core.propose`, `core.replicate` and the spans
+ * of `FollowerSpans`, which then are the parents of the WAL's and the other members' spans.
  */
 export class ProposalSpans {
   /** Makes the spans of the consensus core. */
   readonly raft: RaftSpans<Key> | undefined;
   readonly #tracer: Tracer | undefined;
+  readonly #verbose: VerboseTracer;
   readonly #bySerial = new Map<Key, Traced>();
   readonly #byIndex = new Map<number, Traced>();
   readonly #follower: FollowerSpans | undefined;
@@ -69,13 +65,15 @@ export class ProposalSpans {
   /** @param options `proposer`: the number that this member puts into its request ids. */
   constructor(
     tracer: Tracer | undefined,
-    options: { proposer: number },
+    options: { proposer: number; verboseTracer?: VerboseTracer | undefined },
     raft?: { id: MemberId; tracer: Tracer | undefined },
   ) {
-    this.raft =
-      raft?.tracer && new RaftSpans({ id: raft.id, keyOf: (entry) => this.#keyOf(entry) }, { tracer: raft.tracer });
+    const keyOf = (entry: Pick<Entry, "kind" | "data">): Key => this.#keyOf(entry);
+    const hasForwardSpan = options.verboseTracer === undefined;
+    this.raft = raft?.tracer && new RaftSpans({ id: raft.id, keyOf, hasForwardSpan }, { tracer: raft.tracer });
     this.#tracer = tracer;
-    this.#follower = tracer && new FollowerSpans(tracer);
+    this.#verbose = options.verboseTracer ?? withoutVerboseSpans;
+    this.#follower = tracer && new FollowerSpans(this.#verbose);
     this.#proposer = options.proposer;
   }
 
@@ -103,7 +101,7 @@ export class ProposalSpans {
    * Entries are about to leave for another member.
    * @returns the spans they belong to, by position, or undefined when none is traced.
    */
-  leaving(message: RaftMessage): ReadonlyMap<number, SpanContext> | undefined {
+  leaving(message: RaftMessage, to: MemberId): ReadonlyMap<number, SpanContext> | undefined {
     if (message.kind === "read-index") {
       const contexts = this.raft?.readContexts(message.context) ?? [];
       return contexts.length === 0 ? undefined : new Map(contexts.entries());
@@ -115,7 +113,7 @@ export class ProposalSpans {
       const traced = this.#bySerial.get(this.#keyOf(entry));
       if (traced === undefined) continue;
       traces ??= new Map();
-      traces.set(position, this.#leaving(traced, message.kind).spanContext());
+      traces.set(position, this.#leaving(traced, message.kind, to));
     }
     return traces;
   }
@@ -188,7 +186,8 @@ export class ProposalSpans {
       traced.index = entry.index;
       traced.propose.setAttribute("raft.index", entry.index).setAttribute("raft.term", entry.term);
       this.#byIndex.set(entry.index, traced);
-      links.push(traced.propose.spanContext());
+      // A forwarded entry has come back from the leader, and its write belongs to the replication.
+      if (this.#follower?.follows(entry) !== true) links.push(traced.propose.spanContext());
     }
     return links;
   }
@@ -221,6 +220,7 @@ export class ProposalSpans {
     const span = tracer.startSpan("core.apply", { attributes: { "raft.index": index } }, parent);
     return {
       context: span.spanContext(),
+      call: traced && trace.getSpanContext(traced.parent),
       watch: (deliver) => watchUnder(tracer, trace.setSpan(parent, span), deliver),
       end: (outcome) => {
         if ("fault" in outcome) span.setAttribute("error.type", outcome.fault);
@@ -250,16 +250,19 @@ export class ProposalSpans {
   #propose(key: Key, parent: Context, root: Span | undefined): void {
     if (this.#tracer === undefined) return;
     if (this.#bySerial.size >= tracedMax) this.dropped(this.#bySerial.keys().next().value as Key, "core/untraced");
-    const propose = this.#tracer.startSpan("core.propose", {}, parent);
+    const propose = this.#verbose.startSpan("core.propose", {}, parent);
     this.raft?.proposed(key, trace.getSpanContext(parent) as SpanContext);
     this.#bySerial.set(key, { key, parent, propose, root, replicate: undefined, index: 0, isPersisted: false });
   }
 
   /** The span that the other member's spans go under. */
-  #leaving(traced: Traced, kind: "append" | "propose"): Span {
-    if (kind === "propose" || this.#tracer === undefined) return traced.propose;
-    traced.replicate ??= this.#tracer.startSpan("core.replicate", {}, traced.parent);
-    return traced.replicate;
+  #leaving(traced: Traced, kind: "append" | "propose", to: MemberId): SpanContext {
+    if (this.#verbose === withoutVerboseSpans) {
+      return this.raft?.entryContext(traced.key, to) ?? traced.propose.spanContext();
+    }
+    if (kind === "propose") return traced.propose.spanContext();
+    traced.replicate ??= this.#verbose.startSpan("core.replicate", {}, traced.parent);
+    return traced.replicate.spanContext();
   }
 
   #keyOf(entry: Pick<Entry, "kind" | "data">): Key {

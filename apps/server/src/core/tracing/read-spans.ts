@@ -3,6 +3,7 @@ import type { LogIndex } from "@quorate/common";
 import type { RaftSpans } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
 import { isSampled } from "./sampled.js";
+import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 
 /** Reads traced at once. Further ones are not traced. */
 const tracedMax = 10_000;
@@ -14,29 +15,42 @@ export type ReadSpan = Readonly<{
   end(fault: Fault | undefined): void;
 }>;
 
+/** A read that may not be served yet. `forApply` starts once its read index is known. */
+type Waiting = { readonly span: Span; forApply: Span | undefined };
+
 /**
- * Spans of reads, under the call's server span: `core.read-index` while a read waits until it may
- * be served, `core.range` or `core.read-txn` while it is answered. The spans of raft and of the
- * store are their children.
+ * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
+ * member to reach its read index, and `core.read-txn` while a transaction is answered. A verbose
+ * tracer adds `core.read-index` around the whole wait, and `core.range` around the store's span.
  */
 export class ReadSpans {
   readonly #tracer: Tracer | undefined;
-  readonly #waiting = new Map<number, Span>();
+  readonly #verbose: VerboseTracer;
+  readonly #waiting = new Map<number, Waiting>();
   /** Those of the waiting reads for which the leader has not been asked yet. */
   readonly #unasked = new Map<number, SpanContext>();
   readonly #raft: Pick<RaftSpans, "readRequested" | "readAlone"> | undefined;
 
-  constructor(tracer: Tracer | undefined, raft?: Pick<RaftSpans, "readRequested" | "readAlone">) {
-    this.#tracer = tracer;
+  constructor(
+    ports: { tracer?: Tracer | undefined; verboseTracer?: VerboseTracer | undefined },
+    raft?: Pick<RaftSpans, "readRequested" | "readAlone">,
+  ) {
+    this.#tracer = ports.tracer;
+    this.#verbose = ports.verboseTracer ?? withoutVerboseSpans;
     this.#raft = raft;
+  }
+
+  /** True when no traced read waits. */
+  get isQuiet(): boolean {
+    return this.#waiting.size === 0;
   }
 
   /** A read waits until it may be served. */
   waiting(serial: number, caller: SpanContext | undefined): void {
     if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return;
     if (this.#waiting.size >= tracedMax) return;
-    const span = this.#tracer.startSpan("core.read-index", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
-    this.#waiting.set(serial, span);
+    const span = this.#verbose.startSpan("core.read-index", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
+    this.#waiting.set(serial, { span, forApply: undefined });
     this.#unasked.set(serial, span.spanContext());
   }
 
@@ -54,27 +68,37 @@ export class ReadSpans {
     this.#unasked.clear();
   }
 
+  /** The read's index is known, and this member has not applied it yet. */
+  behind(serial: number, index: LogIndex): void {
+    const waiting = this.#waiting.get(serial);
+    if (waiting === undefined) return;
+    const parent = trace.setSpan(ROOT_CONTEXT, waiting.span);
+    waiting.forApply ??= this.#tracer?.startSpan("core.wait-applied", { attributes: { "raft.index": index } }, parent);
+  }
+
   /** The wait of a read is over: it is served or refused. */
   waited(serial: number): void {
     if (this.#waiting.size === 0) return;
-    this.#waiting.get(serial)?.end();
+    const waiting = this.#waiting.get(serial);
+    waiting?.forApply?.end();
+    waiting?.span.end();
     this.#waiting.delete(serial);
     this.#unasked.delete(serial);
   }
 
   /** Starts the span of a range, which may take many turns. Undefined: it is not traced. */
   range(caller: SpanContext | undefined): ReadSpan | undefined {
-    return this.#start("core.range", caller);
+    return this.#start(this.#verbose, "core.range", caller);
   }
 
   /** The same for a read-only transaction. */
   readTxn(caller: SpanContext | undefined): ReadSpan | undefined {
-    return this.#start("core.read-txn", caller);
+    return this.#start(this.#tracer, "core.read-txn", caller);
   }
 
-  #start(name: string, caller: SpanContext | undefined): ReadSpan | undefined {
-    if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return undefined;
-    const span = this.#tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
+  #start(tracer: VerboseTracer | undefined, name: string, caller: SpanContext | undefined): ReadSpan | undefined {
+    if (tracer === undefined || caller === undefined || !isSampled(caller)) return undefined;
+    const span = tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {
       trace: span.spanContext(),
       end: (fault) => {

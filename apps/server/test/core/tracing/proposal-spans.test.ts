@@ -12,7 +12,8 @@ const peer = 2n as MemberId;
 function buildSpans() {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-  const spans = new ProposalSpans(provider.getTracer("test"), { proposer: here });
+  const tracer = provider.getTracer("test");
+  const spans = new ProposalSpans(tracer, { proposer: here, verboseTracer: tracer });
   const ended = (): string[] => exporter.getFinishedSpans().map(({ name }) => name);
   return { spans, ended };
 }
@@ -107,7 +108,7 @@ describe("ProposalSpans", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
     spans.arrived(peer, { kind: "propose", entries }, traces);
-    const left = spans.leaving(append(entries));
+    const left = spans.leaving(append(entries), peer);
     expect(left?.get(0)?.traceId).toBe(caller.traceId);
     spans.persisting(entries);
     spans.persisted(entries);
@@ -121,7 +122,7 @@ describe("ProposalSpans", () => {
   it("does not follow what its caller does not sample", () => {
     const { spans } = buildSpans();
     spans.proposed(5, { ...caller, traceFlags: TraceFlags.NONE });
-    expect(spans.leaving(append([buildEntry(1, here, 5)]))).toBeUndefined();
+    expect(spans.leaving(append([buildEntry(1, here, 5)]), peer)).toBeUndefined();
     expect(spans.isQuiet).toBe(true);
   });
 });

@@ -1,0 +1,37 @@
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import type { LogIndex, Term } from "@quorate/common";
+import { SimulatedRandom, SimulatedClock } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { ReadGate } from "../../../src/core/lead/read-gate.js";
+import { ReadSpans } from "../../../src/core/tracing/read-spans.js";
+
+const caller = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 };
+
+it.each([
+  [5, []],
+  [6, [["core.wait-applied", caller.spanId, { "raft.index": 6 }]]],
+])("shows a wait for apply only if there is one: read index %d at applied index 5", (index, expected) => {
+  const exporter = new InMemorySpanExporter();
+  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const spans = new ReadSpans({ tracer: provider.getTracer("test") });
+  const progress = { applied: { index: 5 as LogIndex, term: 1 as Term } };
+  let context: Uint8Array = new Uint8Array();
+  const inbox = {
+    stepNow: (input: unknown) => {
+      ({ context } = input as { context: Uint8Array });
+    },
+  };
+  const observe = { readIndexSlow: () => {}, readIndexFailed: () => {} };
+  const gate = new ReadGate(
+    { raft: { loneReadIndex: undefined }, inbox, progress, spans },
+    { clock: new SimulatedClock(), random: new SimulatedRandom(1), turn: (run) => run(), observe },
+  );
+  spans.waiting(1, caller);
+  gate.wait({ serial: 1, serve: () => spans.waited(1), refuse: () => {} });
+  gate.allowed({ context, index: index as LogIndex });
+  expect(spans.isQuiet).toBe(index === 5);
+  progress.applied.index = 6 as LogIndex;
+  gate.applied();
+  const ended = exporter.getFinishedSpans();
+  expect(ended.map((span) => [span.name, span.parentSpanContext?.spanId, span.attributes])).toEqual(expected);
+});

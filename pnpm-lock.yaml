@@ -485,9 +485,9 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
-      better-sqlite3:
-        specifier: 13.2.0
-        version: 13.2.0
+      koffi:
+        specifier: 3.3.4
+        version: 3.3.4
     devDependencies:
       '@opentelemetry/api':
         specifier: 1.10.0
@@ -501,6 +501,9 @@ importers:
       '@types/better-sqlite3':
         specifier: 9.6.0
         version: 9.6.0
+      better-sqlite3:
+        specifier: 13.2.0
+        version: 13.2.0
 
   tests/chaos:
     dependencies:
@@ -3703,7 +3706,6 @@ snapshots:
       '@koromix/koffi-win32-arm64': 3.3.4
       '@koromix/koffi-win32-ia32': 3.3.4
       '@koromix/koffi-win32-x64': 3.3.4
-    optional: true
 
   lightningcss-android-arm64@1.33.0:
     optional: true

@@ -3,9 +3,9 @@ import type { LogIndex, Revision, Term } from "@quorate/common";
 import {
   type DecodedEvent,
   decodeEvents,
-  type KeyRange,
   type Mvcc,
   openMvcc,
+  prefixRange,
   readKey,
   readRange,
   WatchHub,
@@ -19,11 +19,6 @@ export type Listener = Readonly<{
   /** The watch has ended, because it needs revisions before `oldest`. */
   compacted(oldest: Revision): void;
 }>;
-
-function prefixRange(prefix: string): KeyRange {
-  // No UTF-8 text has the byte 0xff.
-  return { kind: "span", start: Buffer.from(prefix), end: Buffer.concat([Buffer.from(prefix), Buffer.of(0xff)]) };
-}
 
 export class VersionedStore {
   readonly #store: Mvcc;

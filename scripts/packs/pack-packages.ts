@@ -50,8 +50,8 @@ export function tarballOf(name: string, out: string): string {
 
 /** pnpm fails on a dependency's install script unless it is told what to do with it. */
 export function pnpmFlagsOf(names: readonly string[]): string[] {
-  const scripted = { client: "protobufjs", telemetry: "protobufjs", [product]: "koffi" };
-  const needed = Object.entries(scripted).filter(([name]) => names.includes(name));
+  const scripted = { client: "protobufjs", telemetry: "protobufjs", wal: "koffi", [product]: "koffi" };
+  const needed = Object.entries(scripted).filter(([name]) => closureOf(names).includes(name));
   return [...new Set(needed.map(([, dependency]) => `--allow-build=${dependency}`))];
 }
 

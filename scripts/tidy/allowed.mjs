@@ -211,6 +211,11 @@ export const exceptions = [
     reason: "loads node:crypto only for a test write, which is rare",
   },
   {
+    where: "packages/mvcc/src/make-directory.ts",
+    allowed: "node:fs",
+    reason: "SQLite opens its files itself, so their directory has no port either",
+  },
+  {
     where: "packages/mvcc/src/body/worker.ts",
     allowed: "setInterval",
     reason: "the idle store thread checks that its files exist; a clock of core cannot be used from another thread",

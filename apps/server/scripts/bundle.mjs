@@ -93,7 +93,10 @@ const loaderParts = await bundle(
 // What `import "quorate"` loads, and what begins the thread of a member that it starts.
 const embedded = parts.find(({ name, isEntry }) => isEntry && name === "embedded");
 const embedParts = [
-  ...(await bundle({ input: `${root}dist/embed/index.js` }, { dir: directory, entryFileNames: "embed.cjs" })),
+  ...(await bundle(
+    { input: `${root}dist/embed/index.js`, treeshake: { moduleSideEffects: false } },
+    { dir: directory, entryFileNames: "embed.cjs" },
+  )),
   ...(await bundle(
     { input: { "embed-thread": `${root}dist/embed/run-thread.js` }, treeshake: { moduleSideEffects: false } },
     { dir: directory, footer: `exports.runMemberThread("${embedded.fileName}");` },

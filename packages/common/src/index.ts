@@ -91,3 +91,17 @@ export { free, giveAway } from "./spent-memory.js";
 export { awaitSteps, runSteps, type Steps, type Wait, type WaitingSteps } from "./steps.js";
 export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";
+export {
+  checkArray,
+  checkBytes,
+  checkInteger,
+  checkNumber,
+  checkOneOf,
+  checkOptions,
+  checkPath,
+  checkType,
+  invalidArgument,
+  isBytes,
+  toBytes,
+} from "./arguments.js";
+export { checkNodeVersion } from "./node-version.js";

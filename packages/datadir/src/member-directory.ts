@@ -39,7 +39,10 @@ export async function writeLog(directory: string, log: NewLog, ports: { clock: C
     failed?.(error);
   };
   let failed: ((error: Error) => void) | undefined;
-  const { wal } = await openWal({ directory, metadata }, { ...ports, disk: new RealDisk(), meter: silentMeter, fatal });
+  const { wal } = await openWal(
+    { directory, metadata, lock: false },
+    { ...ports, disk: new RealDisk(), meter: silentMeter, fatal },
+  );
   const state = log.hardState && encodeHardState(log.hardState);
   let reset = log.mark && encodeMark(log.mark);
   for (const entries of batchesOf(log.entries)) {

@@ -1,3 +1,5 @@
+import "./check-node.js";
+
 export { lowerThreadPriority } from "./body/thread-priority.js";
 export {
   type DecodedEvent,
@@ -57,7 +59,18 @@ export type {
 export { isDamage } from "./body/failures.js";
 export { Mirror } from "./mirror/mirror.js";
 export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
-export { openMvcc } from "./open-mvcc.js";
+export { type MvccSafeguards, openMvcc } from "./open-mvcc.js";
+export { openKeyValueStore } from "./key-value-store.js";
+export type {
+  KeyValueEntry,
+  KeyValueEvent,
+  KeyValueOptions,
+  KeyValueReader,
+  KeyValueStore,
+  KeyValueTransaction,
+} from "./key-value-types.js";
+export { prefixRange } from "./prefix-range.js";
+export { lockFileWithSqlite } from "./sqlite-lock.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";
 export type {
   LargeBatch,

@@ -8,6 +8,8 @@ export type MvccFault =
   /** A sorted result is above `ReadMemory.sortedBytesMax`. */
   | { code: "mvcc/sort-too-large" }
   | { code: "mvcc/closed" }
+  /** A `KeyValueStore` has a full write buffer. Wait for earlier writes, and try again. */
+  | { code: "mvcc/too-much-pending"; pendingBytes: number }
   /** What was asked of a file that another one has taken the place of (`install`). Ask again. */
   | { code: "mvcc/replaced" }
   | { code: "mvcc/cannot-open"; path: string; reason: string }

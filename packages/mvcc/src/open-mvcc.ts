@@ -12,17 +12,36 @@ import { openThreadBody, replaceInThread } from "./body/thread-body.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { ReplaceableStore } from "./replaceable-store.js";
+import { addChecks } from "./check-calls.js";
+import { checkStoreOptions } from "./check-values.js";
+import { openLocked } from "./store-lock.js";
 import { Store } from "./store.js";
 import { MvccTelemetry } from "./jobs/telemetry.js";
 
 const mebibyte = 1024 * 1024;
 
+/** Safeguards of `openMvcc`. Both are on by default. */
+export type MvccSafeguards = Readonly<{
+  /** Locks `PATH.lock`, so that a second owner is refused. Turn it off only if you lock the directory yourself. */
+  lock?: boolean;
+  /** Checks the arguments of every call, and refuses calls after `close`. Without it, a wrong type can store wrong data. */
+  checks?: boolean;
+}>;
+
 /**
  * Opens the store, or makes a new one. Reads a few thousand rows whatever the number of keys.
  * @param given ports that are left out are the machine's; the default `fatal` ends the process.
- * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path.
+ * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path;
+ * "mvcc/locked" when the store is already open.
  */
-export function openMvcc(options: MvccOptions, given: Partial<MvccPorts> = {}): Mvcc {
+export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): Mvcc {
+  if (options?.checks !== false) checkStoreOptions(options);
+  const open = (): Mvcc => openUnguarded(options, given);
+  const store = options.lock === false ? open() : openLocked(options.path, open);
+  return options.checks === false ? store : addChecks(store);
+}
+
+function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
   const ports = withDefaultPorts(given);
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);

@@ -62,7 +62,7 @@ describe.each([{ storeThread: false }, { storeThread: true }])("install with %o"
     put(mvcc, "s1", "after");
     put(source, "s1", "after");
     await mvcc.close();
-    expect(readdirSync(directory)).toEqual(["db"]);
+    expect(readdirSync(directory)).toEqual(["db", "db.lock"]);
     const again = openMvcc({ path: `${directory}/db`, storeThread: false }, buildPorts());
     expect((await again.hashKv(undefined)).hash).toBe((await source.hashKv(undefined)).hash);
     await Promise.all([again.close(), source.close()]);

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { LogIndex, Revision, Term } from "@quorate/common";
-import { decodeChange, keyRangeFromWire, openMvcc, readKey, readRange } from "../src/index.js";
+import { decodeChange, openMvcc, prefixRange, readKey, readRange } from "../src/index.js";
 
 const directory = mkdtempSync(`${tmpdir()}/store-`);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -19,10 +19,10 @@ const committed = first.commit();
 console.log("revision", committed.revision, "changes", committed.changes.length);
 
 const second = store.begin(nextEntry());
-second.deleteRange(keyRangeFromWire(bytes("fruit/pear"), bytes("")), { wantPrevious: false });
+second.deleteRange({ kind: "key", key: bytes("fruit/pear") }, { wantPrevious: false });
 second.commit();
 
-const fruit = keyRangeFromWire(bytes("fruit/"), bytes("fruit0"));
+const fruit = prefixRange("fruit/");
 console.log("now", readRange(store, { range: fruit, limit: 10 }).count);
 console.log("before", text(readKey(store, bytes("fruit/pear"), 2 as Revision)?.value));
 const events = store.history(2 as Revision, { revisionsMax: 10, bytesMax: 1e6 }).changes.map(decodeChange);

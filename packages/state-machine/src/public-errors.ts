@@ -233,6 +233,7 @@ export const publicErrors = {
   "mvcc/bad-record": inner("mvcc: bad record"),
   "mvcc/io": inner("mvcc: input/output error"),
   "mvcc/no-space": inner("mvcc: no space left on device"),
+  "mvcc/too-much-pending": inner("mvcc: the write buffer is full"),
   "mvcc/locked": inner("mvcc: database is locked by another program"),
   "raft/proposal-dropped": inner("raft proposal dropped"),
   "raft/conf-change-refused": inner("raft proposal dropped"),

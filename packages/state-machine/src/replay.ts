@@ -32,6 +32,8 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
   const mvcc = openMvcc(
     {
       path,
+      lock: false,
+      checks: false,
       storeThread: false,
       cacheBytes: 32 * mebibyte,
       headBytesMax: 16 * mebibyte,

@@ -17,7 +17,7 @@ export type {
   Sighting,
 } from "./linearizability/history.js";
 export { KeySpace } from "./linearizability/key-space.js";
-export { runReadmeExample } from "./run-readme-example.js";
+export { runReadmeExample, runReadmeExamples } from "./run-readme-example.js";
 export { answer, runScripts, type ScriptRunner } from "./run-scripts.js";
 export { SimulatedClock, settled } from "./simulated-clock.js";
 export {

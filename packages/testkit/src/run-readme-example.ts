@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
@@ -12,25 +12,46 @@ const run = promisify(execFile);
  * @throws when there is not exactly one example, it does not compile in the project's strict settings, or it ends with a failure.
  */
 export async function runReadmeExample(readmePath: string): Promise<string> {
+  const { length } = examplesOf(readmePath);
+  if (length !== 1) throw new Error(`${readmePath} has ${length} examples`);
+  return (await runReadmeExamples(readmePath)).join("");
+}
+
+/**
+ * As `runReadmeExample`, for any number of examples. Each runs in an empty working directory.
+ * @returns what each example printed.
+ */
+export async function runReadmeExamples(readmePath: string): Promise<string[]> {
   const packageDirectory = dirname(readmePath);
-  const readme = readFileSync(readmePath, "utf8");
-  const examples = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1] as string);
-  if (examples.length !== 1) throw new Error(`${readmePath} has ${examples.length} examples`);
   // In the package's own build output, so that its name and its dependencies' are found, and git does not see it.
   const directory = join(packageDirectory, "dist", "readme");
   mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, "example.ts"), examples[0] as string);
+  const files = examplesOf(readmePath).map((example, index) => {
+    const file = join(directory, `example-${index + 1}.ts`);
+    writeFileSync(file, example);
+    return file;
+  });
   const root = workspaceRoot(packageDirectory);
   const compilerOptions = { noEmit: true, rootDir: root, typeRoots: [join(root, "node_modules/@types")] };
-  const settings = { extends: join(root, "tsconfig.base.json"), compilerOptions, files: ["example.ts"] };
+  const settings = { extends: join(root, "tsconfig.base.json"), compilerOptions, files };
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(settings));
   try {
     await run(join(root, "node_modules/.bin/tsc"), ["-p", "tsconfig.json"], { cwd: directory });
-    return (await run(process.execPath, ["example.ts"], { cwd: directory })).stdout;
+    const outputs: string[] = [];
+    for (const file of files) {
+      outputs.push((await run(process.execPath, [file], { cwd: mkdtempSync(join(directory, "run-")) })).stdout);
+    }
+    return outputs;
   } catch (error) {
     const { stdout = "", stderr = "" } = error as { stdout?: string; stderr?: string };
     throw new Error(`the example in ${readmePath} failed\n${stdout}${stderr}`, { cause: error });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
   }
+}
+
+function examplesOf(readmePath: string): string[] {
+  return [...readFileSync(readmePath, "utf8").matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1] as string);
 }
 
 function workspaceRoot(from: string): string {

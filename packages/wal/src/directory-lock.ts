@@ -1,6 +1,7 @@
-import { chmodSync } from "node:fs";
-import { type Clock, type Logger, withDefaultPorts } from "@quorate/common";
-import Database from "better-sqlite3";
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { type Clock, checkNodeVersion, checkOptions, checkPath, type Logger, withDefaultPorts } from "@quorate/common";
+import { type LockFile, lockFileNatively } from "./file-lock.js";
 import { WalError } from "./wal-error.js";
 
 /** How often a waiting start looks again. */
@@ -20,24 +21,30 @@ export interface DirectoryLock {
 export type LockOptions = Readonly<{
   /** Ends the wait. */
   signal?: AbortSignal | undefined;
+  /** False: fail with "wal/locked" instead of waiting for another owner. Default true. */
+  wait?: boolean | undefined;
   /** The path that the log line about a long wait names: the file that people know. Default: the lock file. */
   reportedPath?: string | undefined;
 }>;
 
 /**
- * Locks a directory against other processes. Waits while another one has it, without blocking the thread, and says so after ten
- * seconds. The lock is SQLite's on a small file in the directory, which the operating system drops with the process: Node itself has
- * no way to lock a file. Nothing else may open that file in this process, since closing it would drop the lock.
+ * Locks a directory against other owners, through the empty file `lock` in it. The operating system releases the lock when the
+ * process ends. It waits for another owner without blocking the thread, and reports that after ten seconds: to the logger, or else
+ * as a process warning.
  * @param directory exists and can be written to.
  * @throws WalError "wal/lock-aborted" when the signal came first, "wal/lock-failed" when the directory cannot be locked at all.
  */
-export function lockDirectory(
+export async function lockDirectory(
   directory: string,
-  given: { clock?: Clock; logger?: Logger } = {},
+  given: { clock?: Clock; logger?: Logger; lockFile?: LockFile | undefined } = {},
   options: LockOptions = {},
 ): Promise<DirectoryLock> {
+  checkNodeVersion("@quorate/wal");
+  checkPath(directory, "directory");
+  checkOptions(options, "options", { wait: "boolean" });
   const ports = withDefaultPorts(given);
   const path = `${directory}/${lockFileName}`;
+  if (options.wait === false) return lockNow(path, given.lockFile);
   const { signal } = options;
   const startedMs = ports.clock.monotonicMs();
   let isReported = false;
@@ -50,7 +57,7 @@ export function lockDirectory(
     const look = (): void => {
       let lock: DirectoryLock | undefined;
       try {
-        lock = tryLock(path);
+        lock = tryLock(path, given.lockFile);
       } catch (error) {
         signal?.removeEventListener("abort", aborted);
         reject(error);
@@ -66,6 +73,7 @@ export function lockDirectory(
         isReported = true;
         const fields = { path: options.reportedPath ?? path, took: `${waitedMs / 1000}s` };
         ports.logger.info("db file is flocked by another process, or taking too long", fields);
+        if (given.logger === undefined) process.emitWarning(`lockDirectory is waiting for another owner of ${path}`);
       }
       timer = ports.clock.after(retryMs, look);
     };
@@ -78,22 +86,25 @@ export function lockDirectory(
   });
 }
 
-/** @returns undefined when another has it. */
-function tryLock(path: string): DirectoryLock | undefined {
-  let database: Database.Database | undefined;
+/** @returns undefined when another owner has the lock. */
+function tryLock(path: string, lockFile: LockFile = lockFileNatively): DirectoryLock | undefined {
   try {
-    database = new Database(path, { timeout: 0 });
-    // The transaction is never ended: it holds the exclusive lock. It writes nothing, so its journal may be in memory.
-    database.pragma("journal_mode = MEMORY");
-    database.exec("BEGIN EXCLUSIVE");
-    chmodSync(path, 0o600);
+    const release = lockFile(path);
+    return release && { path, release };
   } catch (error) {
-    database?.close();
-    const code = error instanceof Error && "code" in error ? String(error.code) : "";
-    if (code.startsWith("SQLITE_BUSY")) return undefined;
-    const reason = error instanceof Error ? error.message : String(error);
+    const message = error instanceof Error ? error.message : String(error);
+    const reason = existsSync(dirname(path)) ? message : `the directory ${dirname(path)} does not exist`;
     throw new WalError({ code: "wal/lock-failed", path, reason }, { cause: error });
   }
-  const held = database;
-  return { path, release: () => held.close() };
+}
+
+/** Locks a file without waiting. @throws WalError "wal/locked", "wal/lock-failed". */
+export function lockNow(path: string, lockFile: LockFile | undefined): DirectoryLock {
+  const lock = tryLock(path, lockFile);
+  if (lock !== undefined) return lock;
+  throw new WalError({
+    code: "wal/locked",
+    path,
+    reason: "the directory is already in use, in this process or another",
+  });
 }

@@ -210,3 +210,6 @@ export function parseSegmentName(name: string): { sequence: number; firstIndex: 
 function hex16(value: number): string {
   return value.toString(16).padStart(16, "0");
 }
+
+/** The empty file in a log's directory that its owner locks. */
+export const ownerLockName = "owner.lock";

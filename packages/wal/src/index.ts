@@ -1,5 +1,8 @@
 export { type DirectoryLock, type LockOptions, lockDirectory } from "./directory-lock.js";
 export { type ScannedBatch, scanEntries, type ScanPlace } from "./entry-scanner.js";
+export type { LockFile } from "./file-lock.js";
+export type { Log, LogOptions, LogRecord } from "./log.js";
+export { openLog } from "./open-log.js";
 export { defaultSegmentBytesMax, openWal } from "./open-wal.js";
 export { type LogReading, readLog } from "./read-log.js";
 export { RealDisk, RealDiskFile } from "./real-disk.js";

@@ -1,5 +1,6 @@
-import type { LogIndex } from "@quorate/common";
+import { checkNumber, type LogIndex } from "@quorate/common";
 import { BatchBuffer } from "./batch-buffer.js";
+import { checkAppend, checkSnapshot } from "./check-arguments.js";
 import type { Instruments } from "./instruments.js";
 import { PendingAppends } from "./pending-appends.js";
 import type { SegmentLog } from "./segment-log.js";
@@ -32,6 +33,7 @@ export class InlineWal implements Wal {
   }
 
   append(batch: WalBatch, done: () => void): void {
+    checkAppend(batch, done);
     if (!this.#isOpen()) return;
     this.#pending.checkOrder(batch);
     this.#filling.add(batch);
@@ -40,6 +42,7 @@ export class InlineWal implements Wal {
   }
 
   saveSnapshot(snapshot: WalSnapshot, done: () => void): void {
+    checkSnapshot(snapshot, done);
     if (!this.#isOpen()) return;
     this.#filling.addSnapshot(snapshot);
     this.#pending.addSnapshot(snapshot, done);
@@ -47,6 +50,7 @@ export class InlineWal implements Wal {
   }
 
   release(upTo: LogIndex): void {
+    checkNumber(upTo, "upTo", Number.NEGATIVE_INFINITY);
     if (!this.#isOpen()) return;
     if (this.#log.isDiskFull) return this.#log.release(upTo); // It may free the space that is waited for.
     this.#releaseUpTo = upTo;

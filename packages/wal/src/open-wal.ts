@@ -1,7 +1,17 @@
 import { dirname } from "node:path";
-import { assert, type Disk, type DiskFile, type LogIndex, RealRandom, withDefaultPorts } from "@quorate/common";
+import {
+  assert,
+  checkNodeVersion,
+  type Disk,
+  type DiskFile,
+  type LogIndex,
+  RealRandom,
+  withDefaultPorts,
+} from "@quorate/common";
+import { checkWalOptions } from "./check-arguments.js";
+import { lockNow } from "./directory-lock.js";
 import { logSpaceChange, noSpaceRetryMs } from "./disk-space.js";
-import { encodeSegmentHeader, putBatchHead, segmentHeaderBytes, segmentName } from "./format.js";
+import { encodeSegmentHeader, ownerLockName, putBatchHead, segmentHeaderBytes, segmentName } from "./format.js";
 import { InlineWal } from "./inline-wal.js";
 import { Instruments } from "./instruments.js";
 import { type LogReading, readLog } from "./read-log.js";
@@ -23,14 +33,51 @@ const defaultPendingBytesMax = 256 * 1024 * 1024;
  * Opens the log in a directory, or makes one. A batch that was torn off at its end is cut away; everything that is returned has been
  * written anew where that was in doubt, and synced, so that it cannot be lost after it was acted on.
  * @param given ports that are left out are the machine's; the default `fatal` ends the process.
- * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/no-space", "wal/io".
+ * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/no-space", "wal/io";
+ * "wal/locked" when the log is already open.
  */
 export async function openWal(
   options: WalOptions,
   given: Partial<WalPorts> = {},
 ): Promise<{ wal: Wal; recovered: Recovered }> {
+  checkNodeVersion("@quorate/wal");
+  checkWalOptions(options);
   const ports = withDefaultPorts(given);
   const disk = options.thread === true ? new RealDisk() : (ports.disk ?? new RealDisk());
+  return options.lock !== false && disk instanceof RealDisk
+    ? openLocked(options, ports, disk)
+    : open(options, ports, disk);
+}
+
+/** Holds the lock until the log is closed or has failed. */
+async function openLocked(options: WalOptions, ports: WalPorts, disk: Disk): ReturnType<typeof openWal> {
+  const { directory } = options;
+  try {
+    disk.makeDirectory(directory);
+  } catch (error) {
+    throw ioError("create", directory, error);
+  }
+  const { release } = lockNow(`${directory}/${ownerLockName}`, ports.lockFile);
+  const fatal = (error: Error): void => {
+    release();
+    ports.fatal(error);
+  };
+  try {
+    const { wal, recovered } = await open(options, { ...ports, fatal }, disk);
+    const close = wal.close.bind(wal);
+    let closing: Promise<void> | undefined;
+    wal.close = () => {
+      closing ??= close().finally(release);
+      return closing;
+    };
+    return { wal, recovered };
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+async function open(options: WalOptions, ports: WalPorts, disk: Disk): ReturnType<typeof openWal> {
   const { directory, metadata } = options;
   const settings = {
     directory,

@@ -1,6 +1,7 @@
-import type { Logger, LogIndex } from "@quorate/common";
+import { checkNumber, type Logger, type LogIndex } from "@quorate/common";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
+import { checkAppend, checkSnapshot } from "./check-arguments.js";
 import type { Instruments } from "./instruments.js";
 import { PendingAppends } from "./pending-appends.js";
 import type { LogTail, SegmentLogOptions } from "./segment-log.js";
@@ -90,6 +91,7 @@ export class ThreadedWal implements Wal {
   }
 
   append(batch: WalBatch, done: () => void): void {
+    checkAppend(batch, done);
     if (!this.#isOpen()) return;
     this.#pending.checkOrder(batch);
     const isAwaited = this.#shortWait.isWorthwhile(batch, this.#pending);
@@ -101,6 +103,7 @@ export class ThreadedWal implements Wal {
   }
 
   saveSnapshot(snapshot: WalSnapshot, done: () => void): void {
+    checkSnapshot(snapshot, done);
     if (!this.#isOpen()) return;
     this.#batches.addSnapshot(snapshot);
     this.#pending.addSnapshot(snapshot, done);
@@ -108,6 +111,7 @@ export class ThreadedWal implements Wal {
   }
 
   release(upTo: LogIndex): void {
+    checkNumber(upTo, "upTo", Number.NEGATIVE_INFINITY);
     if (!this.#isOpen() || upTo <= this.#releasedUpTo) return;
     this.#releasedUpTo = upTo;
     this.#send({ kind: "release", upTo });

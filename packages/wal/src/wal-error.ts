@@ -5,7 +5,7 @@ export type WalFault =
   /** Bytes that were once safely on disk are not what was written. */
   | { code: "wal/corrupt"; file: string; offset: number; reason: string }
   /** A file of the log's name that this package did not write. */
-  | { code: "wal/foreign"; file: string }
+  | { code: "wal/foreign"; file: string; reason?: string }
   /** Written by a newer release. */
   | { code: "wal/newer-version"; file: string; version: number; supported: number }
   /** The segment before or between the others is gone. */
@@ -24,6 +24,8 @@ export type WalFault =
   | { code: "wal/closed" }
   /** Entries must follow the log without a gap. */
   | { code: "wal/gap"; expectedAtMost: LogIndex; index: LogIndex }
+  /** Another owner has the directory. */
+  | { code: "wal/locked"; path: string; reason: string }
   /** The wait for the directory's lock was given up. */
   | { code: "wal/lock-aborted"; path: string }
   /** The directory cannot be locked at all: not writable, or the lock file is something else. */

@@ -1,4 +1,5 @@
 import type { Clock, Disk, Logger, LogIndex, Meter, Random, SpanContext, Tracer } from "@quorate/common";
+import type { LockFile } from "./file-lock.js";
 
 /**
  * One entry of the replicated log; the log does not look into its bytes. What is appended may have a
@@ -52,6 +53,11 @@ export type WalOptions = Readonly<{
   pendingBytesMax?: number | undefined;
   /** True: the log writes in a thread of its own, on the machine's disk. */
   thread?: boolean | undefined;
+  /**
+   * Locks the file `owner.lock` in the directory until the log is closed, so that a second owner is refused. Turn it off only
+   * if you hold another lock. Default true; a `disk` port other than `RealDisk` is never locked.
+   */
+  lock?: boolean | undefined;
   /** Written into a new log, and carried from segment to segment. */
   metadata: Uint8Array;
   /**
@@ -65,6 +71,8 @@ export type WalOptions = Readonly<{
 export type WalPorts = Readonly<{
   /** Not used by a log with its own thread. Default: the machine's disk. */
   disk?: Disk | undefined;
+  /** How files are locked. Default: a system call. */
+  lockFile?: LockFile | undefined;
   clock: Clock;
   logger: Logger;
   tracer?: Tracer | undefined;

@@ -1,17 +1,17 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { chmodSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type LogFields, silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type DirectoryLock, lockDirectory, WalError } from "../src/index.js";
 import { realClock, temporaryDirectory } from "./fixtures.js";
 
 const script = fileURLToPath(new URL("lock-holder.ts", import.meta.url));
 
 /** Another process that has the lock. */
-function startHolder(directory: string): Promise<ChildProcess> {
-  const child = spawn(process.execPath, [script, directory], { stdio: ["pipe", "pipe", "inherit"] });
+function startHolder(directory: string, kind = "native"): Promise<ChildProcess> {
+  const child = spawn(process.execPath, [script, directory, kind], { stdio: ["pipe", "pipe", "inherit"] });
   onTestFinished(() => void child.kill("SIGKILL"));
   return new Promise((resolve, reject) => {
     child.stdout.once("data", () => resolve(child));
@@ -103,10 +103,41 @@ describe("lockDirectory", () => {
     (await lockDirectory(directory, { clock: realClock, logger: silentLogger })).release();
   });
 
+  it("excludes, and is excluded by, the SQLite lock of the server and of version 0.1.0", async () => {
+    const directory = temporaryDirectory();
+    const holder = await startHolder(directory, "sqlite");
+    expect(await faultOf(lockDirectory(directory, {}, { wait: false }))).toMatchObject({ code: "wal/locked" });
+    const over = ended(holder);
+    holder.kill("SIGKILL");
+    await over;
+    const lock = await lockDirectory(directory, {}, { wait: false });
+    readFileSync(lock.path); // Closing another descriptor of the file must not release the lock.
+    const other = spawnSync(process.execPath, [script, directory, "sqlite"], { encoding: "utf8" });
+    expect(other.stderr).toContain("SQLITE_BUSY");
+    lock.release();
+    await startHolder(directory, "sqlite");
+  });
+
+  it("warns of a long wait when it has no logger", async () => {
+    const directory = temporaryDirectory();
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const clock = new SimulatedClock();
+    const first = await lockDirectory(directory);
+    const second = lockDirectory(directory, { clock });
+    await clock.advance(11_000);
+    expect(warn.mock.calls).toEqual([[`lockDirectory is waiting for another owner of ${directory}/lock`]]);
+    first.release();
+    await clock.advance(50);
+    (await second).release();
+  });
+
   it("says why a directory cannot be locked", async () => {
     const ports = { clock: new SimulatedClock(), logger: silentLogger };
     const directory = temporaryDirectory();
-    expect(await faultOf(lockDirectory(`${directory}/none`, ports))).toMatchObject({ code: "wal/lock-failed" });
+    expect(await faultOf(lockDirectory(`${directory}/none`, ports))).toMatchObject({
+      code: "wal/lock-failed",
+      reason: `the directory ${directory}/none does not exist`,
+    });
     writeFileSync(`${directory}/lock`, "this is something else entirely, and longer than a header".repeat(20));
     expect(await faultOf(lockDirectory(directory, ports))).toMatchObject({
       code: "wal/lock-failed",

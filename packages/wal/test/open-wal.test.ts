@@ -27,7 +27,7 @@ for (const thread of [false, true]) {
         repairedBytes: 0,
       });
       expect(text(recovered.metadata)).toBe("metadata");
-      expect(readdirSync(directory)).toEqual(["0000000000000000-0000000000000000.wal"]);
+      expect(readdirSync(directory)).toEqual(["0000000000000000-0000000000000000.wal", "owner.lock"]);
       expect(existsSync(`${directory}.tmp`)).toBe(false);
     });
 
@@ -38,7 +38,7 @@ for (const thread of [false, true]) {
       writeFileSync(`${directory}/next.tmp`, "half");
       const { wal } = await mustOpen({ directory, thread });
       await wal.close();
-      expect(readdirSync(directory)).toEqual(["0000000000000000-0000000000000000.wal"]);
+      expect(readdirSync(directory)).toEqual(["0000000000000000-0000000000000000.wal", "owner.lock"]);
     });
 
     it("gives back entries, state, snapshot and metadata", async () => {

@@ -1,9 +1,12 @@
 import { fileURLToPath } from "node:url";
-import { runReadmeExample } from "@quorate/testkit";
+import { runReadmeExamples } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 
 describe("README", () => {
-  it("has an example that compiles and runs", async () => {
-    expect(await runReadmeExample(fileURLToPath(new URL("../README.md", import.meta.url)))).toBe("1 2 3 term 1\n");
+  it("has examples that compile and run", async () => {
+    expect(await runReadmeExamples(fileURLToPath(new URL("../README.md", import.meta.url)))).toEqual([
+      "snapshot: 1 order\n2 order 2\n3 order 3\n",
+      "1 2 3 term 1\n",
+    ]);
   });
 });

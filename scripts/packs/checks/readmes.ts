@@ -16,7 +16,7 @@ export async function checkReadmes({ work, check }: Context): Promise<void> {
   writeFileSync(join(workspace, "package.json"), "{}");
   writeFileSync(
     join(workspace, "pnpm-workspace.yaml"),
-    'packages: ["*"]\nhoist: false\nallowBuilds: { protobufjs: false }\n',
+    'packages: ["*"]\nhoist: false\nallowBuilds: { koffi: false, protobufjs: false }\n',
   );
   await run(workspace, "pnpm", "install", "--prefer-offline", "--no-frozen-lockfile");
   for (const name of libraries) await check(`README of ${name}`, () => checkExamples(name, join(workspace, name)));

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { checkNodeVersion } from "@quorate/common";
 import type { Plan } from "./plan.js";
-import { plant } from "./plants.js";
 import type { RunResult } from "./run-plan.js";
 import type { SearchCounts } from "./search.js";
 
@@ -36,7 +36,9 @@ if (values.help === true) say(usage);
 else process.exitCode = await main();
 
 async function main(): Promise<number> {
-  // Everything that loads the product comes after this.
+  checkNodeVersion("The simulation");
+  const { plant } = await import("./plants.js");
+  // Everything that loads code with a planted bug comes after this.
   const isPlanted = values.plant === undefined ? undefined : plant(values.plant);
   const { makePlan } = await import("./make-plan.js");
   const { runPlan } = await import("./run-plan.js");

@@ -48,7 +48,7 @@ async function shrinkOwn(path: string, world: World, log: Logger): Promise<void>
     failure ??= error;
   };
   const store = openMvcc(
-    { path, storeThread: false },
+    { path, storeThread: false, lock: false },
     { clock: clockOf(world), logger: log, meter: silentMeter, fatal },
   );
   try {

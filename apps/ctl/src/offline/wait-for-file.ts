@@ -2,6 +2,7 @@ import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { silentLogger } from "@quorate/common";
 import { processUsing } from "@quorate/datadir";
+import { lockFileWithSqlite } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -56,7 +57,11 @@ async function lockOwn(database: string, world: World, signal: AbortSignal | und
   const path = resolve(database);
   const member = dirname(dirname(path));
   if (!path.endsWith("/snap/db") || !isLockable(`${member}/lock`)) return { path: database, release: () => {} };
-  return lockDirectory(member, { clock: clockOf(world), logger: silentLogger }, { signal });
+  return lockDirectory(
+    member,
+    { clock: clockOf(world), logger: silentLogger, lockFile: lockFileWithSqlite },
+    { signal },
+  );
 }
 
 /** On a read-only mount no lock can be taken, and no member can start. */

@@ -1,5 +1,6 @@
 // What `import "quorate"` gives. This side loads nothing of the server: that runs in each member's thread.
 import { join } from "node:path";
+import { checkNodeVersion } from "@quorate/common";
 import type { Cluster, ClusterOptions, Member, MemberOptions } from "./api.js";
 import { readPeerUrls, writePeerUrls } from "./cluster-directory.js";
 import { EmbeddedCluster } from "./embedded-cluster.js";
@@ -11,7 +12,7 @@ import { initialClusterOf } from "./member-place.js";
  * and a temporary directory, and logs nothing.
  */
 export async function startMember(options: MemberOptions = {}): Promise<Member> {
-  checkNode();
+  checkNodeVersion("quorate");
   const member = await EmbeddedMember.place(options);
   try {
     await member.start();
@@ -24,7 +25,7 @@ export async function startMember(options: MemberOptions = {}): Promise<Member> 
 
 /** Starts the members of one cluster, and resolves when all of them serve clients and follow one leader. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  checkNode();
+  checkNodeVersion("quorate");
   const { size = 3, member: optionsOf, ...common } = options;
   if (!Number.isInteger(size) || size < 1) throw new RangeError(`size must be a positive integer, not ${size}`);
   const root = common.dataDir ? String(common.dataDir) : undefined;
@@ -51,11 +52,4 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     await Promise.all(members.map((member) => member.kill().then(() => member.stop())));
     throw error;
   }
-}
-
-/** An older Node crashes in the SQLite addon, and would take the application with it. */
-function checkNode(): void {
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major >= 24 || (major === 22 && minor >= 15)) return;
-  throw new Error(`quorate needs Node 22.15 or later in the 22 line, or 24 and later; this is ${process.version}`);
 }

@@ -87,6 +87,7 @@ function openLog(settings: MemberSettings, ports: MemberPorts, { isWhole }: { is
       segmentBytesMax: settings.raft.segmentBytesMax ?? settings.memory?.segmentBytes,
       pendingBytesMax: uncommittedBytesMax(settings) * recordFactor,
       thread: settings.hasLogThread,
+      lock: false,
       unsafeNoSync: settings.store.unsafeNoSync,
       isWhole,
     },
@@ -110,6 +111,8 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
     const mvcc = openMvcc(
       {
         path: settings.databasePath,
+        lock: false, // The member holds the lock on its directory.
+        checks: false,
         storeThread: settings.hasStoreThread,
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),

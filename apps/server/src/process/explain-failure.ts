@@ -156,6 +156,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   }),
   "wal/thread-ended": internal,
   "wal/closed": internal,
+  "wal/locked": internal,
   "wal/gap": internal,
 
   "mvcc/cannot-open": ({ path, reason }) => ({
@@ -188,6 +189,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "mvcc/key-not-found": internal,
   "mvcc/sort-too-large": internal,
   "mvcc/closed": internal,
+  "mvcc/too-much-pending": internal,
   "mvcc/replaced": internal,
   "mvcc/bad-record": internal,
 

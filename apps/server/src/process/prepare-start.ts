@@ -1,6 +1,6 @@
 import { existsSync, rmSync, statSync } from "node:fs";
 import { type Identity, type MemberRecord, migrationPath, writeMigration } from "@quorate/datadir";
-import { inspectDatabase } from "@quorate/mvcc";
+import { lockFileWithSqlite, inspectDatabase } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory } from "@quorate/wal";
 import type { Config } from "../config/config.js";
 import { type Directories, directoriesOf, hasLog, prepareDirectories } from "./data-directory.js";
@@ -55,7 +55,11 @@ export async function prepareStart(config: Config, ports: PreparePorts): Promise
   const made = prepareDirectories(directories);
   if (!isLines(made)) return made;
   writeLines(ports.logger, made);
-  const lock = await lockDirectory(directories.member, ports, { reportedPath: directories.database });
+  const lock = await lockDirectory(
+    directories.member,
+    { ...ports, lockFile: lockFileWithSqlite },
+    { reportedPath: directories.database },
+  );
   try {
     const prepared = await prepareLocked(config, { directories, lock }, ports);
     if (prepared.kind === "failure") lock.release();

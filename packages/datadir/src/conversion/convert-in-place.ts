@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Clock, type Logger, quotaForConverted } from "@quorate/common";
+import { lockFileWithSqlite } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { checkStopped, StoppedEtcd } from "../stopped-etcd.js";
@@ -61,7 +62,7 @@ async function lockAtOnce(directory: string, ports: Ports): Promise<DirectoryLoc
   if (!existsSync(directory)) throw new DatadirError({ code: "datadir/missing", path: directory });
   // The first attempt to lock is made before the call returns.
   const giveUp = new AbortController();
-  const locking = lockDirectory(directory, ports, { signal: giveUp.signal });
+  const locking = lockDirectory(directory, { ...ports, lockFile: lockFileWithSqlite }, { signal: giveUp.signal });
   giveUp.abort();
   return locking.catch((error: unknown) => {
     const isBusy = error instanceof WalError && error.fault.code === "wal/lock-aborted";

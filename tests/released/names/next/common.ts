@@ -55,3 +55,17 @@ export {
   scanGoFlags,
 } from "@quorate/common";
 export { productVersion } from "@quorate/common";
+export {
+  checkArray,
+  checkBytes,
+  checkInteger,
+  checkNumber,
+  checkOneOf,
+  checkOptions,
+  checkPath,
+  checkType,
+  invalidArgument,
+  isBytes,
+  toBytes,
+  checkNodeVersion,
+} from "@quorate/common";

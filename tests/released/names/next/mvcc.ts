@@ -21,3 +21,15 @@ export type {
   Written,
 } from "@quorate/mvcc";
 export type { KeyVolume } from "@quorate/mvcc";
+export {
+  type MvccSafeguards,
+  openKeyValueStore,
+  type KeyValueEntry,
+  type KeyValueEvent,
+  type KeyValueOptions,
+  type KeyValueReader,
+  type KeyValueStore,
+  type KeyValueTransaction,
+  prefixRange,
+  lockFileWithSqlite,
+} from "@quorate/mvcc";

@@ -3,3 +3,10 @@ export {
   scanEntries,
   type ScanPlace,
 } from "@quorate/wal";
+export {
+  type LockFile,
+  type Log,
+  type LogOptions,
+  type LogRecord,
+  openLog,
+} from "@quorate/wal";

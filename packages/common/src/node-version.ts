@@ -1,0 +1,10 @@
+/**
+ * Refuses a Node that is older than `engines` allows. A native addon would crash it without a message.
+ * @param name the package that the message names.
+ */
+export function checkNodeVersion(name: string): void {
+  const { node } = process.versions;
+  const [major = 0, minor = 0] = node.split(".").map(Number);
+  if (major >= 24 || (major === 22 && minor >= 15)) return;
+  throw new Error(`${name} needs Node 22.15 or later in the 22 line, or 24 and later; this is v${node}`);
+}

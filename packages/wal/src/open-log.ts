@@ -1,0 +1,169 @@
+import { checkInteger, checkPath, checkType, equalBytes, type LogIndex, toBytes } from "@quorate/common";
+import { scanEntries } from "./entry-scanner.js";
+import type { Log, LogOptions, LogRecord } from "./log.js";
+import { openWal } from "./open-wal.js";
+import { RealDisk } from "./real-disk.js";
+import type { Wal, WalPorts } from "./wal.js";
+import { ioError, WalError } from "./wal-error.js";
+
+/** Marks a log whose entries were never replaced, which `entries` relies on. */
+const metadata = Buffer.from("append-only");
+
+/**
+ * Opens an append-only log with promises, and creates its directory if necessary.
+ * A storage failure does not end the process: it rejects the waiting writes and all later calls.
+ * @throws WalError as `openWal` does, and "wal/foreign" for a log that `openWal` created.
+ */
+export async function openLog(
+  directory: string,
+  options: LogOptions = {},
+  ports: Partial<Omit<WalPorts, "disk">> = {},
+): Promise<Log> {
+  checkPath(directory, "directory");
+  checkType(options, "options", "object");
+  let log: PromisedLog | undefined;
+  const fatal = (error: Error): void => {
+    log?.fail(error);
+    ports.fatal?.(error);
+  };
+  const settings = { ...options, thread: options.thread ?? true, directory, metadata };
+  const { wal, recovered } = await openWal(settings, { ...ports, fatal });
+  if (!equalBytes(recovered.metadata, metadata)) {
+    await wal.close();
+    throw new WalError({
+      code: "wal/foreign",
+      file: directory,
+      reason: "openWal created this log; open it with openWal",
+    });
+  }
+  const snapshot = recovered.snapshot && {
+    index: recovered.snapshot.index,
+    data: Buffer.from(recovered.snapshot.data),
+  };
+  log = new PromisedLog(wal, directory, recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0, snapshot);
+  return log;
+}
+
+class PromisedLog implements Log {
+  readonly #wal: Wal;
+  readonly #directory: string;
+  /** Rejects each write that is not on disk yet. */
+  readonly #pending = new Set<(error: Error) => void>();
+  #lastIndex: number;
+  #snapshot: LogRecord | undefined;
+  /** These two include the pending writes. */
+  #appendedIndex: number;
+  #coveredIndex: number;
+  #failure: Error | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(wal: Wal, directory: string, lastIndex: number, snapshot: LogRecord | undefined) {
+    this.#wal = wal;
+    this.#directory = directory;
+    this.#lastIndex = this.#appendedIndex = lastIndex;
+    this.#snapshot = snapshot;
+    this.#coveredIndex = snapshot?.index ?? 0;
+  }
+
+  get lastIndex(): number {
+    return this.#lastIndex;
+  }
+
+  get snapshot(): LogRecord | undefined {
+    return this.#snapshot;
+  }
+
+  async append(data: Parameters<Log["append"]>[0]): Promise<number> {
+    const first = this.#appendedIndex + 1;
+    const entries = Array.from(Array.isArray(data) ? data : [data], (one, position) => ({
+      index: (first + position) as LogIndex,
+      data: toBytes(one, "data"),
+    }));
+    const last = first + entries.length - 1;
+    await this.#write((done) => {
+      this.#wal.append({ entries, mustSync: true }, () => {
+        this.#lastIndex = last;
+        done();
+      });
+      this.#appendedIndex = last;
+    });
+    return last;
+  }
+
+  entries(from?: number): IterableIterator<LogRecord> {
+    this.#checkUsable();
+    const oldest = (this.#snapshot?.index ?? 0) + 1;
+    if (from !== undefined) checkInteger(from, "from", oldest);
+    return readEntries(this.#directory, from ?? oldest, this.#lastIndex);
+  }
+
+  async saveSnapshot(index: number, data: string | Uint8Array = ""): Promise<void> {
+    checkInteger(index, "index", this.#coveredIndex);
+    if (index > this.#appendedIndex) {
+      throw new RangeError(`index must be at most ${this.#appendedIndex}, that of the last entry, but is ${index}`);
+    }
+    const snapshot = { index: index as LogIndex, data: Buffer.from(toBytes(data, "data")) };
+    await this.#write((done) => {
+      this.#wal.saveSnapshot(snapshot, () => {
+        this.#snapshot = snapshot;
+        if (this.#closing === undefined) this.#wal.release(snapshot.index);
+        done();
+      });
+      this.#coveredIndex = index;
+    });
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#wal.close().then(() => this.fail(new WalError({ code: "wal/closed" })));
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  fail(error: Error): void {
+    this.#failure ??= error;
+    for (const reject of this.#pending) reject(error);
+    this.#pending.clear();
+  }
+
+  #checkUsable(): void {
+    if (this.#closing !== undefined) throw new WalError({ code: "wal/closed" });
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  #write(start: (done: () => void) => void): Promise<void> {
+    this.#checkUsable();
+    return new Promise((resolve, reject) => {
+      start(() => {
+        this.#pending.delete(reject);
+        resolve();
+      });
+      this.#pending.add(reject);
+    });
+  }
+}
+
+function* readEntries(directory: string, from: number, to: number): Generator<LogRecord> {
+  if (from > to) return;
+  let next = from;
+  for (const { entries } of scanBatches(directory, from)) {
+    for (const { index, data } of entries) {
+      if (index !== next) continue;
+      // The copy keeps a retained entry from holding a whole piece of the file in memory.
+      yield { index, data: Buffer.from(data) };
+      if (next++ === to) return;
+    }
+  }
+  const reason = `entry ${next} is damaged, or was deleted after a snapshot`;
+  throw new WalError({ code: "wal/io", file: directory, operation: "read", reason });
+}
+
+function* scanBatches(directory: string, from: number): ReturnType<typeof scanEntries> {
+  try {
+    yield* scanEntries({ directory, from }, { disk: new RealDisk() });
+  } catch (error) {
+    throw ioError("read", directory, error);
+  }
+}

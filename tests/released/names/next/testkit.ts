@@ -1,0 +1,1 @@
+export { runReadmeExamples } from "@quorate/testkit";

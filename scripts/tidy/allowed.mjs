@@ -98,6 +98,7 @@ export const floors = {
     "proxy/tcp",
     "proxy/words",
     "process",
+    "join",
     "threads",
     "clients",
     "metrics",

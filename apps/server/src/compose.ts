@@ -44,7 +44,7 @@ import { ensureOwnCertificate } from "./certificates/self-signed.js";
 import { type OpenListener, openListeners, tlsOptionsOf } from "./listen/open-listeners.js";
 import { peerTlsOf } from "./listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
-import type { MemberSettings } from "./member/member-options.js";
+import type { MemberPorts, MemberSettings } from "./member/member-options.js";
 import { type Member, startMember } from "./member/member.js";
 import { openTokens } from "./member/open-tokens.js";
 import { exemplarsOf } from "./metrics/call-metrics.js";
@@ -60,6 +60,7 @@ import { ResidentFile } from "./ports/resident-file.js";
 import { ownMemory, SpareMemory } from "./ports/spare-memory.js";
 import type { Turn } from "./ports/turn.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
+import type { Enrolled } from "./process/join-steps.js";
 import type { Prepared } from "./process/prepare-start.js";
 import { watchForEtcd } from "./process/watch-for-etcd.js";
 
@@ -119,6 +120,8 @@ class ServingMember implements RunningMember {
   readonly #others: OpenListener[] = [];
   readonly #rooms: ConnectionRooms;
   readonly #view: LateView;
+  readonly #instance: string;
+  readonly #closing = new AbortController();
   #prepared: Prepared | undefined;
   #member: Member | undefined;
   #resident: ResidentFile | undefined;
@@ -139,6 +142,7 @@ class ServingMember implements RunningMember {
     this.#ports = ports;
     const { config, logger, metrics, tracing, crash: fatal } = context;
     this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), config.frontThreads);
+    this.#instance = Buffer.from(ports.random.bytes(16)).toString("hex");
     const room = this.#rooms.clients;
     this.#view = new LateView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
     const pages = this.#clientPages();
@@ -163,7 +167,7 @@ class ServingMember implements RunningMember {
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#makeCertificates()) ?? (await this.#openPorts());
     if (failure !== undefined) return failure;
-    const prepared = await this.#context.prepare();
+    const prepared = await this.#context.prepare({ instance: this.#instance, random: this.#ports.random });
     if (prepared.kind === "failure") return prepared;
     this.#prepared = prepared;
     life.starting(prepared.directories, prepared.isInitialised);
@@ -175,7 +179,7 @@ class ServingMember implements RunningMember {
       this.#threads.flush();
     };
     const tracer = this.#context.tracing?.tracer("@quorate/server");
-    const member = await startMember(memberSettings(config, prepared, this.#ports.process.heapBytesMax?.()), {
+    const memberPorts: MemberPorts = {
       ...this.#ports,
       logger: this.#context.logger,
       meter: createMeter(metrics),
@@ -205,7 +209,14 @@ class ServingMember implements RunningMember {
           run();
           flush();
         }, after),
-    });
+    };
+    const open = (replacement?: Enrolled): Promise<Member> =>
+      startMember(
+        memberSettings(config, { ...prepared, ...replacement }, this.#ports.process.heapBytesMax?.()),
+        memberPorts,
+      );
+    const member = await (prepared.join?.openOrReplace(open) ?? open());
+    if ("kind" in member) return member;
     this.#member = member;
     this.#mixed?.open(member);
     this.#watchMemory(member);
@@ -228,7 +239,11 @@ class ServingMember implements RunningMember {
     void member.core.cluster.removed.then(() => this.#removed());
     member.ready
       .then(
-        () => this.#serve(member, "ready"),
+        async () => {
+          // A learner would refuse most requests, so a joining member serves once it votes.
+          await prepared.join?.finish(member, this.#closing.signal);
+          return this.#serve(member, "ready");
+        },
         (error: Error) => this.#refuseToServe(error),
       )
       .catch(this.#context.crash);
@@ -363,6 +378,7 @@ class ServingMember implements RunningMember {
   /** Closes whatever is open, in the reverse order of the start. */
   async close(): Promise<void> {
     this.#isEnding = true;
+    this.#closing.abort();
     this.#quorumTimer?.cancel();
     this.#etcdWatch?.cancel();
     this.#view.stopWaiting();
@@ -398,7 +414,7 @@ class ServingMember implements RunningMember {
     const { config, life } = this.#context;
     const ports = this.#listenerPorts();
     const health = this.#healthPorts();
-    const peerHandler = createPeerHandler(health, () => this.#member, {
+    const peerHandler = createPeerHandler({ ...health, instance: this.#instance }, () => this.#member, {
       pages: () => (config.migrateFromEtcd && this.#member === undefined ? "starting" : this.#mixed),
       refused: etcdRefusalLog(ports),
     });

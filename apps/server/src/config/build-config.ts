@@ -7,6 +7,7 @@ import { backupSettings } from "./backup-settings.js";
 import type { Config, ListenerPlan, PeerTlsSettings, RegistrySettings, TlsSettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
+import { joinSettings } from "./join-settings.js";
 import type { LogSettings } from "./log-settings.js";
 import type { Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
@@ -36,6 +37,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
           ? undefined
           : { domain: settings["discovery-srv"], suffix: settings["discovery-srv-name"] },
       registry: registrySettings(settings),
+      join: joinSettings(settings),
       token: settings["initial-cluster-token"],
       isNewCluster: settings["initial-cluster-state"] === "new",
       advertisedPeerUrls: settings["initial-advertise-peer-urls"],

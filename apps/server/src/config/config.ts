@@ -11,6 +11,7 @@ import type { OwnCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
 import type { BackupSettings } from "./backup-settings.js";
+import type { JoinSettings } from "./join-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
 import type { TokenPlan } from "./token-plan.js";
@@ -94,6 +95,8 @@ export type Config = Readonly<{
     srv: Readonly<{ domain: string; suffix: string }> | undefined;
     /** Or in another etcd. */
     registry: RegistrySettings | undefined;
+    /** A member without data joins this cluster, whatever the other settings here say. */
+    join?: JoinSettings | undefined;
     token: string;
     isNewCluster: boolean;
     advertisedPeerUrls: readonly MemberUrl[];

@@ -97,6 +97,14 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
     ...file.unknownKeys.map(unknownKeyLine),
     ...ignoredBackupLines(input.environment, flags),
   ];
+  // Ignoring it would let a member without data bootstrap a cluster.
+  if ((flags.has("join") || input.environment.ETCD_JOIN) && !given.has("join")) {
+    return refused(
+      "--join has no effect beside a configuration file; move it into the file",
+      lines,
+      defaultLogSettings,
+    );
+  }
   return { given, isFromFile: true, sourceOf: () => "file", lines };
 }
 
@@ -184,6 +192,7 @@ function withDefaults(given: Given, isFromFile: boolean): Settings {
   const settings: Settings = { ...defaultSettings(), ...Object.fromEntries(given) };
   const hasNoAdvertised = !isFromFile && given.has("listen-client-urls") && !given.has("advertise-client-urls");
   const isDiscovered =
+    settings.join.length > 0 ||
     settings["discovery-srv"] !== "" ||
     settings["discovery-srv-name"] !== "" ||
     settings["discovery-endpoints"].length > 0;

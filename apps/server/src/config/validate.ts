@@ -2,6 +2,7 @@ import { formatGoDuration } from "@quorate/common";
 import { isBindable, joinUrls, type MemberUrl } from "@quorate/datadir";
 import { findBackupProblem } from "./backup-settings.js";
 import { gateStates } from "./feature-gates.js";
+import { findJoinProblem } from "./join-settings.js";
 import type { LogLine } from "./log-line.js";
 import { type SettingName, settingNames, type Settings } from "./settings.js";
 import { isQuoted } from "./stray-characters.js";
@@ -157,6 +158,7 @@ const rules: readonly Rule[] = [
     return count > frontThreadsMax ? `--front-threads is ${count}, and at most ${frontThreadsMax}` : undefined;
   },
   findBackupProblem,
+  findJoinProblem,
   (settings) => {
     const [limit, threads] = [settings["memory-limit"], settings["front-threads"]];
     const needed = memoryLimitMin(threads);

@@ -2,7 +2,7 @@ import type { Config } from "../config/config.js";
 
 /** What advice names of a member's settings. */
 export type AdvisedMember = Pick<Config, "name" | "dataDir" | "walDir"> &
-  Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls"> }>;
+  Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls" | "join"> }>;
 
 /** A log that is left in its own directory would bring the old member back. */
 export function emptyDirectories({ dataDir, walDir }: AdvisedMember): string {
@@ -11,12 +11,16 @@ export function emptyDirectories({ dataDir, walDir }: AdvisedMember): string {
 
 /** How a member with empty directories becomes part of a running cluster. */
 export function addMember({ name, bootstrap }: AdvisedMember): string {
+  if (bootstrap.join !== undefined) return "and start it again with --join";
   const urls = bootstrap.advertisedPeerUrls.map(({ text }) => text).join(",");
   return `run "quoratectl member add ${name} --peer-urls=${urls}", and start it with the settings that this prints`;
 }
 
 /** How a member whose data is lost gets a new identity and a new copy from the others. */
 export function replaceMember(member: AdvisedMember): string {
+  if (member.bootstrap.join !== undefined) {
+    return `replace member ${member.name}: ${emptyDirectories(member)} and start it again, so that --join removes its old ID and gets a new one`;
+  }
   const remove = 'run "quoratectl member remove" with its ID from "quoratectl member list"';
   return `replace member ${member.name}: ${remove}, ${emptyDirectories(member)}, ${addMember(member)}`;
 }

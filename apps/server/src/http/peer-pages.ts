@@ -7,6 +7,11 @@ import type { Member } from "../member/member.js";
 const paths: readonly string[] = ["/version", "/members", "/health"];
 const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
 
+/** Names the process that has answered `/version`, so that a joining member can tell whether a URL leads to itself. */
+export const instanceHeader = "x-quorate-instance";
+
+type PeerPorts = HealthPorts & Readonly<{ instance?: string | undefined }>;
+
 /** The routes of etcd's peer protocol, which a migrating member serves. */
 export interface EtcdPages {
   /** False once the migration is finished. */
@@ -28,7 +33,7 @@ export type EtcdSide = Readonly<{
  * What the peer port answers over HTTP: which version this is, who the members are, and how this
  * one is. etcd's own protocol between members is spoken only during a migration.
  */
-export function createPeerHandler(ports: HealthPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
+export function createPeerHandler(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
   return (request, info, body) => {
     const { pathname: path, searchParams } = new URL(request.url);
     const pages = etcd?.pages();
@@ -59,11 +64,12 @@ export function createPeerHandler(ports: HealthPorts, member: () => Member | und
   };
 }
 
-function versionPage(ports: HealthPorts, migration: EtcdPages | undefined): Response {
+function versionPage(ports: PeerPorts, migration: EtcdPages | undefined): Response {
   const { server, cluster, storage } = ports.member.versions();
   const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
   const claim = migration && { etcdserver: migration.claimedVersion(), quorate: server, migrating: true };
   // The header tells a migrating member which protocol to speak with this one.
-  const headers = { "content-type": "application/json", "x-quorate-server": server };
+  const headers = new Headers({ "content-type": "application/json", "x-quorate-server": server });
+  if (ports.instance !== undefined) headers.set(instanceHeader, ports.instance);
   return new Response(JSON.stringify({ ...versions, ...claim }), { headers });
 }

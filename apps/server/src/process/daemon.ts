@@ -26,7 +26,7 @@ import type { AskPeer } from "./ask-peer.js";
 import { type NotifyInit, noticeReady, noticeStopping } from "./init-notice.js";
 import { LifeLog, writeLines } from "./life-log.js";
 import type { OpenRegistry } from "./discover-cluster.js";
-import { type Prepared, prepareStart } from "./prepare-start.js";
+import { type Prepared, prepareStart, type Starter } from "./prepare-start.js";
 import type { ResolveService } from "./srv-discovery.js";
 import { endOnSignalsAsFirstProcess, type SignalPort, stopOnSignals } from "./signals.js";
 import { bootstrapFailed, exitCodes, fatal, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -68,7 +68,7 @@ export type StartContext = Readonly<{
   metricsExport: MetricsExport | undefined;
   life: LifeLog;
   /** Makes directories, waits for their lock, derives ids. Call it when the sockets are open. */
-  prepare: () => Promise<Prepared | StartFailure>;
+  prepare: (starter?: Starter) => Promise<Prepared | StartFailure>;
   /** Ends the process: a promise cannot be kept any more. */
   crash: (error: Error) => void;
 }>;
@@ -118,7 +118,7 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
     metrics,
     metricsExport: sent && (await startMetricsExport({ ...sent, metrics, wallMs: () => world.clock.wallMs() })),
     life: new LifeLog(config, { runtime: world.runtime, logger }),
-    prepare: () => prepareStart(config, { ...world, logger, peerTls: peerTlsOf(config, { logger }) }),
+    prepare: (starter) => prepareStart(config, { ...world, logger, starter, peerTls: peerTlsOf(config, { logger }) }),
     crash: (error) => crash(world, { logger, config }, error),
   };
   const restoreSignals = endOnSignalsAsFirstProcess(world.signals);

@@ -1,7 +1,8 @@
 import { existsSync, rmSync, statSync } from "node:fs";
+import { type Random, RealRandom } from "@quorate/common";
 import { type Identity, type MemberRecord, migrationPath, writeMigration } from "@quorate/datadir";
 import { lockFileWithSqlite, inspectDatabase } from "@quorate/mvcc";
-import { type DirectoryLock, lockDirectory } from "@quorate/wal";
+import { type DirectoryLock, lockDirectory, RealDisk } from "@quorate/wal";
 import type { Config } from "../config/config.js";
 import { type Directories, directoriesOf, hasLog, prepareDirectories } from "./data-directory.js";
 import type { PeerTls } from "@quorate/transport";
@@ -13,7 +14,9 @@ import { writeLines } from "./life-log.js";
 import { guardRepeatedForce } from "./repeated-force.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import { RecoverError } from "../member/recover-error.js";
-import type { StartFailure } from "../failure/start-failure.js";
+import { bootstrapFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { JoinFiles } from "../join/join-files.js";
+import { type JoinSteps, joinStepsOf } from "./join-steps.js";
 
 /** The ground on which a member starts. */
 export type Prepared = Readonly<{
@@ -33,7 +36,12 @@ export type Prepared = Readonly<{
   known: readonly MemberRecord[];
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
   peerServerName?: string | undefined;
+  /** Present with `--join`. */
+  join?: JoinSteps | undefined;
 }>;
+
+/** The process that has opened the ports. `instance` is what it answers on its peer port. */
+export type Starter = Readonly<{ instance: string; random: Random }>;
 
 /** What preparing needs of the world. */
 export type PreparePorts = Omit<DiscoverPorts, "askAs"> &
@@ -41,6 +49,7 @@ export type PreparePorts = Omit<DiscoverPorts, "askAs"> &
     askPeer: AskPeer;
     /** How `https` peers are spoken to. */
     peerTls: PeerTls | undefined;
+    starter?: Starter | undefined;
   }>;
 
 /** Beside the election timeout: how long a peer may take to answer while the start waits for it. */
@@ -75,18 +84,32 @@ async function prepareLocked(
   { directories, lock }: Pick<Prepared, "directories" | "lock">,
   ports: PreparePorts,
 ): Promise<Prepared | StartFailure> {
-  const isInitialised = hasLog(directories.log);
-  if (!isInitialised) refuseDatabaseWithoutLog(directories.database);
   const timeoutMs = askBaseMs + config.raft.electionMs;
+  const ask: AskUrl = (url) => ports.askPeer(url, { timeoutMs, tls: ports.peerTls });
+  const files = new JoinFiles(directories, new RealDisk());
+  const { instance, random } = ports.starter ?? { instance: "", random: new RealRandom() };
+  const join = joinStepsOf(config, directories, { ...ports, files, ask, instance, random });
+  if (files.isSettingAside && join === undefined) return unfinishedReplacement(config);
+  const isInitialised = hasLog(directories.log) && !files.isSettingAside;
+  if (!isInitialised && join?.obstacle !== undefined) {
+    refuseDatabaseWithoutLog(directories.database);
+    return join.obstacle;
+  }
+  if (!isInitialised && join === undefined) {
+    refuseDatabaseWithoutLog(directories.database);
+    files.markJoined(); // a learner that an operator adds now is not to promote itself later
+  }
   const confirmForce = guardRepeatedForce(
     directories.member,
     { isForced: config.bootstrap.forcesNewCluster },
-    { logger: ports.logger, ask: (url) => ports.askPeer(url, { timeoutMs, tls: ports.peerTls }) },
+    { logger: ports.logger, ask },
   );
   const room = new DiskRoom([directories.member, directories.log], ports);
   await room.start();
-  const ready = { kind: "prepared", directories, lock, room, isInitialised, confirmForce } as const;
-  const isJoining = !config.bootstrap.isNewCluster;
+  const ready = { kind: "prepared", directories, lock, room, isInitialised, confirmForce, join } as const;
+  const enrolled = isInitialised ? undefined : await join?.enroll();
+  if (enrolled !== undefined) return "kind" in enrolled ? enrolled : { ...ready, ...enrolled };
+  const isJoining = !config.bootstrap.isNewCluster || files.isJoining;
   // Whose log it is, and with whom, is in the log; others need not be asked, and may be down.
   const saidByLog = { ...ready, identity: undefined, isJoining, known: [] };
   if (isInitialised && isJoining) return saidByLog;
@@ -114,6 +137,11 @@ function refuseDatabaseWithoutLog(path: string): void {
   if (!existsSync(path) || statSync(path).size === 0) return;
   const applied = inspectDatabase(path).applied.index;
   if (applied > 0) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: 0 });
+}
+
+function unfinishedReplacement({ name }: Config): StartFailure {
+  const failure = bootstrapFailed(`the replacement of member ${name} was interrupted, and --join is not set`);
+  return withAdvice(failure, "Start the member with --join to complete it.");
 }
 
 const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));

@@ -92,10 +92,15 @@ export class ClusterHarness {
     const known = this.member(through).state.membership.list();
     const added = known.find((member) => member.peerURLs[0] === peerURLs[0]);
     if (added === undefined) throw new Error("the member that was added is not in the list");
-    this.#joiners.set(added.id, known);
-    this.cluster.add(added.id).disk.makeDirectory("/wal");
+    this.prepareJoiner(added.id, known);
     await this.start(added.id);
     return added.id;
+  }
+
+  /** Makes the machine of a member that was added, or changes whom it knows at its next start. */
+  prepareJoiner(id: MemberId, known: readonly MemberRecord[]): void {
+    if (!this.#joiners.has(id)) this.cluster.add(id).disk.makeDirectory("/wal");
+    this.#joiners.set(id, known);
   }
 
   member(id: MemberId): Member {

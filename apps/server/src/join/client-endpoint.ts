@@ -1,0 +1,83 @@
+import { type Client, ClientError, type ErrorCode, type Membership, rpcs } from "@quorate/client";
+import type { ClusterId, MemberId } from "@quorate/common";
+import { type ClusterView, JoinDelayed, type JoinEndpoint, JoinRefused } from "./join-ports.js";
+
+const needsRoot =
+  "Joining needs the root role: set --join-user and --join-password-file, or --join-cert and --join-key to the certificate of such a user.";
+
+const refusals: Partial<Record<ErrorCode, string>> = {
+  "etcd/user-empty": needsRoot,
+  "etcd/user-not-found": needsRoot,
+  "etcd/permission-denied": needsRoot,
+  "etcd/no-password-user": needsRoot,
+  "etcd/authentication-failed": "Correct --join-user or the content of --join-password-file.",
+  "etcd/invalid-member-urls": "Correct --initial-advertise-peer-urls.",
+  "client/bad-option": "Correct --join-cacert, --join-cert and --join-key.",
+};
+
+const needsQuorum =
+  "Joining needs a quorum of the other members. Start those that are down. If a majority is lost for good, force a new cluster or restore a backup.";
+
+const delays: Partial<Record<ErrorCode, string>> = {
+  "client/unreachable":
+    "Check that --join lists client URLs of running members, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
+  "etcd/unimplemented": "--join takes client URLs, not peer URLs.",
+  "etcd/learner": "That member is a learner. --join needs the URL of a voting member.",
+  "etcd/too-many-learners":
+    "This passes when another joining member has been promoted. Otherwise promote or remove a learner, or raise --max-learners on the running members.",
+  "etcd/unhealthy-cluster":
+    "This passes when the members have been connected for five seconds. Otherwise start or remove the members that are down.",
+  "etcd/too-few-started-members": "Start or remove the members that were added but have never run.",
+  "etcd/learner-not-ready": "This passes when the member has caught up with the leader.",
+};
+
+/** Speaks to one member through a client, which it closes. */
+export function clientEndpoint(client: Client): JoinEndpoint {
+  return {
+    list: () => explained("read the member list", async () => viewOf(await client.cluster.members())),
+    isInContact: (id) =>
+      explained("ask the members for their connections", async () => {
+        const { members } = await client.call(rpcs.diagnose, {});
+        return members.some(({ memberId, silent, peers }) =>
+          memberId === id ? !silent : peers.some((peer) => peer.memberId === id && peer.connected),
+        );
+      }),
+    addLearner: (peerUrls) =>
+      explained("add a learner", async () => {
+        const added = await client.cluster.add(peerUrls, { isLearner: true });
+        return { ...viewOf(added), member: added.member.id as MemberId };
+      }),
+    remove: (id) => explained(`remove member ${id.toString(16)}`, async () => void (await client.cluster.remove(id))),
+    promote: (id) =>
+      explained("promote this member", async () => {
+        try {
+          await client.cluster.promote(id);
+        } catch (error) {
+          if (!(error instanceof ClientError) || error.code !== "etcd/not-a-learner") throw error;
+        }
+      }),
+    close: () => client.close(),
+  };
+}
+
+function viewOf({ header, members }: Membership): ClusterView {
+  return {
+    cluster: header.clusterId as ClusterId,
+    members: members.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
+      return { id: id as MemberId, name, peerURLs: peerUrls, clientURLs: clientUrls, isLearner };
+    }),
+  };
+}
+
+async function explained<Result>(action: string, call: () => Promise<Result>): Promise<Result> {
+  try {
+    return await call();
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    const reason = `cannot ${action}: ${error.message}`;
+    const refusal = refusals[error.code];
+    throw refusal === undefined
+      ? new JoinDelayed(reason, delays[error.code] ?? needsQuorum)
+      : new JoinRefused(reason, refusal);
+  }
+}

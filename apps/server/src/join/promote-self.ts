@@ -1,0 +1,37 @@
+import type { MemberId } from "@quorate/common";
+import type { JoinFiles } from "./join-files.js";
+import type { JoinPorts } from "./join-ports.js";
+import { pause, retryEndpoints } from "./retry-endpoints.js";
+
+/** How often the member looks whether it has applied its promotion. */
+const pollMs = 50;
+
+type Learner = Readonly<{
+  id: MemberId;
+  urls: readonly string[];
+  /** According to the entries that this member has applied. */
+  isVoter(): boolean;
+  /** Aborted when the member stops. */
+  signal: AbortSignal;
+}>;
+
+/**
+ * Has a learner promoted that has caught up. It resolves when the member has applied its promotion, or stops.
+ * Refusals are logged and retried: the learner does no harm, and its credential files can be corrected meanwhile.
+ */
+export async function promoteSelf(
+  { id, urls, isVoter, signal }: Learner,
+  ports: JoinPorts & Readonly<{ files: Pick<JoinFiles, "markJoined"> }>,
+): Promise<void> {
+  const retry = { urls, waiting: "waiting to be promoted", givesUp: false, signal };
+  try {
+    // An operator may promote the member, and so may an attempt whose response was lost.
+    if (!isVoter()) await retryEndpoints(retry, async (endpoint) => isVoter() || endpoint.promote(id), ports);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  while (!isVoter() && !signal.aborted) await pause(ports.clock, pollMs, signal);
+  if (signal.aborted) return;
+  ports.files.markJoined();
+  ports.logger.info("joined the cluster as a voting member", { "local-member-id": id.toString(16) });
+}

@@ -1,0 +1,77 @@
+import type { Clock } from "@quorate/common";
+import { JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
+
+/** The pause doubles up to the maximum. Jitter keeps members that join at once from colliding again. */
+const pauseMs = { first: 250, max: 4000 };
+/** An unchanged reason is logged again after this long. */
+const repeatMs = 30_000;
+
+type Retry = Readonly<{
+  /** Not empty. */
+  urls: readonly string[];
+  /** The message of the line that says why an attempt failed. */
+  waiting: string;
+  /** Whether `JoinRefused` ends the attempts. */
+  givesUp: boolean;
+  signal?: AbortSignal;
+}>;
+
+/**
+ * Runs an attempt against one endpoint after the other until it succeeds. An outage can last any
+ * time, so only the rate of attempts is limited.
+ * @throws JoinRefused; the signal's reason.
+ */
+export async function retryEndpoints<Result>(
+  { urls, waiting, givesUp, signal }: Retry,
+  attempt: (endpoint: JoinEndpoint) => Promise<Result>,
+  ports: JoinPorts,
+): Promise<Result> {
+  const { clock, random, logger } = ports;
+  const logged = new Map<string, { error: string; atMs: number }>();
+  for (let limitMs = pauseMs.first; ; limitMs = Math.min(2 * limitMs, pauseMs.max)) {
+    for (const url of urls) {
+      signal?.throwIfAborted();
+      try {
+        return await attemptAt(ports.connect(url), attempt, signal);
+      } catch (failure) {
+        signal?.throwIfAborted();
+        if (givesUp && failure instanceof JoinRefused) throw failure;
+        if (!(failure instanceof JoinDelayed || failure instanceof JoinRefused)) throw failure;
+        const { message: error, advice } = failure;
+        const last = logged.get(url);
+        if (last?.error === error && clock.monotonicMs() < last.atMs + repeatMs) continue;
+        logged.set(url, { error, atMs: clock.monotonicMs() });
+        logger.warn(waiting, { endpoint: url, error, advice });
+      }
+    }
+    await pause(clock, random.integer(limitMs / 2, limitMs), signal);
+  }
+}
+
+async function attemptAt<Result>(
+  endpoint: JoinEndpoint,
+  attempt: (endpoint: JoinEndpoint) => Promise<Result>,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  const close = (): void => endpoint.close();
+  signal?.addEventListener("abort", close);
+  try {
+    return await attempt(endpoint);
+  } finally {
+    signal?.removeEventListener("abort", close);
+    close();
+  }
+}
+
+/** Waits for that time, or until the signal. */
+export function pause(clock: Clock, ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      timer.cancel();
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = clock.after(ms, end);
+    signal?.addEventListener("abort", end);
+  });
+}

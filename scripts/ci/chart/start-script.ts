@@ -62,12 +62,11 @@ async function setUp(stack: AsyncDisposableStack, ...flags: string[]) {
 
   async function expectToJoin(): Promise<void> {
     await startPod().script.printed(ready);
-    await eventually(() => assert.ok(!existsSync(`${data}.joining`)));
     assert.match(await ctl(first.url, "member", "list"), /started, pod, .*, false$/m);
     assert.equal(await ctl(own.url, "get", "greeting"), "greeting\nhello\n");
   }
 
-  return { work, data, peer, member, url: first.url, podUrl: own.url, ctl, startPod, expectToJoin };
+  return { work, data, peer, member, url: first.url, podUrl: own.url, env, ctl, startPod, expectToJoin };
 }
 
 for (const files of ["member", "member/snap/db", "member/wal/*.wal"]) {
@@ -100,20 +99,46 @@ test("a pod whose restore was interrupted joins the cluster that the others have
 
 test("a pod that has begun to join does not create a cluster during an outage", options, async () => {
   await using stack = new AsyncDisposableStack();
-  const { data, startPod } = await setUp(stack);
+  const { data, member, startPod } = await setUp(stack);
+  const { kill } = startPod();
+  await eventually(() => assert.ok(existsSync(`${data}.joiner`)));
+  await kill();
+  member.signal("SIGKILL");
+  rmSync(data, { recursive: true, force: true });
+  await startPod().script.printed("waiting to join the cluster");
+  assert.deepEqual(globSync(join(data, "member/wal/*")), []);
+});
+
+test("a learner that the script of the released chart has started is promoted", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { data, peer, url, env, ctl, expectToJoin } = await setUp(stack);
+  const added = await ctl(url, "member", "add", "pod", "--learner", `--peer-urls=${peer}`);
+  const settings = Object.fromEntries([...added.matchAll(/^(ETCD_\w+)="(.*)"$/gm)].map((line) => line.slice(1)));
+  {
+    await using learner = new Background([executable], { env: { ...env, ...settings } });
+    await learner.printed(ready);
+  }
   writeFileSync(`${data}.joining`, "");
-  await startPod({ CLUSTER_CLIENT_URLS: "" }).script.printed("waiting for the cluster that this pod has begun to join");
-  assert.ok(!existsSync(data));
+  await expectToJoin();
+});
+
+test("a pod without data does not start an image that lacks --join", options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { work, startPod } = await setUp(stack);
+  rmSync(join(work, "quorate"));
+  writeFileSync(join(work, "quorate"), "#!/bin/sh\necho --initial-cluster\n", { mode: 0o755 });
+  const { script } = startPod();
+  assert.equal(await script.ended, 1);
+  await script.printed("joining needs an image of version 0.2.0 or later");
 });
 
 test("a pod reports the removal of its member, and no other end", options, async () => {
   await using stack = new AsyncDisposableStack();
-  const { work, data, url, ctl, startPod } = await setUp(stack);
+  const { work, url, ctl, startPod } = await setUp(stack);
   const log = join(work, "termination-log");
   writeFileSync(log, "");
   const stopped = startPod({ TERMINATION_LOG: log }).script;
   await stopped.printed(ready);
-  await eventually(() => assert.ok(!existsSync(`${data}.joining`)));
   stopped.signal("SIGTERM");
   assert.equal(await stopped.ended, 0);
   await stopped.printed("closed etcd server");
@@ -133,7 +158,7 @@ test("a pod reports the removal of its member, and no other end", options, async
   assert.equal(readFileSync(log, "utf8"), "removed from the cluster");
 });
 
-test("a database that has lost its log is kept", options, async () => {
+test("the only member's database is kept when it has lost its log", options, async () => {
   await using stack = new AsyncDisposableStack();
   const { data, podUrl, ctl, startPod } = await setUp(stack);
   const { script } = startPod({ CLUSTER_CLIENT_URLS: "" });
@@ -142,7 +167,7 @@ test("a database that has lost its log is kept", options, async () => {
   script.signal("SIGTERM");
   await script.ended;
   rmSync(join(data, "member/wal"), { recursive: true });
-  await startPod().script.printed("recover/log-behind-database");
+  await startPod({ CLUSTER_CLIENT_URLS: podUrl }).script.printed("recover/log-behind-database");
   assert.ok(existsSync(join(data, "member/snap/db")));
 });
 

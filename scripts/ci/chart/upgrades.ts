@@ -59,9 +59,21 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
 
   // The highest pod is replaced first, so this upgrade is safe, and repairs it.
   await takeDown("quorate-2");
-  await upgrade("podLabels.round=two");
+  await kubectl("create", "secret", "generic", "root", "--from-literal=password=secret");
+  await upgrade("podLabels.round=two", "auth.rootSecret=root");
   await rollout();
   assert.equal(await ctl("get", "greeting"), "greeting\nhello\n");
+
+  // With authentication, a pod that has lost its volume joins with the root password.
+  await ctl("user", "add", "root:secret");
+  await ctl("auth", "enable");
+  const voterId = async () =>
+    /^(\w+), started, quorate-2, .*false$/m.exec(await ctl("member", "list"))?.[1] ?? assert.fail("not a voter");
+  const lostId = await voterId();
+  await kubectl("delete", "pvc", "data-quorate-2", "--wait=false");
+  await kubectl("delete", "pod", "quorate-2");
+  await eventually(async () => assert.notEqual(await voterId(), lostId));
+  await kubectl("wait", "--for=condition=Ready", "pod/quorate-2", "--timeout=2m");
 
   // Pods that are only down are still members, and the quorum returns with them.
   await Promise.all([takeDown("quorate-1"), takeDown("quorate-2")]);

@@ -1,54 +1,31 @@
 #!/bin/sh
-# Starts the member of this pod. A pod without data first finds out whether to join a cluster or to create one.
+# Starts the member of this pod with --join, unless it is to create the cluster.
 set -eu
 
-self=$ETCD_INITIAL_ADVERTISE_PEER_URLS
 wal=${ETCD_WAL_DIR:-$ETCD_DATA_DIR/member/wal}
-# Exists from before this member is added to a cluster until it votes and has caught up.
-joining=$ETCD_DATA_DIR.joining
+# Exists once this pod has set out to join. From then on it creates no cluster, whichever pods are down.
+joiner=$ETCD_DATA_DIR.joiner
 
 log() { echo "start.sh: $*" >&2; }
 
-# Fails on an empty volume, and on what a start or restore leaves when it is killed before the member has a log.
-has_data() {
-  # Every start of the member creates the lock file.
-  if [ -e "$ETCD_DATA_DIR/restore.part" ] && [ ! -e "$ETCD_DATA_DIR/member/lock" ]; then return 1; fi
-  for file in "$wal"/*.wal; do
-    if [ -e "$file" ]; then return 0; fi
-  done
-  # A database without its log may be the last copy. The member refuses it and says what to do.
-  [ -e "$ETCD_DATA_DIR/member/snap/db" ] && [ ! -e "$joining" ]
+# Every start of the member creates the lock file.
+is_half_restored() { [ -e "$ETCD_DATA_DIR/restore.part" ] && [ ! -e "$ETCD_DATA_DIR/member/lock" ]; }
+
+has_log() {
+  set -- "$wal"/*.wal
+  [ -e "$1" ] && ! is_half_restored
 }
 
-# Runs quoratectl against the other pods.
-ctl() (
+finds_cluster() {
   others=$(echo "$CLUSTER_CLIENT_URLS" | tr , '\n' | grep -vxF "$ETCD_ADVERTISE_CLIENT_URLS" | paste -sd, -)
-  [ -n "$others" ] || exit 1
-  ETCDCTL_ENDPOINTS=$others quoratectl "$@"
-)
-
-# Prints a column of this pod's line in the member list: 1 is the ID, 5 the client URLs, 6 whether it is a learner.
-own() { echo "$members" | awk -F', ' -v url="$self" -v column="$1" '$4 == url { print $column }'; }
-
-# Succeeds when the member list has this pod as a member that has never run.
-claim_membership() {
-  touch "$joining" && sync "$joining" "$(dirname "$joining")" || return 1
-  if [ -n "$(own 5)" ]; then
-    log "member $(own 1) has lost its data and is replaced"
-    ctl member remove "$(own 1)" >&2 || return 1
-  elif [ -n "$(own 1)" ]; then
-    return 0
-  fi
-  ctl member add "$ETCD_NAME" --learner --peer-urls="$self" >/dev/null && members=$(ctl member list)
+  [ -n "$others" ] && ETCDCTL_ENDPOINTS=$others quoratectl member list --consistency=s >/dev/null
 }
 
-join_cluster() {
-  rm -rf "$ETCD_DATA_DIR/member" "$wal"/*.wal
-  rm -rf "$ETCD_DATA_DIR/restore.part"
-  # A member that has not started has no name in the list. The others are matched by URL, so their IDs serve as names.
-  ETCD_INITIAL_CLUSTER=$(echo "$members" |
-    awk -F', ' -v url="$self" -v name="$ETCD_NAME" '{ print ($4 == url ? name : $1) "=" $4 }' | paste -sd, -)
-  export ETCD_INITIAL_CLUSTER
+may_create_cluster() {
+  [ "$CLUSTER_MAY_BOOTSTRAP" = true ] && [ ! -e "$joiner" ] || return 1
+  # A database without its log shows that there has been a cluster.
+  is_half_restored || [ ! -e "$ETCD_DATA_DIR/member/snap/db" ] || return 1
+  ! finds_cluster
 }
 
 create_cluster() {
@@ -63,46 +40,35 @@ create_cluster() {
   [ -z "${ETCD_BACKUP_S3_ADDRESSING:-}" ] || set -- "$@" --s3-addressing="$ETCD_BACKUP_S3_ADDRESSING"
   [ -z "${ETCD_WAL_DIR:-}" ] || set -- "$@" --wal-dir="$ETCD_WAL_DIR"
   quorateutl backup restore "$ETCD_BACKUP_URL" "$@" --bump-revision=1000000000 --mark-compacted \
-    --data-dir="$ETCD_DATA_DIR" --name="$ETCD_NAME" --initial-advertise-peer-urls="$self" \
+    --data-dir="$ETCD_DATA_DIR" --name="$ETCD_NAME" --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS" \
     --initial-cluster="$ETCD_INITIAL_CLUSTER" --initial-cluster-token="$ETCD_INITIAL_CLUSTER_TOKEN"
 }
 
-# The startup probe bounds this loop.
-prepare() {
-  found=false
-  while :; do
-    if members=$(ctl member list --consistency=s); then
-      found=true
-      # Only a current list may decide that this pod has never run.
-      if members=$(ctl member list) && claim_membership; then
-        join_cluster
-        return
-      fi
-      log "waiting for the cluster to accept this member"
-    elif [ -e "$joining" ]; then
-      log "waiting for the cluster that this pod has begun to join"
-    elif [ "$found" = false ] && [ "$CLUSTER_MAY_BOOTSTRAP" = true ]; then
-      create_cluster
-      return
-    else
-      log "this pod has no data and reaches no cluster; to create a new one, set the value bootstrap=true"
-    fi
-    sleep 2
-  done
-}
-
-promote() {
-  until members=$(ctl member list) && { [ "$(own 6)" = false ] || ctl member promote "$(own 1)" >&2; }; do sleep 2; done
-  until ETCDCTL_ENDPOINTS=$ETCD_ADVERTISE_CLIENT_URLS quoratectl endpoint health >/dev/null 2>&1; do sleep 2; done
-  rm "$joining"
+prepare_join() {
+  # An older member would ignore the variable, and start without data under its old ID.
+  quorate --help 2>/dev/null | grep -q -e --join || { log "joining needs an image of version 0.2.0 or later"; exit 1; }
+  touch "$joiner"
+  sync "$joiner" "$(dirname "$joiner")"
+  if is_half_restored; then rm -rf "$ETCD_DATA_DIR/member" "$wal"/*.wal "$ETCD_DATA_DIR/restore.part"; fi
+  log "this pod has no log and joins the other pods; a new cluster needs empty volumes and the value bootstrap=true"
 }
 
 trap 'exit 143' TERM
-has_data || prepare
-if [ -e "$joining" ]; then
-  # Also after a restart: a log that is still empty does not show that its member joins.
-  export ETCD_INITIAL_CLUSTER_STATE=existing
-  promote &
+
+# The script of chart 0.1.0 promoted the learner itself. The member takes that over.
+if [ -e "$ETCD_DATA_DIR.joining" ]; then
+  touch "$joiner"
+  if has_log; then mv "$ETCD_DATA_DIR.joining" "$ETCD_DATA_DIR/member/joining"; else rm "$ETCD_DATA_DIR.joining"; fi
+fi
+
+if has_log; then
+  # For a log that turns out to be corrupt, and a join that was interrupted.
+  export ETCD_JOIN="$CLUSTER_CLIENT_URLS"
+elif may_create_cluster; then
+  create_cluster
+else
+  prepare_join
+  export ETCD_JOIN="${CLUSTER_CLIENT_URLS:?}"
 fi
 
 # A member ends with status 0 only when it has been removed; a signal gives 143. The chart's quorum check reads the message.

@@ -15,6 +15,13 @@ metadata:
 data:
   ETCD_INITIAL_CLUSTER: {{ join "," $peers | quote }}
   CLUSTER_CLIENT_URLS: {{ join "," $clients | quote }}
+  {{- if .Values.tls.clientSecret }}
+  ETCD_JOIN_CACERT: /run/quorate/client-tls/ca.crt
+  {{- end }}
+  {{- if .Values.auth.rootSecret }}
+  ETCD_JOIN_USER: root
+  ETCD_JOIN_PASSWORD_FILE: /run/quorate/root-password/password
+  {{- end }}
   CLUSTER_MAY_BOOTSTRAP: {{ kindIs "bool" .Values.bootstrap | ternary .Values.bootstrap .Release.IsInstall | quote }}
   CLUSTER_RESTORE_REVISION: {{ int64 .Values.backup.restoreRevision | quote }}
   CLUSTER_RESTORE_TIME: {{ .Values.backup.restoreTime | default "" | quote }}

@@ -1,6 +1,6 @@
 {{- $name := include "quorate.name" . }}
 {{- $selector := include "quorate.selector" . | fromYaml }}
-{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "backup-key" .Values.backup.keySecret }}
+{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "backup-key" .Values.backup.keySecret "root-password" .Values.auth.rootSecret }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

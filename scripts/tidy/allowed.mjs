@@ -232,6 +232,11 @@ export const exceptions = [
     reason: "and gives way to the others",
   },
   {
+    where: "packages/mvcc/src/body/thread-pace.ts",
+    allowed: "performance",
+    reason: "a thread that copies the database times its slices, to rest in proportion",
+  },
+  {
     where: "packages/mvcc/src/body/executor.ts",
     allowed: "performance",
     reason: "the store thread times its own jobs for spans; a clock of core cannot be read from another thread",

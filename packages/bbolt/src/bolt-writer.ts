@@ -12,6 +12,11 @@ export type BoltWriterOptions = Readonly<{
    * machines.
    */
   pageBytes?: number | undefined;
+  /**
+   * Only computes where everything would lie: the sink gets the meta pages alone, and `finish` gives the size.
+   * Both depend only on the keys and on the lengths of the values.
+   */
+  isLayoutOnly?: boolean | undefined;
 }>;
 
 /** A bucket whose entries still come. */
@@ -37,7 +42,7 @@ export class BoltWriter {
       pageBytes >= 1024 && pageBytes <= 65_536 && Number.isInteger(Math.log2(pageBytes)),
       "pages are of a usual size",
     );
-    this.#output = new PageOutput(sink, pageBytes);
+    this.#output = new PageOutput(sink, pageBytes, options);
     this.#open = [{ tree: new TreeBuilder(this.#output), name: new Uint8Array(0) }];
   }
 

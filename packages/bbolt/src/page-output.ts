@@ -10,6 +10,7 @@ const blockBytes = 1024 * 1024;
 export class PageOutput {
   readonly pageBytes: number;
   readonly #sink: BoltSink;
+  readonly #isLayoutOnly: boolean;
   readonly #block = Buffer.alloc(blockBytes);
   #blockUsed = 0;
   /** Pages too large for the block. */
@@ -17,7 +18,8 @@ export class PageOutput {
   /** The first two pages are the meta pages, which are written last. */
   #nextPage = 2;
 
-  constructor(sink: BoltSink, pageBytes: number) {
+  constructor(sink: BoltSink, pageBytes: number, options: { isLayoutOnly?: boolean | undefined } = {}) {
+    this.#isLayoutOnly = options.isLayoutOnly === true;
     this.#sink = sink;
     this.pageBytes = pageBytes;
   }
@@ -29,13 +31,15 @@ export class PageOutput {
 
   /**
    * A run of pages with room for so many bytes, all zero. It has to be filled before the next call.
+   * There is no `room` when only the layout is computed.
    */
-  take(bytes: number): { page: number; overflow: number; room: Buffer } {
+  take(bytes: number): { page: number; overflow: number; room: Buffer | undefined } {
     const pages = Math.ceil(bytes / this.pageBytes);
     const size = pages * this.pageBytes;
     if (this.#large !== undefined || this.#blockUsed + size > blockBytes) this.flush();
     const page = this.#nextPage;
     this.#nextPage += pages;
+    if (this.#isLayoutOnly) return { page, overflow: pages - 1, room: undefined };
     if (size > blockBytes) {
       // Written with the next flush, which comes before anything else is handed out.
       this.#large = Buffer.alloc(size);

@@ -96,7 +96,7 @@ export class TreeBuilder {
   #writeLeaf(): Branch {
     const { elements, bytes } = this.#leaf;
     const { page, overflow, room } = this.#output.take(bytes);
-    fillLeaf(room, { id: page, overflow }, elements);
+    if (room !== undefined) fillLeaf(room, { id: page, overflow }, elements);
     const key = copyOf(elements[0]?.key);
     this.#leaf.elements = [];
     this.#leaf.bytes = pageHeaderBytes;
@@ -108,20 +108,24 @@ export class TreeBuilder {
     const { elements } = draft;
     const bytes = elements.reduce((sum, { key }) => sum + elementBytes + key.length, pageHeaderBytes);
     const { page, overflow, room } = this.#output.take(bytes);
-    writePageHeader(room, { id: page, flags: PageFlag.branch, count: elements.length, overflow });
-    let element = pageHeaderBytes;
-    let content = pageHeaderBytes + elements.length * elementBytes;
-    for (const { key, child } of elements) {
-      room.writeUInt32LE(content - element, element);
-      room.writeUInt32LE(key.length, element + 4);
-      writeUint64(room, element + 8, child);
-      room.set(key, content);
-      element += elementBytes;
-      content += key.length;
-    }
+    if (room !== undefined) fillBranch(room, { id: page, overflow }, elements);
     draft.elements = [];
     draft.bytes = pageHeaderBytes;
     return { key: (elements[0] as Branch).key, child: page };
+  }
+}
+
+function fillBranch(room: Buffer, place: { id: number; overflow: number }, elements: readonly Branch[]): void {
+  writePageHeader(room, { ...place, flags: PageFlag.branch, count: elements.length });
+  let element = pageHeaderBytes;
+  let content = pageHeaderBytes + elements.length * elementBytes;
+  for (const { key, child } of elements) {
+    room.writeUInt32LE(content - element, element);
+    room.writeUInt32LE(key.length, element + 4);
+    writeUint64(room, element + 8, child);
+    room.set(key, content);
+    element += elementBytes;
+    content += key.length;
   }
 }
 
@@ -142,4 +146,4 @@ function fillLeaf(room: Buffer, place: { id: number; overflow: number }, element
 }
 
 /** A key that outlives the page it stands on must not hold on to the memory that it came in. */
-const copyOf = (key: Uint8Array | undefined): Uint8Array => Uint8Array.from(key ?? []);
+const copyOf = (key: Uint8Array | undefined): Uint8Array => new Uint8Array(key ?? []);

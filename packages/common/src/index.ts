@@ -79,6 +79,7 @@ export {
   type TlsMaterial,
   trustedBySystem,
 } from "./tls-files.js";
+export { Pacing, restAfter } from "./pacing.js";
 export { productVersion } from "./product-version.js";
 export { RealClock } from "./real-clock.js";
 export { IdMap } from "./id-map.js";

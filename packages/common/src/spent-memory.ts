@@ -1,5 +1,7 @@
 /** Smaller pieces are no trouble to the garbage collector. */
 const bytesMin = 65_536;
+/** A stored record has a trailer of a few bytes, which nobody else holds. */
+const unusedBytesMax = 16;
 const holders = Symbol("answers that hold this memory");
 
 type Memory = ArrayBufferLike & { [holders]?: number };
@@ -10,7 +12,8 @@ type Memory = ArrayBufferLike & { [holders]?: number };
  */
 export function giveAway(bytes: Uint8Array): Uint8Array {
   const memory: Memory = bytes.buffer;
-  if (bytes.length >= bytesMin && bytes.length === memory.byteLength) memory[holders] = (memory[holders] ?? 0) + 1;
+  const isWhole = memory.byteLength - bytes.length <= unusedBytesMax;
+  if (bytes.length >= bytesMin && isWhole) memory[holders] = (memory[holders] ?? 0) + 1;
   return bytes;
 }
 

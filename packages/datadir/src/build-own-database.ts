@@ -1,5 +1,5 @@
 import type { MemberId, Revision } from "@quorate/common";
-import { DatabaseBuilder, type EntryId } from "@quorate/mvcc";
+import { DatabaseBuilder, type DataFormat, type EntryId } from "@quorate/mvcc";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "./etcd-database.js";
 import { DatadirError } from "./datadir-error.js";
@@ -20,6 +20,8 @@ export type OwnDatabaseOptions = Readonly<{
   bumpRevision?: number | undefined;
   /** Of SQLite's page cache; memory use grows with it. Undefined: 32 MiB. */
   cacheBytes?: number | undefined;
+  /** Undefined: 2. A member that joins a running cluster needs 1, until the members agree on 2. */
+  format?: DataFormat | undefined;
   /** Hears now and then how many changes have been copied. */
   onProgress?: ((changes: number) => void) | undefined;
 }>;

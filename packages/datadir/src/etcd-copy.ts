@@ -1,7 +1,8 @@
-import type { CopyProgram, CopyRequest } from "@quorate/mvcc";
+import { BoltWriter } from "@quorate/bbolt";
+import { CopyOutput, type CopyProgram, type CopyRequest } from "@quorate/mvcc";
 import { viewForEtcd } from "./etcd-view.js";
 import { OwnDatabase } from "./own-database.js";
-import { writeEtcdFile } from "./write-etcd-file.js";
+import { writeBuckets, writeEtcdFile } from "./write-etcd-file.js";
 
 /** Copies a store into a file that etcd's own tools read. */
 export const etcdCopy: CopyProgram = {
@@ -12,11 +13,34 @@ export const etcdCopy: CopyProgram = {
   write: copyAsEtcd,
 };
 
-export function copyAsEtcd({ from, to }: CopyRequest): void {
-  const database = new OwnDatabase(from);
+export function copyAsEtcd(request: CopyRequest): void {
+  const database = new OwnDatabase(request.from, { isFrozen: request.ring !== undefined });
   try {
-    writeEtcdFile(viewForEtcd(database), to);
+    if (request.ring === undefined) writeEtcdFile(viewForEtcd(database), request.to);
+    else streamEtcdFile(database, request);
   } finally {
     database.close();
+  }
+}
+
+/** The first pages of the file say where it ends, so its layout is computed from the lengths of the records first. */
+function streamEtcdFile(database: OwnDatabase, request: CopyRequest): void {
+  let front: readonly Uint8Array[] = [];
+  const keepFront = (_: number, chunks: readonly Uint8Array[]): void => {
+    front = chunks;
+  };
+  const { bytes } = writeBuckets(
+    viewForEtcd(database.outline()),
+    new BoltWriter({ write: keepFront }, { isLayoutOnly: true }),
+  );
+  const output = new CopyOutput(request, bytes);
+  try {
+    for (const chunk of front) output.write(chunk);
+    const write = (position: number, chunks: readonly Uint8Array[]): void => {
+      if (position > 0) for (const chunk of chunks) output.write(chunk);
+    };
+    writeBuckets(viewForEtcd(database), new BoltWriter({ write }));
+  } finally {
+    output.close();
   }
 }

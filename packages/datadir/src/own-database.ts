@@ -27,9 +27,9 @@ export class OwnDatabase implements EtcdDatabase {
   readonly #reader: DatabaseReader;
 
   /** @throws DatadirError, MvccError. */
-  constructor(path: string) {
+  constructor(path: string, options?: Parameters<typeof DatabaseReader.open>[1]) {
     try {
-      this.#reader = DatabaseReader.open(path);
+      this.#reader = DatabaseReader.open(path, options);
     } catch (error) {
       throw asDatadirError(error, path);
     }
@@ -46,8 +46,21 @@ export class OwnDatabase implements EtcdDatabase {
     }
   }
 
+  /** The same entries, but records are zeros of their length. It does not read them. */
+  outline(): EtcdDatabase {
+    return { names: this.names, entries: (bucket) => (bucket === "key" ? this.#blankRecords() : this.entries(bucket)) };
+  }
+
   close(): void {
     this.#reader.close();
+  }
+
+  *#blankRecords(): Generator<BucketEntry> {
+    let zeros = new Uint8Array(0);
+    for (const stored of this.#reader.recordLengths()) {
+      if (stored.bytes > zeros.length) zeros = new Uint8Array(2 * stored.bytes);
+      yield [recordKey(stored), zeros.subarray(0, stored.bytes)];
+    }
   }
 
   *#meta(): Generator<BucketEntry> {

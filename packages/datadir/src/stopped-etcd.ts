@@ -109,6 +109,7 @@ export class StoppedEtcd {
       this.database,
       { from: this.#paths.database, to: target.database },
       {
+        format: 1,
         applied,
         membership: this.#members.membership,
         cacheBytes,

@@ -8,14 +8,18 @@ import type { EtcdDatabase } from "./etcd-database.js";
 export function writeEtcdFile(database: EtcdDatabase, path: string): void {
   const file = BoltFile.fill(path);
   try {
-    const writer = new BoltWriter(file);
-    for (const name of database.names) {
-      writer.beginBucket(name);
-      for (const [key, value] of database.entries(name)) writer.put(key, value);
-      writer.endBucket();
-    }
-    writer.finish();
+    writeBuckets(database, new BoltWriter(file));
   } finally {
     file.close();
   }
+}
+
+/** Gives a new writer all buckets, and finishes it. */
+export function writeBuckets(database: EtcdDatabase, writer: BoltWriter): { bytes: number } {
+  for (const name of database.names) {
+    writer.beginBucket(name);
+    for (const [key, value] of database.entries(name)) writer.put(key, value);
+    writer.endBucket();
+  }
+  return writer.finish();
 }

@@ -1,5 +1,6 @@
 import "./check-node.js";
 
+export { CopyOutput } from "./body/copy-stream.js";
 export { lowerThreadPriority } from "./body/thread-priority.js";
 export {
   type DecodedEvent,
@@ -25,6 +26,7 @@ export type {
   Committed,
   CopyProgram,
   CopyRequest,
+  DataFormat,
   DeleteResult,
   EntryId,
   HashKvResult,
@@ -48,6 +50,8 @@ export type {
   RangeTotals,
   ReadMemory,
   RevisionReader,
+  ScrubOptions,
+  ScrubResult,
   Snapshot,
   StoreCopy,
   StoreSize,

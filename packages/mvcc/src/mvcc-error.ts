@@ -15,7 +15,8 @@ export type MvccFault =
   | { code: "mvcc/cannot-open"; path: string; reason: string }
   | { code: "mvcc/foreign-file"; path: string; reason: string }
   | { code: "mvcc/newer-format"; path: string; format: number; supported: number }
-  | { code: "mvcc/corrupt"; path: string; reason: string }
+  /** `keys` are the affected ones as latin1 text, where they are known. */
+  | { code: "mvcc/corrupt"; path: string; reason: string; keys?: readonly string[] }
   /** A record that a store cannot hold, or not at this place. */
   | { code: "mvcc/bad-record"; revision: Revision; change: number; reason: string }
   | { code: "mvcc/io"; path: string; reason: string }

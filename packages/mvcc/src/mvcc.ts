@@ -4,6 +4,7 @@ import type {
   LogIndex,
   Logger,
   Meter,
+  Pacing,
   Revision,
   SpanContext,
   Steps,
@@ -12,6 +13,9 @@ import type {
   WaitingSteps,
 } from "@quorate/common";
 import type { KeyRange } from "./record/key-range.js";
+
+/** 1: releases up to 0.1.0. 2: checksums and compression. */
+export type DataFormat = 1 | 2;
 
 /** How the store is opened. Sizes are bytes. */
 export type MvccOptions = Readonly<{
@@ -38,6 +42,10 @@ export type MvccOptions = Readonly<{
   blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
   /** Size of V8's young generation in the store thread. 24 MiB. */
   threadYoungBytes?: number;
+  /** The format of a new file; 2 by default. An existing file keeps its format until `upgradeFormat`. */
+  format?: DataFormat;
+  /** A conversion to format 2 that makes the file larger waits while this many bytes are in use. No limit by default. */
+  conversionBytesMax?: number;
   /** Page size of a new file: 4096 (the default), 8192, 16384. */
   pageBytes?: number;
   /** WAL size from which a checkpoint is started. 96 MiB. */
@@ -65,6 +73,8 @@ export type MvccPorts = Readonly<{
   logger: Logger;
   meter: Meter;
   tracer?: Tracer | undefined;
+  /** Slows the background work of threads down. Absent: it runs at full speed. */
+  pacing?: Pacing | undefined;
   /**
    * For simulation, with `storeThread: false`: decides when a job that writes to the file runs, or with which error it fails instead.
    * Absent: it runs immediately.
@@ -91,24 +101,31 @@ export type RangeSort = Readonly<{
   target: "key" | "version" | "create" | "mod" | "value";
 }>;
 
-/** A range read. Filters left out are off. */
-export type RangeQuery = Readonly<{
-  range: KeyRange;
-  /** Undefined: the newest. */
-  revision?: Revision | undefined;
-  /** Undefined: all. */
-  limit?: number | undefined;
-  /** Undefined: byte order of the keys. */
-  sort?: RangeSort | undefined;
-  keysOnly?: boolean | undefined;
-  countOnly?: boolean | undefined;
-  minMod?: Revision | undefined;
-  maxMod?: Revision | undefined;
-  minCreate?: Revision | undefined;
-  maxCreate?: Revision | undefined;
-  /** A second limit, for `range` alone: no record follows once the result weighs this much, and `more` says so. */
-  bytesMax?: number | undefined;
+/** Lets a reader that only measures its result do without decompression. */
+export type ValueDemand = Readonly<{
+  /** Asked before each step. While it returns false, values may be zeros of the right length. */
+  needsValues?: (() => boolean) | undefined;
 }>;
+
+/** A range read. Filters left out are off. */
+export type RangeQuery = ValueDemand &
+  Readonly<{
+    range: KeyRange;
+    /** Undefined: the newest. */
+    revision?: Revision | undefined;
+    /** Undefined: all. */
+    limit?: number | undefined;
+    /** Undefined: byte order of the keys. */
+    sort?: RangeSort | undefined;
+    keysOnly?: boolean | undefined;
+    countOnly?: boolean | undefined;
+    minMod?: Revision | undefined;
+    maxMod?: Revision | undefined;
+    minCreate?: Revision | undefined;
+    maxCreate?: Revision | undefined;
+    /** A second limit, for `range` alone: no record follows once the result weighs this much, and `more` says so. */
+    bytesMax?: number | undefined;
+  }>;
 
 /** The answer to a range read. */
 export type RangeResult = Readonly<{
@@ -344,6 +361,14 @@ export interface Backup extends StoreCopy {
 /** Bytes of the database file, and those of them that are in use. */
 export type StoreSize = Readonly<{ totalBytes: number; inUseBytes: number }>;
 
+/** What a scrub has verified. `uncheckedRecords` have format 1, so only their structure could be checked. */
+export type ScrubResult = Readonly<{ records: number; uncheckedRecords: number }>;
+
+export type ScrubOptions = Readonly<{
+  signal?: AbortSignal | undefined;
+  onProgress?: ((fraction: number) => void) | undefined;
+}>;
+
 /** A number of keys and their total length. */
 export type KeyVolume = Readonly<{ keys: number; bytes: number }>;
 
@@ -362,6 +387,10 @@ export interface Mvcc {
   readonly flushed: EntryId;
   /** The last entry that survived a synced checkpoint: the log may drop entries up to it. */
   readonly durable: EntryId;
+  /** The format of the file. `install` can lower it. */
+  readonly format: DataFormat;
+  /** True when the file has format 2, and no row of format 1 is left. */
+  readonly isConverted: boolean;
   /**
    * @param link the span of the request behind the entry, if it is sampled: `mvcc.txn` is its child, and the flush that writes the changes links to it.
    * @throws AssertionError when another transaction is open or the entry is not later than `applied`.
@@ -415,6 +444,8 @@ export interface Mvcc {
   /** Waits until the physical work up to the present compaction revision is over. */
   whenCompacted(): Promise<void>;
   size(): StoreSize;
+  /** The bytes that would be in use without compression. */
+  uncompressedBytes(): number;
   keyCount(): number;
   headBytes(): number;
   /** True when the head has reached its limit: apply should wait for `onHeadDrained`. */
@@ -434,9 +465,22 @@ export interface Mvcc {
   flush(): Promise<void>;
   /** Flushes, and waits until that is synced; `durable` says so. */
   checkpoint(): Promise<void>;
+  /** Physical compaction waits while a copy is made. @throws MvccError "mvcc/corrupt" when the store fails verification. */
   backup(signal?: AbortSignal): Promise<Backup>;
   /** As `backup`, in a form that the caller knows how to write: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
+  /**
+   * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start,
+   * and each chunk is valid until the next is asked for. A file is only written when a slow reader holds a compaction up.
+   */
+  stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
+  /** Verifies the whole file in the background. @throws MvccError "mvcc/corrupt", "mvcc/replaced"; the signal's reason. */
+  scrub(options?: ScrubOptions): Promise<ScrubResult>;
+  /**
+   * Gives the file format 2, which releases up to 0.1.0 cannot open. That takes no time worth mentioning;
+   * the existing rows are converted in the background.
+   */
+  upgradeFormat(): Promise<void>;
   /**
    * A whole and synced database file, such as a backup that came from another member, takes the place of the present one; the file at `path` is gone
    * then. Everything comes from it: revision, compaction, applied entry, side tables. Until then reads are answered from the old file. What is in progress on
@@ -479,5 +523,15 @@ export type MirrorState = Readonly<{
  */
 export type CopyProgram = Readonly<{ thread: URL; write(request: CopyRequest): void }>;
 
-/** Where from and where to a database is copied. `to` is an empty file. */
-export type CopyRequest = Readonly<{ from: string; to: string }>;
+/**
+ * Where from and where to a database is copied. `to` is an empty file. The history of `from` only grows
+ * meanwhile, so it can be read with `isFrozen`.
+ */
+export type CopyRequest = Readonly<{
+  from: string;
+  to: string;
+  /** The `memory` of a `Pacing`. */
+  pacing?: SharedArrayBuffer | undefined;
+  /** Present for `stream`: the thread writes to a `CopyOutput` instead of the file. */
+  ring?: SharedArrayBuffer | undefined;
+}>;

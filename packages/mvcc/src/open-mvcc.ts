@@ -42,10 +42,17 @@ export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<M
 }
 
 function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
-  const ports = withDefaultPorts(given);
+  // Without threads the duration of work is not that of the clock, so nothing is paced.
+  const ports = withDefaultPorts({ ...given, pacing: options.storeThread === false ? undefined : given.pacing });
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);
-  const backups = new Backups({ path, usesThread: options.storeThread !== false, telemetry, clock: ports.clock });
+  const backups = new Backups({
+    path,
+    usesThread: options.storeThread !== false,
+    telemetry,
+    clock: ports.clock,
+    pacing: ports.pacing,
+  });
   let current: Store | undefined;
   let hasFailed = false;
   const fatal = (cause: Error): void => {
@@ -76,7 +83,7 @@ function cacheBytesOf(options: MvccOptions): number {
 function writerOf(options: MvccOptions): WriterSettings {
   const { path, pageBytes = 4096 } = options;
   const cacheBytes = options.caches?.writerPageBytes ?? Math.floor(cacheBytesOf(options) / 4);
-  return { path, pageBytes, cacheBytes, threadYoungBytes: options.threadYoungBytes };
+  return { path, pageBytes, cacheBytes, threadYoungBytes: options.threadYoungBytes, format: options.format };
 }
 
 function openBlockFile({ path, blockFile, caches }: MvccOptions, ports: MvccPorts): BlockFile | undefined {
@@ -117,6 +124,7 @@ function openStore(
     flushDelayMs: options.flushDelayMs ?? 2000,
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,
     checkpointIntervalMs: options.checkpointIntervalMs ?? (isAlone ? undefined : 3000),
+    conversionBytesMax: options.conversionBytesMax ?? Number.POSITIVE_INFINITY,
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
   };

@@ -8,6 +8,7 @@ import type {
   Attachment,
   Backup,
   CopyProgram,
+  DataFormat,
   EntryId,
   HashKvResult,
   HistoryBatch,
@@ -19,6 +20,8 @@ import type {
   RangeQuery,
   RangeResult,
   RevisionReader,
+  ScrubOptions,
+  ScrubResult,
   Snapshot,
   StoreCopy,
   KeyVolume,
@@ -73,6 +76,14 @@ export class ReplaceableStore implements Mvcc {
 
   get durable(): EntryId {
     return this.#store.durable;
+  }
+
+  get format(): DataFormat {
+    return this.#store.format;
+  }
+
+  get isConverted(): boolean {
+    return this.#store.isConverted;
   }
 
   begin(entry: EntryId, link?: SpanContext): WriteTransaction {
@@ -147,6 +158,10 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.size();
   }
 
+  uncompressedBytes(): number {
+    return this.#store.uncompressedBytes();
+  }
+
   keyCount(): number {
     return this.#store.keyCount();
   }
@@ -189,6 +204,18 @@ export class ReplaceableStore implements Mvcc {
 
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     return this.#store.copy(program, signal);
+  }
+
+  stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
+    return this.#store.stream(program, signal);
+  }
+
+  scrub(options?: ScrubOptions): Promise<ScrubResult> {
+    return this.#store.scrub(options);
+  }
+
+  upgradeFormat(): Promise<void> {
+    return this.#store.upgradeFormat();
   }
 
   defragment(): Promise<void> {

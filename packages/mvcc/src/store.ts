@@ -9,7 +9,7 @@ import {
   type Term,
   type WaitingSteps,
 } from "@quorate/common";
-import type { Backups } from "./jobs/backup.js";
+import type { Backups, FreezeHistory } from "./jobs/backup.js";
 import { type FenceEdits, Fences } from "./body/fences.js";
 import { BlockCache } from "./cache/block-cache.js";
 import type { BlockFile } from "./cache/block-file.js";
@@ -22,6 +22,7 @@ import { BodyView } from "./read/body-view.js";
 import { Buckets } from "./head/buckets.js";
 import { Compactions } from "./jobs/compaction.js";
 import { Flusher, type FlushSettings } from "./jobs/flusher.js";
+import { FormatUpgrade } from "./jobs/format-upgrade.js";
 import { NewsDesk } from "./mirror/news-desk.js";
 import { HashLock } from "./jobs/hash-lock.js";
 import { Hashes } from "./jobs/hashes.js";
@@ -33,6 +34,7 @@ import type {
   Attachment,
   Backup,
   CopyProgram,
+  DataFormat,
   EntryId,
   HashKvResult,
   HistoryBatch,
@@ -45,6 +47,8 @@ import type {
   RangeResult,
   RangeTotals,
   RevisionReader,
+  ScrubOptions,
+  ScrubResult,
   Snapshot,
   StoreCopy,
   KeyVolume,
@@ -85,6 +89,7 @@ export type StoreParts = Readonly<{
     Readonly<{
       compactionBatchLimit: number;
       compactionSleepMs: number;
+      conversionBytesMax: number;
       transactionBytes: number;
       blockBytesMax: number;
       recentBytesMax: number;
@@ -124,6 +129,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #pins: Pins;
   readonly #compactions: Compactions;
   readonly #hashes: Hashes;
+  readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
   #revision: Revision;
@@ -177,6 +183,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#telemetry.showSize(size);
     const listener = {
       flushed: (layers: readonly HeadLayer[], result: BodyResult) => this.#takeFlushed(layers, result),
+      maintained: (workMs: number) => this.#scheduler.restAfter(workMs),
     };
     const { settings, ports } = parts;
     this.#flusher = new Flusher(
@@ -193,7 +200,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       parts.isSynced,
     );
     const urgent = () => this.#flusher.nextWork();
-    this.#scheduler = new Scheduler(parts.body, ports.clock, urgent, {
+    this.#scheduler = new Scheduler(parts.body, ports, urgent, {
       changed: (result, kind) => this.#takeChanged(result, kind),
       failed: (kind, consequence, cause) => this.#takeFailed(kind, consequence, cause),
       // Whoever closes a store after deleting its files has no use for the last checkpoint.
@@ -213,8 +220,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       { finished, requested: this.#compacted },
     );
     this.#hashes = new Hashes(this, { ...shared, buckets: this.#buckets, compactions: this.#compactions });
-    this.#scheduler.add(this.#compactions);
-    this.#scheduler.add(this.#gathering);
+    const upgrading = { pins: this.#pins, size: () => this.#size, bytesMax: settings.conversionBytesMax };
+    this.#upgrade = new FormatUpgrade({ ...upgrading, logger: ports.logger });
+    for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
   }
 
   get revision(): Revision {
@@ -235,6 +243,14 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   get durable(): EntryId {
     return this.#flusher.durable;
+  }
+
+  get format(): DataFormat {
+    return this.#size.format;
+  }
+
+  get isConverted(): boolean {
+    return this.#size.isConverted;
   }
 
   get bounds(): ReadBounds {
@@ -399,6 +415,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return { totalBytes: pages * pageBytes, inUseBytes: (pages - freePages) * pageBytes };
   }
 
+  uncompressedBytes(): number {
+    return this.size().inUseBytes + this.#size.savedBytes;
+  }
+
   keyCount(): number {
     return this.count({ kind: "span", start: new Uint8Array(0), end: undefined });
   }
@@ -445,13 +465,31 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async backup(signal?: AbortSignal): Promise<Backup> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.make(signal);
+    return this.#parts.backups.make(this.#freeze, signal);
   }
 
   async copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.copy(program, signal);
+    return this.#parts.backups.copy(program, this.#freeze, signal);
+  }
+
+  async stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
+    await this.flush();
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#parts.backups.stream(program, this.#freeze, signal);
+  }
+
+  async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#parts.backups.scrub(options);
+  }
+
+  upgradeFormat(): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    const upgraded = this.#upgrade.request();
+    this.#scheduler.pump();
+    return upgraded;
   }
 
   async defragment(): Promise<void> {
@@ -521,15 +559,23 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     }
     this.#failure ??= new MvccError({ code: "mvcc/closed" });
     this.#flusher.stop();
-    await this.#scheduler.stop();
+    const isIdle = this.#scheduler.stop();
+    this.#scheduler.failTasks(this.#failure);
+    await Promise.all([isIdle, this.#parts.backups.stop(this.#failure)]);
     this.#blocks.close();
     this.#parts.reader.close();
     await this.#parts.body.close();
   }
 
+  readonly #freeze: FreezeHistory = async (awaited) => {
+    const thaw = this.#pins.freeze(awaited);
+    await this.#scheduler.afterRunningJob(); // It may still change rows.
+    return thaw;
+  };
+
   /** What fits into memory is soon there without help. */
   #wantBlock(at: number): void {
-    if (this.size().inUseBytes > this.#parts.settings.blockBytesMax) this.#gathering.want(at);
+    if (this.uncompressedBytes() > this.#parts.settings.blockBytesMax) this.#gathering.want(at);
   }
 
   #vacuumAfterCompaction(): void {
@@ -602,13 +648,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     }
     this.#setSize(result.size);
     this.#telemetry.countJob(result, kind);
-    this.#flusher.noteSize(result.size);
+    this.#flusher.noteSize(result.size, kind);
     this.#parts.reader.refresh();
   }
 
   #setSize(size: BodySize): void {
     this.#size = size;
-    const { pages, freePages, pageBytes, historyRows } = size;
-    this.view.body.averageRecordBytes = ((pages - freePages) * pageBytes) / Math.max(historyRows, 1);
+    this.view.body.averageRecordBytes = this.uncompressedBytes() / Math.max(size.historyRows, 1);
   }
 }

@@ -17,13 +17,14 @@ const recordOf = (key: string, value: string): Uint8Array => encodeRecord(slab, 
 function build(bytesMax: number) {
   const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })));
   const loads: string[] = [];
-  const latestBytes = (span: TextSpan): Uint8Array => {
+  const latest = (span: TextSpan): Block => {
     loads.push(span.start);
-    return Buffer.concat(
+    const records = Buffer.concat(
       Array.from({ length: 100 }, (_, i) =>
         recordOf(`${span.start || "k0"}/${String(i).padStart(2, "0")}`, "v".repeat(100)),
       ),
     );
+    return new Block(records);
   };
   /** Places of the large records that were read. */
   const asked: number[] = [];
@@ -31,7 +32,7 @@ function build(bytesMax: number) {
     asked.push(seq);
     return new Uint8Array(200_000).fill(seq);
   };
-  const reader = { latestBytes, record } as unknown as BodyReader;
+  const reader = { latest, record } as unknown as BodyReader;
   const cache = new BlockCache({ fences, reader, file: undefined }, { bytesMax, lastSeq: 1000 });
   return { cache, loads, asked };
 }

@@ -136,14 +136,14 @@ describe("BlockCache with a file", () => {
   it("gathers each fence once, although memory holds a part of them", async () => {
     const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })));
     const gathered: string[] = [];
-    const latestBytes = (span: TextSpan): Uint8Array => {
+    const latest = (span: TextSpan): Block => {
       gathered.push(span.start);
       const keys = Array.from({ length: 100 }, (_, i) => `${span.start || "k0"}/${String(i).padStart(2, "0")}`);
-      return blockOf(keys, "v".repeat(1500)).parts.bytes;
+      return blockOf(keys, "v".repeat(1500));
     };
     const file = new BlockFile({ path: `${scratchDirectory()}/blocks`, bytesMax: 1e9 }, { clock: new ManualClock() });
     await mustKeep(file, blockOf(["a"], "a"));
-    const reader = { latestBytes } as unknown as BodyReader;
+    const reader = { latest } as unknown as BodyReader;
     const cache = new BlockCache({ fences, reader, file }, { bytesMax: 650_000, lastSeq: 1000 });
     for (let round = 0; round < 4; round++) {
       for (let place = 0; place < 10; place++) expect(cache.forPart(place, 100)?.find(`k${place}/42`)).toBeDefined();

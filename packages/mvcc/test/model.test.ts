@@ -29,7 +29,7 @@ type Operation =
   | { kind: "cursor"; span: ModelSpan; part: number; maxRecords: number }
   | { kind: "history"; part: number; span: ModelSpan; revisionsMax: number; bytesMax: number }
   | { kind: "hash"; part: number }
-  | { kind: "flush" | "checkpoint" | "reopen" | "defragment" | "release-pages" };
+  | { kind: "flush" | "checkpoint" | "reopen" | "defragment" | "release-pages" | "upgrade" | "scrub" };
 
 const names = [
   "a",
@@ -134,6 +134,8 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
         "checkpoint" as const,
         "reopen" as const,
         "defragment" as const,
+        "upgrade" as const,
+        "scrub" as const,
         "release-pages" as const,
       ),
     }),
@@ -191,6 +193,10 @@ class Pair {
         return;
       case "defragment":
         return this.store.defragment();
+      case "upgrade":
+        return this.store.upgradeFormat();
+      case "scrub":
+        return void (await this.store.scrub());
       case "release-pages":
         return this.store.releasePages();
       case "reopen":
@@ -215,6 +221,7 @@ class Pair {
     this.#history({ part: 0, span: all, revisionsMax: 10000, bytesMax: 1e9 });
     await this.store.whenCompacted();
     await this.#hash(this.model.revision);
+    await this.store.scrub();
     // All reads so far may have come while the store had not yet heard what its thread has written.
     await vi.waitUntil(() => {
       this.#read({ span: all, revision: this.model.revision });
@@ -410,6 +417,7 @@ class Pair {
 
 describe.each([
   { title: "in one thread, flushed at will", numRuns: 80, options: { storeThread: false } },
+  { title: "that begins in format 1", numRuns: 40, options: { storeThread: false, flushBytes: 1, format: 1 as const } },
   { title: "that remembers two keys", numRuns: 40, options: { storeThread: false, cacheBytes: 1000 } },
   { title: "in one thread, flushed at every change", numRuns: 40, options: { storeThread: false, flushBytes: 1 } },
   { title: "behind its thread, flushed at every change", numRuns: 8, options: { storeThread: true, flushBytes: 1 } },

@@ -161,7 +161,7 @@ describe("openMvcc", () => {
     const db = new Database(path);
     db.pragma("user_version = 99");
     db.close();
-    expect(faultAtOpen(path)).toEqual({ code: "mvcc/newer-format", path, format: 99, supported: 1 });
+    expect(faultAtOpen(path)).toEqual({ code: "mvcc/newer-format", path, format: 99, supported: 2 });
   });
 
   it("refuses a file that was cut short", async () => {

@@ -1,6 +1,6 @@
-import { type Clock, formatGoDuration, type Logger, type Meter, type SpanContext, type Tracer } from "@quorate/common";
+import { type Clock, formatGoDuration, type Logger, type SpanContext, type Tracer } from "@quorate/common";
 import { batchAttributes, TracedAppend } from "./traced-append.js";
-import type { WalBatch } from "./wal.js";
+import type { WalBatch, WalPorts } from "./wal.js";
 
 /** What one batch cost. */
 export type BatchReport = Readonly<{ bytes: number; writeMs: number; syncMs: number | undefined }>;
@@ -16,12 +16,14 @@ export class Instruments {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #tracer: Tracer | undefined;
+  readonly #pacing: WalPorts["pacing"];
   readonly #syncSeconds;
   readonly #writeSeconds;
   readonly #writtenBytes;
   readonly #batchEntries;
 
-  constructor(ports: { clock: Clock; logger: Logger; meter: Meter; tracer?: Tracer | undefined }) {
+  constructor(ports: Pick<WalPorts, "clock" | "logger" | "meter" | "tracer" | "pacing">) {
+    this.#pacing = ports.pacing;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#tracer = ports.tracer;
@@ -68,6 +70,7 @@ export class Instruments {
     }
     if (counts.entries > 0) this.#batchEntries.record(counts.entries);
     if (report.syncMs === undefined) return;
+    this.#pacing?.noteSync(report.syncMs);
     this.#syncSeconds.record(report.syncMs / 1000);
     if (report.syncMs > slowSyncMs) {
       this.#logger.warn("slow fdatasync", {

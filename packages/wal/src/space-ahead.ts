@@ -16,6 +16,9 @@ const pageBytes = 4096;
 /** A batch with entries is longer. Others only say how far the log is committed. */
 const entryBatchBytesMin = 96;
 
+/** Above this average size of a batch, zeros would double much writing to save little of each sync. */
+const filledBatchBytesMax = 32 * 1024;
+
 /** The name of a segment that is not yet one. */
 export const nextSegmentFile = "next.tmp";
 
@@ -37,7 +40,8 @@ export class SpaceAhead {
   #nextFilled = 0;
   /** A full disk is no reason to stop before a batch meets it. */
   #hasGivenUp = false;
-  /** The last batch with entries was longer than a slice. */
+  #averageBatchBytes = 0;
+  /** The last batch with entries was longer than a slice, or batches are long on average. */
   #isOvertaken = false;
   /** Zeros that are written with one call. */
   #pieceBytes = pageBytes;
@@ -61,12 +65,13 @@ export class SpaceAhead {
   }
 
   /**
-   * Takes note of a batch. While batches are longer than a slice no zeros are written: each would be written over at once, and
+   * Takes note of a batch. While batches are long no zeros are written: each would be written over at once, and
    * what a sync of so much takes hardly changes with the extents that it records.
    */
   wrote(batchBytes: number): void {
     if (batchBytes < entryBatchBytesMin) return;
-    this.#isOvertaken = batchBytes > sliceBytes;
+    this.#averageBatchBytes += (Math.min(batchBytes, sliceBytes) - this.#averageBatchBytes) / 16;
+    this.#isOvertaken = batchBytes > sliceBytes || this.#averageBatchBytes > filledBatchBytesMax;
     this.#pieceBytes = batchBytes > pageBytes ? sliceBytes : pageBytes;
   }
 

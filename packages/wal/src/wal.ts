@@ -1,4 +1,4 @@
-import type { Clock, Disk, Logger, LogIndex, Meter, Random, SpanContext, Tracer } from "@quorate/common";
+import type { Clock, Disk, Logger, LogIndex, Meter, Pacing, Random, SpanContext, Tracer } from "@quorate/common";
 import type { LockFile } from "./file-lock.js";
 
 /**
@@ -84,6 +84,8 @@ export type WalPorts = Readonly<{
    * the log thread (see `ShortWait`), and afterwards.
    */
   flush?: (() => void) | undefined;
+  /** Is told the duration of each sync, to slow other work on the disk down. */
+  pacing?: Pick<Pacing, "noteSync"> | undefined;
   /** A sync failed, a write failed for another reason than a full disk, the log was removed, or the thread died: nothing more is acknowledged, and the process has to end. */
   fatal: (error: Error) => void;
 }>;

@@ -6,7 +6,6 @@ export const effectiveDefaults = {
   "quota-backend-bytes": 2 * 1024 ** 3,
   "backend-batch-interval": 2000,
   "compaction-batch-limit": 1000,
-  "compaction-sleep-interval": 10,
   "watch-progress-notify-interval": 600_000,
   "warning-unary-request-duration": 300,
 } as const satisfies Partial<Record<SettingName, number>>;

@@ -45,6 +45,11 @@ const member = {
   ),
   "block-file-size": byteSize(2 * 1024 ** 3, "Maximum size of the temporary file that caches ranges (0 disables it)."),
   "block-file-dir": text("", "Directory of the temporary file that caches ranges. Defaults to that of the database."),
+  "max-data-format": integer(
+    2,
+    "int",
+    "Newest data format to upgrade to. With 1, the cluster can still return to release 0.1.0.",
+  ),
   "memory-mlock": flag(false, "Lock the database in RAM."),
   "quota-backend-bytes": integer(0, "int64", "Sets the maximum size (in bytes) of the database (0 defaults to 2 GiB)."),
   "backend-bbolt-freelist-type": text("", "Type of etcd's backend freelist (array or map). Ignored."),
@@ -295,7 +300,10 @@ const tuning = {
   "corrupt-check-time": duration(0, "Duration of time between cluster corruption check passes."),
   "compact-hash-check-time": duration(minute, "Interval at which the leader checks the followers' compaction hashes."),
   "compaction-batch-limit": integer(0, "int", "Sets the maximum revisions deleted in each compaction batch."),
-  "compaction-sleep-interval": duration(0, "Sets the sleep interval between each compaction batch."),
+  "compaction-sleep-interval": duration(
+    0,
+    "Sets the sleep interval between each compaction batch (0 sleeps only while the WAL's syncs are slow).",
+  ),
   "watch-progress-notify-interval": duration(0, "Duration of periodical watch progress notification."),
   "downgrade-check-time": duration(5 * second, "Duration of time between two downgrade status checks."),
   "move-leader-from-slow-disk": flag(

@@ -159,6 +159,8 @@ const rules: readonly Rule[] = [
   },
   findBackupProblem,
   findJoinProblem,
+  ({ "max-data-format": format }) =>
+    format === 1 || format === 2 ? undefined : `--max-data-format is ${format}, but must be 1 or 2`,
   (settings) => {
     const [limit, threads] = [settings["memory-limit"], settings["front-threads"]];
     const needed = memoryLimitMin(threads);

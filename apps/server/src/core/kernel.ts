@@ -1,4 +1,4 @@
-import type { Disk, LogIndex } from "@quorate/common";
+import type { Disk, LogIndex, Pacing } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
@@ -46,6 +46,8 @@ export type CoreParts = Readonly<{
   /** Where the files of `wal` are read. */
   walDirectory: string;
   disk: Disk;
+  /** The policy that all background work follows. `wal` tells it about its syncs. */
+  pacing: Pacing;
   hub: WatchHub<Watch>;
   ids: RequestIds;
   /** The last snapshot that the log has a record of; 0 when there is none. */

@@ -1,5 +1,16 @@
 import type { TokenProvider } from "@quorate/auth";
-import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
+import type {
+  Clock,
+  ClusterId,
+  Disk,
+  Logger,
+  MemberId,
+  Meter,
+  Pacing,
+  PeerNetwork,
+  Random,
+  Tracer,
+} from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
@@ -72,6 +83,8 @@ export type MemberPorts = Readonly<{
   createBackup?: CreateBackup | undefined;
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
+  /** Set by `startMember`, for the log and the store. */
+  pacing?: Pacing | undefined;
   /** Needed when the log has no thread of its own. */
   disk?: Disk | undefined;
   /** Delays or fails the writes of a store that has no thread of its own, in a simulation. */

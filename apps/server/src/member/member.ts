@@ -1,5 +1,5 @@
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
-import type { ClusterId, MemberId } from "@quorate/common";
+import { type ClusterId, type MemberId, Pacing } from "@quorate/common";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { isDamage, WatchHub } from "@quorate/mvcc";
 import { loadState, type MemberState } from "@quorate/state-machine";
@@ -72,7 +72,8 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     noteDamage(settings.databasePath, error);
     given.fatal(error);
   };
-  const ports = { ...given, fatal };
+  const pacing = new Pacing(given);
+  const ports = { ...given, fatal, pacing };
   loadMigration(settings.databasePath); // a member that has stopped itself opens no file
   const { recovered, state } = await recoverState(settings, ports);
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
@@ -99,7 +100,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
   // A WAL with a thread of its own writes to the real disk, whatever the port is.
   const disk = (settings.hasLogThread ? undefined : ports.disk) ?? new RealDisk();
   const kernel = openKernel(
-    { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk },
+    { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk, pacing },
     settings,
     { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(message),
@@ -130,6 +131,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
       front.stop();
       await recovered.mvcc.close();
       await recovered.wal.close();
+      pacing.stop();
     },
   };
 }

@@ -48,6 +48,9 @@ export type RecoveredMember = Readonly<{
  */
 const recordFactor = 4;
 
+/** Checksums make small records larger. Converting them must not raise the NOSPACE alarm. */
+const conversionQuotaShare = 0.9;
+
 function uncommittedBytesMax(settings: MemberSettings): number {
   return settings.raft.uncommittedBytesMax ?? 268_435_456;
 }
@@ -114,6 +117,8 @@ async function openMember(settings: MemberSettings, ports: MemberPorts): Promise
         lock: false, // The member holds the lock on its directory.
         checks: false,
         storeThread: settings.hasStoreThread,
+        format: 1, // until the members agree on 2
+        conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
         ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),

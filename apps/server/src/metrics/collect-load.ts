@@ -43,6 +43,12 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     "quorate_mvcc_head_bytes",
     "Size of the write buffer: bytes of changes not yet flushed to the database.",
   );
+  const format = gauge("quorate_mvcc_data_format", "Data format of the database: 1 or 2.");
+  const converted = gauge("quorate_mvcc_converted", "Whether every record has format 2 (1) or not yet (0).");
+  const uncompressed = gauge(
+    "quorate_mvcc_uncompressed_bytes",
+    "Bytes of the database that would be in use without compression: about the size of a snapshot for etcd.",
+  );
   const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
   const peers = Object.entries(peerGauges).map(([name, [help, read]]) => ({
     family: gauge(name, help, peerLabels),
@@ -53,6 +59,9 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     uncommitted.with().set(load.uncommitted);
     unapplied.with().set(load.unapplied);
     headBytes.with().set(member.state.mvcc.headBytes());
+    format.with().set(member.state.mvcc.format);
+    converted.with().set(Number(member.state.mvcc.isConverted));
+    uncompressed.with().set(member.state.mvcc.uncompressedBytes());
     watchLag.with().set(member.hub.lag());
     for (const { family, read } of peers) {
       family.reset(); // what is not known any more is not shown

@@ -49,6 +49,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "memory-limit": "200MiB",
   "block-file-size": "1G",
   "block-file-dir": "/b",
+  "max-data-format": "1",
   "memory-mlock": "true",
   "quota-backend-bytes": "9",
   "backend-bbolt-freelist-type": "array",

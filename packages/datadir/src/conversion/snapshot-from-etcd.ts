@@ -49,7 +49,7 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
     }
     const { membership, mislisted } = membershipIn(snapshot, membershipOf(source, from));
     checkSpaceForOwn(source, dirname(to));
-    buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes });
+    buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes, format: 1 });
     return mislisted;
   } finally {
     source.close();

@@ -1,8 +1,11 @@
 import type { Statement } from "better-sqlite3";
+import type { DataFormat } from "../mvcc.js";
 import { keyEndOf, keyStartOf, parseRecord } from "../record/record.js";
 import type { PackedChanges } from "../record/run.js";
 import { BulkInsert } from "./bulk-insert.js";
 import type { FenceKeeper } from "./fence-keeper.js";
+import { RecordEncoder } from "./record-encoder.js";
+import { historyChecksum, latestChecksum } from "./row-checksums.js";
 import { type Connection, rowKind } from "./schema.js";
 import { KeyList, type SortedKeys } from "./sorted-keys.js";
 
@@ -17,13 +20,17 @@ export class ChangeWriter {
   readonly #versions: BulkInsert;
   readonly #deleteLatest: Statement;
   readonly #keys = new KeyList();
+  /** Absent in format 1. */
+  readonly #encoder: RecordEncoder | undefined;
 
   /** Call it outside a transaction. */
-  constructor(db: Connection, fences: FenceKeeper) {
+  constructor(db: Connection, fences: FenceKeeper, format: DataFormat) {
     this.#fences = fences;
+    this.#encoder = format === 1 ? undefined : new RecordEncoder(() => this.#history.finish());
+    const [size, checksum] = format === 1 ? [[], []] : ([["optional"], ["count"]] as const);
     const columns = {
-      history: ["next", "next", "count", "count", "optional", "bytes"],
-      latest: ["bytes", "count", "count", "count", "count", "identity"],
+      history: ["next", "next", "count", "count", "optional", "bytes", ...size, ...checksum],
+      latest: ["bytes", "count", "count", "count", "count", "identity", ...checksum],
       versions: ["bytes", "count", "count"],
     } as const;
     this.#history = new BulkInsert(db, "INSERT OR FAIL INTO history", columns.history);
@@ -32,27 +39,41 @@ export class ChangeWriter {
     this.#deleteLatest = db.prepare("DELETE FROM latest WHERE key = ?");
   }
 
-  /** Call it in a transaction. @param firstSeq belongs to the first of the changes. */
-  write(changes: PackedChanges, firstSeq: number): void {
+  /**
+   * Call it in a transaction.
+   * @param firstSeq belongs to the first of the changes.
+   * @returns the bytes that compression has saved.
+   */
+  write(changes: PackedChanges, firstSeq: number): number {
     this.#keys.clear();
-    this.#appendHistory(changes, firstSeq);
+    const savedBytes = this.#appendHistory(changes, firstSeq);
     this.#writeKeys(changes, this.#keys.sorted(), firstSeq);
+    return savedBytes;
   }
 
-  #appendHistory(changes: PackedChanges, firstSeq: number): void {
-    const rows = this.#history;
+  #appendHistory(changes: PackedChanges, firstSeq: number): number {
+    const [rows, encoder] = [this.#history, this.#encoder];
+    let savedBytes = 0;
     for (let place = 0; place < changes.length; place++) {
       changes.moveTo(place);
-      const { run, recordStart } = changes;
+      const { run, recordStart, recordEnd } = changes;
       this.#keys.add(run, keyStartOf(run, recordStart), keyEndOf(run, recordStart));
-      rows.row(run, recordStart, changes.recordEnd);
+      encoder?.encode(run, recordStart, recordEnd);
+      if (encoder === undefined) rows.row(run, recordStart, recordEnd);
+      else rows.row(encoder.bytes, encoder.start, encoder.end);
       rows.next(firstSeq + place);
       rows.next(changes.main);
       rows.count(changes.sub);
       rows.count(changes.kind);
       rows.count(changes.previous);
+      if (encoder === undefined) continue;
+      rows.count(encoder.originalBytes);
+      rows.count(historyChecksum(firstSeq + place, changes, encoder.originalBytes));
+      savedBytes += encoder.savedBytes;
     }
     rows.finish();
+    encoder?.release();
+    return savedBytes;
   }
 
   /** Keys in order, each once: the pages of `latest` are visited from left to right. */
@@ -75,12 +96,17 @@ export class ChangeWriter {
       const exists = changes.kind !== rowKind.deletion;
       if (exists) {
         const { createRevision, version, lease } = parseRecord(changes.run, changes.recordStart, changes.recordEnd);
+        const seq = firstSeq + (places[next - 1] as number);
         this.#latest.row(bytes, start, end);
-        this.#latest.count(firstSeq + (places[next - 1] as number));
+        this.#latest.count(seq);
         this.#latest.count(changes.main);
         this.#latest.count(createRevision);
         this.#latest.count(version);
         this.#latest.identity(lease);
+        if (this.#encoder !== undefined) {
+          const numbers = { seq, modRevision: changes.main, createRevision, version, lease };
+          this.#latest.count(latestChecksum(bytes, start, end, numbers));
+        }
       } else if (existed) this.#deleteLatest.run(bytes.subarray(start, end));
       this.#fences.note(bytes, start, end, existed === exists ? 0 : exists ? 1 : -1);
     }

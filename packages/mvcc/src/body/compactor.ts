@@ -1,7 +1,9 @@
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
-import { type Connection, givenLimit, rowKind } from "./schema.js";
-import { type HistoryEnd, seqOfRevision } from "./seq-search.js";
+import { corruption, unsoundRow } from "./corruption.js";
+import { rowSqlOf } from "./row-checksums.js";
+import { type Connection, formatOf, givenLimit, rowKind } from "./schema.js";
+import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "./seq-search.js";
 
 /** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
@@ -15,8 +17,14 @@ const lookedPerRemoved = 4;
 /** Rows that are found before any is removed. They take two megabytes, and some milliseconds to be put in order. */
 const doomedMax = 262_144;
 
-/** Rows that were looked at: how many, the last one, their bytes, and what they supersede, separated by commas. */
-type Stretch = [count: number, last: number | null, bytes: number | null, previous: string | null];
+/** Rows that were looked at: how many, the last one, their bytes, what they supersede, separated by commas, and whether all are sound. */
+type Stretch = [
+  count: number,
+  last: number | null,
+  bytes: number | null,
+  previous: string | null,
+  isSound: number | null,
+];
 /** A row with a signpost. */
 type Post = [seq: number, main: number, kind: number, record: Uint8Array | null];
 
@@ -45,20 +53,26 @@ type Walk = {
  * removed in their order, page by page. By that a row goes before the one that names it: an interrupted compaction can begin again.
  */
 export class Compactor {
+  readonly #path: string;
   readonly #stretch: Statement;
   readonly #posts: Statement;
   readonly #record: Statement;
-  readonly #mainAt: Statement;
+  readonly #probe: RowProbe;
+  readonly #saved: Statement;
   readonly #removeRows: Statement;
   readonly #removeSignpost: Statement;
   #walk: Walk | undefined;
 
   constructor(db: Connection) {
+    const { isSound, size } = rowSqlOf(formatOf(db));
+    this.#path = db.name;
+    // Rows beyond the revision are verified too: one of them may only seem to be.
     this.#stretch = db
       .prepare(
-        `SELECT count(*), max(seq), sum(bytes), group_concat(previous)
-         FROM (SELECT seq, main, previous, length(record) AS bytes FROM history WHERE seq > ? ORDER BY seq ${givenLimit})
-         WHERE main <= ?`,
+        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound)
+         FROM (SELECT iif(main <= @to, seq) AS seq, iif(main <= @to, previous) AS previous,
+                 iif(main <= @to, length(record)) AS bytes, ${isSound} AS sound
+               FROM history h WHERE h.seq > ? ORDER BY h.seq ${givenLimit})`,
       )
       .raw();
     this.#posts = db
@@ -68,7 +82,10 @@ export class Compactor {
       )
       .raw();
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
-    this.#mainAt = db.prepare("SELECT seq, main FROM history WHERE seq >= ? ORDER BY seq LIMIT 1");
+    this.#probe = prepareProbe(db);
+    this.#saved = db
+      .prepare(`SELECT total(${size} - octet_length(record)) FROM history h WHERE seq >= ? AND seq <= ?`)
+      .pluck();
     this.#removeRows = db.prepare("DELETE FROM history WHERE seq >= ? AND seq <= ?");
     this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
   }
@@ -77,17 +94,21 @@ export class Compactor {
    * Does one slice; call it in a transaction. When that fails, another compactor has to go on, which begins again.
    * @returns where the next one goes on, undefined when it is over.
    */
-  advance(slice: CompactionSlice, end: HistoryEnd): { afterSeq: number | undefined; rows: number; removed: number } {
+  advance(
+    slice: CompactionSlice,
+    end: HistoryEnd,
+    file: Readonly<{ hasCompressed: boolean }>,
+  ): { afterSeq: number | undefined; rows: number; removed: number; savedBytes: number } {
     const walk = this.#walkOf(slice, end);
-    let [rows, removed] = [0, 0];
+    let [rows, gone] = [0, { removed: 0, savedBytes: 0 }];
     if (walk.doomed === undefined) {
       rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, doomedMax));
       if (walk.isOver || walk.found.length >= doomedMax) walk.doomed = Float64Array.from(walk.found).sort();
     }
-    if (walk.doomed !== undefined) removed = this.#remove(walk, walk.doomed, slice.rows);
+    if (walk.doomed !== undefined) gone = this.#remove(walk, walk.doomed, slice.rows, file);
     const isDone = walk.isOver && walk.doomed === undefined;
     if (isDone) this.#walk = undefined;
-    return { afterSeq: isDone ? undefined : walk.afterSeq, rows, removed };
+    return { afterSeq: isDone ? undefined : walk.afterSeq, rows, ...gone };
   }
 
   #walkOf(slice: CompactionSlice, end: HistoryEnd): Walk {
@@ -100,7 +121,8 @@ export class Compactor {
 
   /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
   #look(walk: Walk, limit: number): number {
-    const [count, last, bytes, previous] = this.#stretch.get(walk.afterSeq, limit, walk.to) as Stretch;
+    const [count, last, bytes, previous, isSound] = this.#stretch.get(walk.afterSeq, limit, { to: walk.to }) as Stretch;
+    if (isSound === 0) throw corruption(this.#path, unsoundRow);
     walk.isOver = count < limit;
     if (last === null) return 0;
     if (previous !== null) for (const seq of previous.split(",")) walk.found.push(Number(seq));
@@ -113,22 +135,23 @@ export class Compactor {
     return count;
   }
 
-  /** Removes the next rows of those that were found. @returns how many were still there. */
-  #remove(walk: Walk, doomed: Float64Array, limit: number): number {
+  /** Removes the next rows of those that were found. @returns how many were still there, and what compression saved on them. */
+  #remove(walk: Walk, doomed: Float64Array, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
     const count = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
     const end = Math.min(walk.removed + count, doomed.length);
-    let removed = 0;
+    let [removed, savedBytes] = [0, 0];
     for (let first = walk.removed; first < end; first = walk.removed) {
       let last = first;
       while (last + 1 < end && doomed[last + 1] === (doomed[last] as number) + 1) last++;
+      if (file.hasCompressed) savedBytes += this.#saved.get(doomed[first], doomed[last]) as number;
       removed += this.#removeRows.run(doomed[first], doomed[last]).changes;
       walk.removed = last + 1;
     }
     if (end === doomed.length) Object.assign(walk, { found: [], doomed: undefined, removed: 0, averageBytes: 0 });
-    return removed;
+    return { removed, savedBytes };
   }
 
   #firstSeq(revision: number, end: HistoryEnd): number {
-    return seqOfRevision(end, revision, (seq) => this.#mainAt.get(seq) as { seq: number; main: number } | undefined);
+    return seqOfRevision(end, revision, this.#probe);
   }
 }

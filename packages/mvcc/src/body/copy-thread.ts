@@ -1,6 +1,7 @@
 import type { CopyProgram, CopyRequest } from "../mvcc.js";
 import { Worker } from "node:worker_threads";
 import { copyDatabase } from "./copy.js";
+import type { ScrubRequest } from "./scrub.js";
 
 const workerUrl = new URL(
   import.meta.url.endsWith(".ts") ? "../../dist/body/copy-worker.js" : "./copy-worker.js",
@@ -10,16 +11,17 @@ const workerUrl = new URL(
 /** Makes a database of the database. */
 export const ownCopy: CopyProgram = { thread: workerUrl, write: copyDatabase };
 
-/** A thread that copies the database once and ends. */
+/** A thread that copies or scrubs the database once and ends. */
 export class CopyThread {
   readonly #worker: Worker;
 
-  constructor(thread: URL, request: CopyRequest) {
+  constructor(thread: URL, request: CopyRequest | ScrubRequest, receive?: (message: never) => void) {
     this.#worker = new Worker(thread, {
       workerData: request,
       name: "mvcc-copy",
       resourceLimits: { maxYoungGenerationSizeMb: 6 },
     });
+    if (receive !== undefined) this.#worker.on("message", (message) => receive(message as never));
   }
 
   /** Resolves when the copy is complete. @throws what went wrong, or the signal's reason once the thread has stopped. */

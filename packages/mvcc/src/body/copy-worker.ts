@@ -1,9 +1,13 @@
 import type { CopyRequest } from "../mvcc.js";
-import { workerData } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { copyDatabase } from "./copy.js";
+import { type ScrubRequest, scrubDatabase } from "./scrub.js";
 import { lowerThreadPriority } from "./thread-priority.js";
 
-// A thread for one backup: the store thread goes on writing. What it throws reaches its starter as an error.
+// A thread for one backup or scrub: the store thread goes on writing. What it throws reaches its starter as an error.
 // It has time: where the processor is short, those who wait for an answer come first.
 lowerThreadPriority();
-copyDatabase(workerData as CopyRequest);
+const request = workerData as CopyRequest | ScrubRequest;
+const report = (message: unknown): void => parentPort?.postMessage(message);
+if ("scrubbed" in request) report(scrubDatabase(request, report));
+else copyDatabase(request);

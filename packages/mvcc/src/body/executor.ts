@@ -1,5 +1,6 @@
 import { assert, assertNever } from "@quorate/common";
 import { Compactor } from "./compactor.js";
+import { Converter } from "./converter.js";
 import { withSystemCause } from "./failures.js";
 import { checkIdentities, type FileIdentities, identifyDatabase } from "./file-identity.js";
 import { Gatherer } from "./gatherer.js";
@@ -7,6 +8,7 @@ import { Hasher } from "./hasher.js";
 import type { BodyJob, BodyOpened, BodyResult, HashRequest } from "./jobs.js";
 import { rewriteLog } from "./rewrite-log.js";
 import { type Connection, openForWriting, type WriterSettings } from "./schema.js";
+import { upgradeFormat } from "./upgrade.js";
 import { BodyWriter } from "./writer.js";
 
 /** What a job answers, before size and time are added. */
@@ -19,6 +21,7 @@ export class BodyExecutor {
   readonly #db: Connection;
   #writer: BodyWriter;
   #compactor: Compactor;
+  #converter: Converter | undefined;
   #hasher: Hasher | undefined;
   #gatherer: Gatherer | undefined;
 
@@ -54,7 +57,7 @@ export class BodyExecutor {
       this.#rollBack();
       // What the compactor remembers may be ahead of the file, which has gone back to the state before the job.
       this.#compactor = new Compactor(this.#db);
-      this.#hasher = undefined;
+      if (job.kind === "hash") this.#hasher = undefined;
       throw withSystemCause(this.#path, error);
     }
   }
@@ -75,10 +78,19 @@ export class BodyExecutor {
         return { isComplete: this.#checkpoint() };
       case "compact":
         return this.#writer.inTransaction(() => {
-          const outcome = this.#compactor.advance(job, this.#writer.end());
-          this.#writer.countRows(-outcome.removed);
+          const file = { hasCompressed: this.#writer.state.savedBytes > 0 };
+          const { savedBytes, ...outcome } = this.#compactor.advance(job, this.#writer.end(), file);
+          this.#writer.count({ rows: -outcome.removed, savedBytes: -savedBytes });
           return outcome;
         });
+      case "upgrade":
+        upgradeFormat(this.#db);
+        this.#writer = new BodyWriter(this.#db);
+        this.#compactor = new Compactor(this.#db);
+        return {};
+      case "convert":
+        this.#writer.inTransaction(() => this.#convert(job.rows));
+        return {};
       case "finish-compaction":
         this.#writer.inTransaction(() => this.#writer.writeState({ finishedPlusOne: job.to + 1 }));
         return {};
@@ -104,6 +116,13 @@ export class BodyExecutor {
   #rollBack(): void {
     if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
     this.#writer = new BodyWriter(this.#db);
+  }
+
+  #convert(rows: number): void {
+    this.#converter ??= new Converter(this.#db);
+    const { unconvertedSeq, savedBytes } = this.#converter.advance(this.#writer.state.unconvertedSeq, rows);
+    this.#writer.writeState({ unconvertedSeq });
+    this.#writer.count({ rows: 0, savedBytes });
   }
 
   #endGathering(): void {

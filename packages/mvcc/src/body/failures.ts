@@ -1,5 +1,5 @@
 import { isNoSpace } from "@quorate/common";
-import { MvccError, type MvccFault } from "../mvcc-error.js";
+import type { MvccFault } from "../mvcc-error.js";
 import { probeSpace } from "./files.js";
 import type { BodyJob } from "./jobs.js";
 
@@ -25,6 +25,8 @@ export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Re
   checkpoint: written,
   compact: written,
   "finish-compaction": written,
+  upgrade: written,
+  convert: written,
   vacuum: { "no-space": "refuse", locked: "refuse", damaged: "stop", other: "stop" },
   // It only reads: neither a full disk nor another program's lock is in its way.
   hash: { "no-space": "stop", locked: "stop", damaged: "stop", other: "stop" },
@@ -40,12 +42,19 @@ const noSpaceCodes: ReadonlySet<string> = new Set(["SQLITE_FULL", "SQLITE_IOERR_
 
 /** Tells by the code of an error what is wrong. Classes of errors do not survive the way between threads; codes do. */
 export function failureKindOf(error: unknown): FailureKind {
+  if (corruptionOf(error) !== undefined) return "damaged";
   const code = (error as { code?: unknown } | undefined)?.code;
   if (typeof code !== "string") return "other";
   if (noSpaceCodes.has(code) || isNoSpace(error)) return "no-space";
   if (code.startsWith("SQLITE_BUSY") || code.startsWith("SQLITE_LOCKED")) return "locked";
   if (code.startsWith("SQLITE_CORRUPT") || code === "SQLITE_NOTADB") return "damaged";
   return "other";
+}
+
+/** The fault of an error that a failed verification has thrown, in this thread or another. */
+function corruptionOf(error: unknown): Extract<MvccFault, { code: "mvcc/corrupt" }> | undefined {
+  const fault = (error as { fault?: MvccFault } | undefined)?.fault;
+  return fault?.code === "mvcc/corrupt" ? fault : undefined;
 }
 
 /** What SQLite reports for a used-up quota or for a lack of inodes, as for any other failure of these calls. */
@@ -74,7 +83,7 @@ export function withSystemCause(path: string, error: unknown, probe: (path: stri
 
 /** True when an error means that the database file is damaged, whether it comes from the store or from SQLite. */
 export function isDamage(error: unknown): boolean {
-  return error instanceof MvccError ? error.fault.code === "mvcc/corrupt" : failureKindOf(error) === "damaged";
+  return failureKindOf(error) === "damaged";
 }
 
 /** The failure as those see it who asked for the work. */
@@ -86,7 +95,7 @@ export function failureFault(path: string, error: unknown): MvccFault {
     case "locked":
       return { code: "mvcc/locked", path, reason };
     case "damaged":
-      return { code: "mvcc/corrupt", path, reason };
+      return { code: "mvcc/corrupt", reason, ...corruptionOf(error), path };
     case "other":
       return { code: "mvcc/io", path, reason };
   }

@@ -2,7 +2,8 @@ import type { Statement } from "better-sqlite3";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice } from "../record/key-range.js";
 import { type FenceEdits, type FenceSplice, Fences, fenceKeys, fenceKeysMax, fenceKeysMin } from "./fences.js";
 import { readFences } from "./body-state.js";
-import type { Connection } from "./schema.js";
+import { fenceChecksum } from "./row-checksums.js";
+import { type Connection, formatOf } from "./schema.js";
 import { isLess } from "./sorted-keys.js";
 
 /** A key that sorts before all others; a blob of no bytes would be bound as one too, this is plainer. */
@@ -11,7 +12,7 @@ const before = (key: string): Uint8Array => bytesFromLatin1(key);
 /** Keeps the fences in step with `latest`, in the transaction of each flush. */
 export class FenceKeeper {
   readonly fences: Fences;
-  readonly #write: Statement;
+  readonly #write: (key: Uint8Array, count: number) => void;
   readonly #remove: Statement;
   readonly #nth: Statement;
   /** Changes of this flush by place. Keys come in ascending order, so places do too. */
@@ -23,7 +24,9 @@ export class FenceKeeper {
 
   constructor(db: Connection) {
     this.fences = new Fences(readFences(db));
-    this.#write = db.prepare("INSERT OR REPLACE INTO fences VALUES (?, ?)");
+    const isChecked = formatOf(db) === 2;
+    const write = db.prepare(`INSERT OR REPLACE INTO fences VALUES (?, ?${isChecked ? ", ?" : ""})`);
+    this.#write = (key, count) => write.run(isChecked ? [key, count, fenceChecksum(key, count)] : [key, count]);
     this.#remove = db.prepare("DELETE FROM fences WHERE first_key = ?");
     this.#nth = db.prepare("SELECT key FROM latest WHERE key >= ? ORDER BY key LIMIT 1 OFFSET ?").pluck();
   }
@@ -49,7 +52,7 @@ export class FenceKeeper {
       counts[i * 2] = place;
       counts[i * 2 + 1] = count;
       this.fences.setCount(place, count);
-      this.#write.run(before(this.fences.keyAt(place)), count);
+      this.#write(before(this.fences.keyAt(place)), count);
     });
     const splices: FenceSplice[] = [];
     for (const place of places.reverse()) {
@@ -89,6 +92,6 @@ export class FenceKeeper {
 
   #store(splice: FenceSplice): void {
     for (let i = 1; i < splice.remove; i++) this.#remove.run(before(this.fences.keyAt(splice.at + i)));
-    for (const row of splice.insert) this.#write.run(before(row.key), row.count);
+    for (const row of splice.insert) this.#write(before(row.key), row.count);
   }
 }

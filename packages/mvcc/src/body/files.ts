@@ -1,6 +1,7 @@
 import {
   close,
   closeSync,
+  fdatasyncSync,
   fsyncSync,
   open,
   openSync,
@@ -10,6 +11,7 @@ import {
   renameSync,
   rmSync,
   statfs,
+  statfsSync,
   statSync,
   writeFileSync,
   writeSync,
@@ -188,6 +190,55 @@ export class PieceFile {
   #letGo(): void {
     if (this.#readsAside) letGo(this.#file);
     else closeSync(this.#file);
+  }
+}
+
+/** Syncs a file that SQLite writes without syncs, and that nobody else has open. Close it after SQLite's connection. */
+export class FileSyncer {
+  readonly #file: number;
+
+  constructor(path: string) {
+    this.#file = openSync(path, "r+");
+  }
+
+  sync(): void {
+    fdatasyncSync(this.#file);
+  }
+
+  close(): void {
+    closeSync(this.#file);
+  }
+}
+
+/** An overflow file leaves this much of the disk free, and is synced after so many bytes. */
+const overflowFreeBytesMin = 1024 * 1024 * 1024;
+const overflowSyncBytes = 4 * 1024 * 1024;
+
+/** The rest of a streamed copy, written from start to end. */
+export class OverflowFile {
+  readonly #file: number;
+  #unsyncedBytes = 0;
+
+  private constructor(path: string) {
+    this.#file = openSync(path, "w", 0o600);
+  }
+
+  /** @returns undefined when the disk has no room for so many bytes. */
+  static createIfRoom(path: string, bytes: number): OverflowFile | undefined {
+    const { bavail, bsize } = statfsSync(dirname(path));
+    return bavail * bsize < bytes + overflowFreeBytesMin ? undefined : new OverflowFile(path);
+  }
+
+  append(bytes: Uint8Array): void {
+    for (let done = 0; done < bytes.length; ) done += writeSync(this.#file, bytes, done);
+    this.#unsyncedBytes += bytes.length;
+    if (this.#unsyncedBytes < overflowSyncBytes) return;
+    fdatasyncSync(this.#file);
+    this.#unsyncedBytes = 0;
+  }
+
+  close(): void {
+    closeSync(this.#file);
   }
 }
 

@@ -1,19 +1,21 @@
 import { crc32c } from "@node-rs/crc32";
 import type { Statement } from "better-sqlite3";
 import type { HashRequest } from "./jobs.js";
-import { splitRecords } from "../record/block.js";
-import { isBlank } from "../record/record.js";
-import { isStandIn, join, joinedRecord } from "./large-records.js";
-import { type Connection, givenLimit, rowKind } from "./schema.js";
-import { seqOfRevision } from "./seq-search.js";
+import { blankRecord } from "../record/record.js";
+import { combineCrc } from "./crc.js";
+import { HistoryScan, type ScannedRow } from "./history-scan.js";
+import { isCompressedAt, originalAt } from "./record-decoder.js";
+import { type Connection, rowKind } from "./schema.js";
+import { prepareProbe, seqOfRevision } from "./seq-search.js";
 import { SeqSet } from "./seq-set.js";
-import { noteGarbage } from "./garbage.js";
 
 const keyBucket = Buffer.from("key");
 const underscore = 0x5f;
 const deletionMark = 0x74;
-/** Bytes that one slice hashes at most, but for its last record: a few milliseconds. */
-const sliceBytesMax = 2 * 1024 * 1024;
+/** Short records are gathered and hashed together, in pieces of this size. */
+const inputBytes = 65_536;
+const gatheredBytesMax = 1024;
+const revisionBytesMax = 18;
 
 /** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
 export function emptyHash(): number {
@@ -30,8 +32,7 @@ export function emptyHash(): number {
  */
 export class Hasher {
   readonly #request: HashRequest;
-  readonly #rows: Statement;
-  readonly #record: Statement;
+  readonly #scan: HistoryScan;
   readonly #superseders: Statement;
   readonly #superseded = new SeqSet();
   /** The last place of the rows at or below the compaction revision; 0: all rows count. */
@@ -41,23 +42,15 @@ export class Hasher {
   #markSeq: number;
   #hashSeq = 1;
   #hash = emptyHash();
-  /** Bytes of an average record of the slice before. */
-  #averageBytes = 1;
+  readonly #input = Buffer.allocUnsafeSlow(inputBytes);
+  #inputEnd = 0;
 
   constructor(db: Connection, request: HashRequest, end: { lastSeq: number; lastRevision: number; keyCount: number }) {
     this.#request = request;
-    this.#rows = db
-      .prepare(
-        `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind, ';')
-         FROM (SELECT seq, main, sub, kind, ${joinedRecord("history")} AS r FROM history
-               WHERE seq >= ? AND seq < ? ORDER BY seq ${givenLimit})`,
-      )
-      .raw();
-    this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
+    this.#scan = new HistoryScan(db);
     this.#superseders = db.prepare("SELECT previous FROM history WHERE seq >= ? AND seq < ? AND previous <= ?").pluck();
-    const mainAt = db.prepare("SELECT seq, main FROM history WHERE seq >= ? ORDER BY seq LIMIT 1");
-    const seqOf = (revision: number): number =>
-      seqOfRevision(end, revision, (seq) => mainAt.get(seq) as { seq: number; main: number } | undefined);
+    const probe = prepareProbe(db);
+    const seqOf = (revision: number): number => seqOfRevision(end, revision, probe);
     const { upTo, compacted, finished } = request;
     this.#endSeq = seqOf(upTo + 1);
     this.#compactedSeq = compacted === undefined ? 0 : seqOf(compacted + 1) - 1;
@@ -76,43 +69,40 @@ export class Hasher {
       this.#markSeq = to;
       return undefined;
     }
-    const rows = Math.min(limit, Math.ceil(sliceBytesMax / this.#averageBytes));
-    const [bytes, text] = this.#rows.get(this.#hashSeq, this.#endSeq, rows) as [Uint8Array | null, string | null];
-    if (bytes === null || text === null) return this.#hash;
-    const records = splitRecords(bytes);
-    this.#averageBytes = Math.max(1, bytes.length / records.length);
-    this.#hashRows(records, text.split(";"), bytes.length);
-    noteGarbage(2 * bytes.length);
-    return undefined;
+    const fromSeq = this.#hashSeq;
+    for (const row of this.#scan.slice(fromSeq, this.#endSeq, limit)) {
+      this.#hashSeq = row.seq + 1;
+      const isDropped =
+        row.seq <= this.#compactedSeq && (row.kind === rowKind.deletion || this.#superseded.has(row.seq));
+      if (!isDropped) this.#hashRow(row);
+    }
+    this.#hashInput();
+    return this.#hashSeq === fromSeq ? this.#hash : undefined;
   }
 
-  /** What is joined goes through the hash in one piece; a large record goes alone, since it may be as large as all others. */
-  #hashRows(records: readonly Uint8Array[], places: readonly string[], bytes: number): void {
-    const input = Buffer.allocUnsafe(bytes + records.length * 18);
-    let at = 0;
-    let largeBytes = 0;
-    for (let i = 0; i < records.length && largeBytes < sliceBytesMax; i++) {
-      const [seqText, main, sub, kind] = (places[i] as string).split(",");
-      const seq = Number(seqText);
-      this.#hashSeq = seq + 1;
-      const isDeletion = Number(kind) === rowKind.deletion;
-      if (seq <= this.#compactedSeq && (isDeletion || this.#superseded.has(seq))) continue;
-      at = writeRevision(input, at, Number(main), Number(sub));
-      if (isDeletion) input[at++] = deletionMark;
-      const record = records[i] as Uint8Array;
-      if (isBlank(record)) continue; // its place counts, and it has no bytes
-      if (isStandIn(record)) {
-        const large = this.#record.get(seq) as Uint8Array;
-        this.#hash = crc32c(large, crc32c(input.subarray(0, at), this.#hash));
-        largeBytes += large.length;
-        noteGarbage(large.length);
-        at = 0;
-      } else {
-        input.set(record, at);
-        at += record.length;
-      }
+  /** A compressed record is not decompressed: its trailer has the CRC of the original. */
+  #hashRow({ main, sub, kind, bytes, start, end }: ScannedRow): void {
+    const input = this.#input;
+    if (this.#inputEnd + revisionBytesMax + gatheredBytesMax > inputBytes) this.#hashInput();
+    this.#inputEnd = writeRevision(input, this.#inputEnd, main, sub);
+    if (kind === rowKind.deletion) input[this.#inputEnd++] = deletionMark;
+    if (end - start === blankRecord.length) return; // its place counts, and it has no bytes
+    if (isCompressedAt(bytes, end)) {
+      this.#hashInput();
+      const original = originalAt(bytes, end);
+      this.#hash = combineCrc(this.#hash, original.crc, original.bytes);
+    } else if (end - start > gatheredBytesMax) {
+      this.#hashInput();
+      this.#hash = crc32c(bytes.subarray(start, end), this.#hash);
+    } else {
+      input.set(bytes.subarray(start, end), this.#inputEnd);
+      this.#inputEnd += end - start;
     }
-    this.#hash = crc32c(input.subarray(0, at), this.#hash);
+  }
+
+  #hashInput(): void {
+    if (this.#inputEnd > 0) this.#hash = crc32c(this.#input.subarray(0, this.#inputEnd), this.#hash);
+    this.#inputEnd = 0;
   }
 
   /** True when the keep set is not empty: a key is live at the revision, or the compaction keeps a deletion made at it. */

@@ -1,4 +1,4 @@
-import type { BucketChange } from "../mvcc.js";
+import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { TextSpan } from "../record/key-range.js";
 import type { FenceEdits } from "./fences.js";
 
@@ -14,6 +14,10 @@ export type BodyState = Readonly<{
   lastSeq: number;
   /** Rows of the history. */
   historyRows: number;
+  /** By how much the compressed records are shorter than their originals. */
+  savedBytes: number;
+  /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
+  unconvertedSeq: number;
 }>;
 
 /** What the body was found to hold when it was opened. */
@@ -31,6 +35,10 @@ export type BodySize = Readonly<{
   freePages: number;
   walBytes: number;
   historyRows: number;
+  savedBytes: number;
+  format: DataFormat;
+  /** Every row has format 2. */
+  isConverted: boolean;
 }>;
 
 /** Work for the store thread. One job runs at a time, in order. */
@@ -40,7 +48,7 @@ export type BodyJob =
       /** Packed changes, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
-      state: Omit<BodyState, "finishedPlusOne" | "historyRows">;
+      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | "savedBytes" | "unconvertedSeq">;
       /** The transaction stays open for the next flush. Until that commits or is rolled back, no other job may run. */
       isPart?: boolean;
     }
@@ -49,6 +57,8 @@ export type BodyJob =
   | { kind: "compact"; from: number; to: number; afterSeq: number; rows: number }
   | { kind: "finish-compaction"; to: number }
   | { kind: "vacuum"; pages: number }
+  | { kind: "upgrade" }
+  | { kind: "convert"; rows: number }
   | { kind: "release-pages" }
   | { kind: "hash"; request: HashRequest | undefined; rows: number }
   /** Reads blocks of whole fences. No spans: that was all for now, and the file need not be mapped for it any more. */

@@ -1,3 +1,5 @@
+import type { RowSql } from "./row-checksums.js";
+
 /**
  * SQLite hands many records over as one value, joined: that costs a fifth of a buffer for each. One value can hold a gigabyte at most, and all
  * of it is in memory at once, so what is joined has to be bounded in bytes and not in rows alone. Records larger than this stay out of the
@@ -9,10 +11,16 @@ const digits = 16;
 /** How a stand-in begins: a record with an empty key, which no stored record has that is longer than that, and a value of sixteen digits. */
 const standInHead = "0a002a10";
 
-/** SQL for a record of table `history` that is about to be joined: itself or its stand-in. */
-export function joinedRecord(table: string): string {
-  return `CASE WHEN octet_length(${table}.record) > ${joinedRecordBytesMax}
-    THEN CAST(x'${standInHead}' AS TEXT) || printf('%0${digits}d', ${table}.seq) ELSE ${table}.record END`;
+export const standInBytes = standInHead.length / 2 + digits;
+
+/**
+ * SQL for the record of the row `h` of table `history` that is about to be joined: itself, or its stand-in if it is large as
+ * stored or in its original `size`. A row for which `isRight` does not hold gives a zero byte, which `RecordDecoder` refuses.
+ */
+export function joinedRecord({ size }: Pick<RowSql, "size">, isRight: string): string {
+  return `CASE WHEN (${isRight}) IS NOT 1 THEN x'00'
+    WHEN octet_length(h.record) > ${joinedRecordBytesMax} OR ${size} > ${joinedRecordBytesMax}
+    THEN CAST(x'${standInHead}' AS TEXT) || printf('%0${digits}d', h.seq) ELSE h.record END`;
 }
 
 /** SQL that joins what `joinedRecord` has named `name`. The casts change no byte. */

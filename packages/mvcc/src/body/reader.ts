@@ -1,12 +1,15 @@
-import type { Statement } from "better-sqlite3";
-import { assert, type Clock, type LeaseId, type Revision, type Timer } from "@quorate/common";
+import { type Clock, equalBytes, type LeaseId, type Revision, type Timer } from "@quorate/common";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, type TextSpan } from "../record/key-range.js";
 import type { Attachment, KeyVolume } from "../mvcc.js";
-import { Block, splitRecords } from "../record/block.js";
-import { isBlank, keyLatin1Of } from "../record/record.js";
-import { stateNames } from "./body-state.js";
-import { isStandIn, join, joinedRecord, joinedRecordBytesMax, seqOfStandIn } from "./large-records.js";
-import { type Connection, givenLimit, rowKind } from "./schema.js";
+import type { Block } from "../record/block.js";
+import { isBlank, keyLatin1Of, keyOf } from "../record/record.js";
+import { decoderOf } from "./body-state.js";
+import { corruption, unsoundRow } from "./corruption.js";
+import { isStandIn, seqOfStandIn } from "./large-records.js";
+import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
+import type { DecodeOptions, RecordDecoder } from "./record-decoder.js";
+import { type LatestNumbers, latestChecksum, leaseFromText } from "./row-checksums.js";
+import { type Connection, formatOf, rowKind } from "./schema.js";
 
 /** What the body knows of a key beside its value. */
 export type BodyMeta = Readonly<{
@@ -41,10 +44,8 @@ export type HistoryRow = Readonly<{
   record: Uint8Array;
 }>;
 
-/** A statement over a span, in the form for both kinds of end. Placeholders: start, (end), then the rest. */
-type SpanStatement = Readonly<{ bounded: Statement; open: Statement }>;
-
 const nothing = Buffer.alloc(0);
+const keysOnly: DecodeOptions = { lengthsOnly: true };
 
 /** Bytes of the file that are mapped at most; SQLite reads what is beyond in the usual way. */
 const mappedBytesMax = 0x7fff0000;
@@ -57,6 +58,7 @@ const mappedFromReads = 1024;
 /**
  * Reads the body at one state: that of the last confirmed flush. A read transaction stays open between two `refresh` calls, so
  * that a point read costs no locks (1 to 3 instead of 4 to 10 microseconds) and head and body fit together exactly.
+ * What it returns has been verified; otherwise it throws "mvcc/corrupt".
  */
 export class BodyReader {
   /** Bytes of all records that were read one at a time. A scan reads some that it does not return. */
@@ -71,86 +73,15 @@ export class BodyReader {
   /** Reads of one record, and since when they are counted. */
   #reads = 0;
   #countedFromMs = Number.NEGATIVE_INFINITY;
-  readonly #meta: Statement;
-  readonly #lease: Statement;
-  readonly #record: Statement;
-  readonly #latestOne: Statement;
-  readonly #row: Statement;
-  readonly #latest: SpanStatement;
-  readonly #changedSince: SpanStatement;
-  readonly #keys: SpanStatement;
-  readonly #leasedKeys: Statement;
-  readonly #count: SpanStatement;
-  readonly #volume: SpanStatement;
-  readonly #leaseVolume: Statement;
-  readonly #signpost: Statement;
-  readonly #nextSigned: SpanStatement;
-  readonly #history: Statement;
-  readonly #changes: Statement;
-  readonly #mainAt: Statement;
-  readonly #bounds: Statement;
+  #sql: ReadStatements;
+  readonly #decoder: RecordDecoder;
 
   /** @param clock without it the file is mapped only when `mapFile` asks for it. */
   constructor(db: Connection, clock?: Clock) {
     this.#db = db;
     this.#clock = clock;
-    const span = (sql: string, mode: "raw" | "pluck"): SpanStatement => ({
-      bounded: db.prepare(sql.replaceAll("SPAN", "key >= ? AND key < ?"))[mode](),
-      open: db.prepare(sql.replaceAll("SPAN", "key >= ?"))[mode](),
-    });
-    this.#meta = db.prepare("SELECT seq, mod, created, version, lease IS NOT NULL FROM latest WHERE key = ?").raw();
-    this.#lease = db.prepare("SELECT lease FROM latest WHERE key = ?").pluck().safeIntegers();
-    this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
-    this.#latestOne = db
-      .prepare("SELECT record FROM history WHERE seq = (SELECT seq FROM latest WHERE key = ?)")
-      .pluck();
-    this.#row = db.prepare("SELECT main, kind, coalesce(previous, 0) FROM history WHERE seq = ?").raw();
-    this.#latest = span(
-      `SELECT ${join("r")} FROM (SELECT ${joinedRecord("h")} AS r FROM latest l
-       CROSS JOIN history h ON h.seq = l.seq WHERE SPAN ORDER BY key ${givenLimit})`,
-      "pluck",
-    );
-    this.#changedSince = span(
-      `SELECT ${join("r")}, count(*) - count(r)
-       FROM (SELECT CASE WHEN l.seq > ? THEN (SELECT ${joinedRecord("h")} FROM history h WHERE h.seq = l.seq) END AS r
-             FROM latest l WHERE SPAN ORDER BY key)`,
-      "raw",
-    );
-    // A key that is too large for the join has the size 0, and is read from its record.
-    const keysOf = (rows: string): string =>
-      `SELECT CAST(group_concat(CASE WHEN size > 0 THEN CAST(key AS TEXT) ELSE '' END, '') AS BLOB),
-         group_concat(size || ',' || seq || ',' || created || ',' || mod || ',' || version)
-       FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN 0 ELSE length(key) END AS size
-             FROM ${rows} ORDER BY key ${givenLimit})`;
-    this.#keys = span(keysOf("latest WHERE SPAN"), "raw");
-    this.#leasedKeys = db.prepare(keysOf("latest INDEXED BY leased WHERE lease = ? AND key >= ?")).raw();
-    this.#count = span("SELECT count(*) FROM latest WHERE SPAN", "pluck");
-    const volume = "SELECT count(*), total(length(key)) FROM latest";
-    this.#volume = span(`${volume} WHERE SPAN`, "raw");
-    this.#leaseVolume = db.prepare(`${volume} INDEXED BY leased WHERE lease = ?`).raw();
-    this.#signpost = db
-      .prepare("SELECT seq FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1")
-      .pluck();
-    this.#nextSigned = span(
-      "SELECT key, seq FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1",
-      "raw",
-    );
-    this.#history = db
-      .prepare(
-        `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
-       FROM (SELECT seq, main, sub, kind, previous, ${joinedRecord("history")} AS r FROM history WHERE seq >= ? ORDER BY seq ${givenLimit})`,
-      )
-      .raw();
-    this.#changes = db
-      .prepare(
-        `SELECT ${join("r")}, group_concat(kind)
-         FROM (SELECT kind, ${joinedRecord("history")} AS r FROM history
-               WHERE seq BETWEEN ? AND ? AND (previous IS NULL OR kind = 1) ORDER BY seq)`,
-      )
-      .raw();
-    const meta = (name: string): string => `(SELECT value FROM meta WHERE name = '${name}')`;
-    this.#bounds = db.prepare(`SELECT ${meta(stateNames.lastSeq)}, ${meta(stateNames.compactedPlusOne)}`).raw();
-    this.#mainAt = db.prepare("SELECT seq, main FROM history WHERE seq >= ? ORDER BY seq LIMIT 1").raw();
+    this.#sql = prepareReads(db);
+    this.#decoder = decoderOf(db);
     this.#begin();
   }
 
@@ -167,7 +98,7 @@ export class BodyReader {
 
   /** The place of the last change in the file, and the revision that it was compacted to, logically. */
   bounds(): { lastSeq: number; compacted: Revision | undefined } {
-    const [lastSeq, compactedPlusOne] = this.#bounds.get() as [number | null, number | null];
+    const [lastSeq, compactedPlusOne] = this.#sql.bounds.get() as [number | null, number | null];
     return { lastSeq: lastSeq ?? 0, compacted: compactedPlusOne ? ((compactedPlusOne - 1) as Revision) : undefined };
   }
 
@@ -237,149 +168,174 @@ export class BodyReader {
 
   meta(key: Uint8Array): BodyMeta | undefined {
     this.#countRead();
-    const row = this.#meta.get(key) as [number, Revision, Revision, number, number] | undefined;
+    const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
     if (row === undefined) return undefined;
-    const lease = row[4] === 1 ? (this.#lease.get(key) as LeaseId) : undefined;
+    const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
+    const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
+    this.#verifyLatest(key, numbers, row[5]);
     return { kind: "put", seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
   }
 
   /** The record of a row that is known to be there. */
-  record(seq: number): Uint8Array | undefined {
+  record(seq: number, options?: DecodeOptions): Uint8Array {
     this.#countRead();
-    const record = this.#record.get(seq) as Uint8Array | undefined;
-    this.recordBytesRead += record?.length ?? 0;
+    const stored = this.#sql.record.get(seq);
+    if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, "an index names a record that is missing");
+    const record = this.#decoder.decode(stored, options);
+    this.recordBytesRead += record.length;
+    return record;
+  }
+
+  /** As `record`, for a row that an index without checksums has named for a key. */
+  recordOf(key: Uint8Array, seq: number): Uint8Array {
+    const record = this.record(seq);
+    if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "an index names another key's record", key);
     return record;
   }
 
   row(seq: number): BodyRow | undefined {
-    const row = this.#row.get(seq) as [number, number, number] | undefined;
+    const row = this.#sql.row.get(seq) as [number, number, number, number] | undefined;
     if (row === undefined) return undefined;
+    if (row[3] === 0) throw corruption(this.#db.name, unsoundRow);
     return { seq, revision: row[0], isDeletion: row[1] === rowKind.deletion, previous: row[2] };
   }
 
   /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
-  latest(span: TextSpan, limit: number): Block {
-    return new Block(this.latestBytes(span, limit) ?? nothing);
-  }
-
-  /** As `latest`, one after the other. */
-  latestBytes(span: TextSpan, limit: number): Uint8Array | null {
+  latest(span: TextSpan, limit: number, options?: DecodeOptions): Block {
     if (limit >= mappedFromRows && this.#clock !== undefined) this.#mapForNow(this.#clock);
-    return runSpan(this.#latest, span, limit) as Uint8Array | null;
+    return this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options);
   }
 
   /** The latest records of a span that were written after `seq`, in key order, and how many others there are. */
   changedSince(span: TextSpan, seq: number): { changed: Block; unchanged: number } {
     const start = bytesFromLatin1(span.start);
-    const { bounded, open } = this.#changedSince;
+    const { bounded, open } = this.#sql.changedSince;
     const row = span.end === undefined ? open.get(seq, start) : bounded.get(seq, start, bytesFromLatin1(span.end));
     const [bytes, unchanged] = row as [Uint8Array | null, number];
-    return { changed: new Block(bytes ?? nothing), unchanged };
+    return { changed: this.#decoder.decodeAll(bytes), unchanged };
   }
 
   /** The record itself, when a stand-in was read for it. */
   whole(record: Uint8Array): Uint8Array {
-    if (!isStandIn(record)) return record;
-    const found = this.record(seqOfStandIn(record));
-    assert(found !== undefined, "a record that was left out of a join is still there");
-    return found;
+    return isStandIn(record) ? this.record(seqOfStandIn(record)) : record;
   }
 
   /** The latest record of a key. */
   latestOf(key: Uint8Array): Uint8Array | undefined {
     this.#countRead();
-    return this.#latestOne.get(key) as Uint8Array | undefined;
+    const stored = this.#sql.latestOne.get(key);
+    if (stored === undefined) return undefined;
+    const record = stored instanceof Uint8Array && stored[0] !== 0 ? this.#decoder.decode(stored) : nothing;
+    if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "a key has lost its value", key);
+    return record;
   }
 
   /** Up to `limit` keys of the latest state with their numbers, in key order. Long keys are read when it is their turn. */
   keys(span: TextSpan, limit: number): Generator<BodyKey> {
-    return this.#splitKeys(runSpan(this.#keys, span, limit));
+    return this.#splitKeys(runSpan(this.#sql.keys, span, limit));
   }
 
   /** As `keys`: those from `start` on that are attached to a lease. */
   leasedKeys(lease: LeaseId, start: string, limit: number): Generator<BodyKey> {
-    return this.#splitKeys(this.#leasedKeys.get(lease, bytesFromLatin1(start), limit));
+    return this.#splitKeys(this.#sql.leasedKeys.get(lease, bytesFromLatin1(start), limit));
   }
 
   *#splitKeys(row: unknown): Generator<BodyKey> {
     const [bytes, text] = row as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return;
     const numbers = text.split(",");
-    for (let i = 0, at = 0; i < numbers.length; i += 5) {
+    for (let i = 0, at = 0; i < numbers.length; i += 7) {
       const end = at + Number(numbers[i]);
       const seq = Number(numbers[i + 1]);
-      yield {
-        key: end > at ? latin1FromSlice(bytes, at, end) : keyLatin1Of(this.record(seq) as Uint8Array),
+      const key = end > at ? bytes.subarray(at, end) : keyOf(this.record(seq));
+      const found = {
+        key: latin1FromSlice(key, 0, key.length),
         seq,
         createRevision: Number(numbers[i + 2]),
         modRevision: Number(numbers[i + 3]),
         version: Number(numbers[i + 4]),
+        lease: leaseFromText(numbers[i + 5] ?? null),
       };
+      this.#verifyLatest(key, found, numbers[i + 6] ? Number(numbers[i + 6]) : null);
+      yield found;
       at = end;
     }
   }
 
+  #verifyLatest(key: Uint8Array, row: LatestNumbers, checksum: number | null): void {
+    if (checksum === null ? this.#decoder.acceptsUnchecked : checksum === latestChecksum(key, 0, key.length, row))
+      return;
+    throw corruption(this.#db.name, "an index entry does not match its checksum", key);
+  }
+
   /** Counts by walking: for stretches known to be short. */
   count(span: TextSpan): number {
-    return runSpan(this.#count, span) as number;
+    return runSpan(this.#sql.count, span) as number;
   }
 
   volume(span: TextSpan): KeyVolume {
-    return volumeOf(runSpan(this.#volume, span));
+    return volumeOf(runSpan(this.#sql.volume, span));
   }
 
   leaseVolume(lease: LeaseId): KeyVolume {
-    return volumeOf(this.#leaseVolume.get(lease));
+    return volumeOf(this.#sql.leaseVolume.get(lease));
   }
 
   /** The key's first signpost after a revision. */
   signpostAfter(key: Uint8Array, revision: number): number | undefined {
-    return this.#signpost.get(key, revision) as number | undefined;
+    return this.#sql.signpost.get(key, revision) as number | undefined;
   }
 
   /** The first key of the span that has a signpost after a revision, and the first such signpost. */
   nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
-    const row = runSpan(this.#nextSigned, span, revision) as [Uint8Array, number] | undefined;
+    const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number] | undefined;
     return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: row[1] };
   }
 
   /** Up to `limit` rows of the history from `seq` on. */
   history(seq: number, limit: number): HistoryRow[] {
-    const [bytes, text] = this.#history.get(seq, limit) as [Uint8Array | null, string | null];
+    const [bytes, text] = this.#sql.history.get(seq, limit) as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return [];
     const places = text.split(";");
-    return splitRecords(bytes).map((record, i) => {
-      const [at, main, sub, kind, previous] = (places[i] as string).split(",");
-      return {
-        seq: Number(at),
-        main: Number(main),
-        sub: Number(sub),
-        isDeletion: Number(kind) === rowKind.deletion,
-        previous: Number(previous),
-        record,
-      };
-    });
+    return this.#decoder
+      .decodeAll(bytes)
+      .records(0, limit)
+      .map((record, i) => {
+        const [at, main, sub, kind, previous] = (places[i] as string).split(",");
+        return {
+          seq: Number(at),
+          main: Number(main),
+          sub: Number(sub),
+          isDeletion: Number(kind) === rowKind.deletion,
+          previous: Number(previous),
+          record,
+        };
+      });
   }
 
   /** The rows from `first` to `last` that made (1) or removed (-1) a key. Large records are read when it is their turn. */
   *countChanges(first: number, last: number): Generator<{ key: string; change: number }> {
-    const [bytes, kinds] = this.#changes.get(first, last) as [Uint8Array | null, string | null];
-    for (const [i, record] of splitRecords(bytes).entries()) {
+    const [bytes, kinds] = this.#sql.changes.get(first, last) as [Uint8Array | null, string | null];
+    const records = this.#decoder.decodeAll(bytes, keysOnly).records(0, Number.POSITIVE_INFINITY);
+    for (const [i, joined] of records.entries()) {
+      const record = isStandIn(joined) ? this.record(seqOfStandIn(joined), keysOnly) : joined;
       const isDeletion = Number((kinds as string)[i * 2]) === rowKind.deletion;
-      yield { key: keyLatin1Of(this.whole(record)), change: isDeletion ? -1 : isBlank(record) ? 0 : 1 };
+      yield { key: keyLatin1Of(record), change: isDeletion ? -1 : isBlank(record) ? 0 : 1 };
     }
   }
 
   /** The first row at or after `seq`: its place and revision. */
   mainAt(seq: number): { seq: number; main: number } | undefined {
-    const row = this.#mainAt.get(seq) as [number, number] | undefined;
-    return row === undefined ? undefined : { seq: row[0], main: row[1] };
+    return this.#sql.mainAt(seq);
   }
 
   #begin(): void {
     this.#db.exec("BEGIN");
     // A transaction sees the state of its first read, so it reads something now.
-    this.#meta.get(nothing);
+    this.#sql.meta.get(nothing);
+    if (!this.#decoder.acceptsUnchecked) return;
+    if (this.#sql.format !== formatOf(this.#db)) this.#sql = prepareReads(this.#db);
+    this.#decoder.acceptsUnchecked = this.#sql.format === 1 || Boolean(this.#sql.unconverted.get());
   }
 }
 

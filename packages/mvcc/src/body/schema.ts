@@ -1,6 +1,9 @@
 import Database from "better-sqlite3";
+import type { DataFormat } from "../mvcc.js";
 import { type MvccFault, MvccError } from "../mvcc-error.js";
+import { corruption } from "./corruption.js";
 import { createPrivateFile, fileBytes } from "./files.js";
+import { fenceChecksum, metaChecksum } from "./row-checksums.js";
 
 /** The connection type of better-sqlite3. */
 export type Connection = Database.Database;
@@ -11,7 +14,7 @@ const applicationId = 0x51554f52;
 const walBytesKept = 128 * 1024 * 1024;
 
 /** Raised when an older program could not read the file any more. */
-const formatVersion = 1;
+const formatVersion = 2;
 
 /**
  * Latest state and history apart. `latest` points into `history`, which holds every record once, in the order of the changes:
@@ -24,19 +27,32 @@ const formatVersion = 1;
  *   signpost after its revision, or the latest row, and follows `previous` at most eight times.
  * - `leased`: the keys that hang on a lease, by lease, so that a start finds them without reading the others.
  * - `fences`: stretches of a few hundred keys with their counts, so that nothing counts by walking.
+ *
+ * Format 2 adds a `checksum` to rows (`row-checksums.ts`) and a trailer to records, whose large values it compresses
+ * (`record-encoder.ts`). `size` is the original length of such a record.
  */
-const tables = `
-CREATE TABLE latest(key BLOB PRIMARY KEY, seq INTEGER NOT NULL, mod INTEGER NOT NULL, created INTEGER NOT NULL,
-  version INTEGER NOT NULL, lease INTEGER) STRICT, WITHOUT ROWID;
-CREATE INDEX leased ON latest(lease, key) WHERE lease IS NOT NULL;
-CREATE TABLE history(seq INTEGER PRIMARY KEY, main INTEGER NOT NULL, sub INTEGER NOT NULL, kind INTEGER NOT NULL,
-  previous INTEGER, record BLOB NOT NULL) STRICT;
-CREATE TABLE versions(key BLOB NOT NULL, main INTEGER NOT NULL, seq INTEGER NOT NULL,
-  PRIMARY KEY(key, main, seq)) STRICT, WITHOUT ROWID;
-CREATE TABLE fences(first_key BLOB PRIMARY KEY, count INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE bucket(name TEXT NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, PRIMARY KEY(name, key)) STRICT, WITHOUT ROWID;
-CREATE TABLE meta(name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-`;
+export function schemaOf(format: DataFormat): Readonly<Record<string, string>> {
+  const [checksum, size] = format === 1 ? ["", ""] : [", checksum INTEGER", ", size INTEGER"];
+  const table = (definition: string): string => `CREATE TABLE ${definition}`.replace(/\s+/g, " ");
+  return {
+    latest: table(`latest(key BLOB PRIMARY KEY, seq INTEGER NOT NULL, mod INTEGER NOT NULL, created INTEGER NOT NULL,
+      version INTEGER NOT NULL, lease INTEGER${checksum}) STRICT, WITHOUT ROWID`),
+    leased: "CREATE INDEX leased ON latest(lease, key) WHERE lease IS NOT NULL",
+    history: table(`history(seq INTEGER PRIMARY KEY, main INTEGER NOT NULL, sub INTEGER NOT NULL, kind INTEGER NOT NULL,
+      previous INTEGER, record BLOB NOT NULL${size}${checksum}) STRICT`),
+    versions: table(`versions(key BLOB NOT NULL, main INTEGER NOT NULL, seq INTEGER NOT NULL,
+      PRIMARY KEY(key, main, seq)) STRICT, WITHOUT ROWID`),
+    fences: table(`fences(first_key BLOB PRIMARY KEY, count INTEGER NOT NULL${checksum}) STRICT, WITHOUT ROWID`),
+    bucket: table(`bucket(name TEXT NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL${checksum},
+      PRIMARY KEY(name, key)) STRICT, WITHOUT ROWID`),
+    meta: table("meta(name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT, WITHOUT ROWID"),
+  };
+}
+
+/** The format of a file that has been opened. */
+export function formatOf(db: Connection): DataFormat {
+  return db.pragma("user_version", { simple: true }) === 1 ? 1 : 2;
+}
 
 /** Kinds of history rows. */
 export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
@@ -53,6 +69,8 @@ export type WriterSettings = Readonly<{
   pageBytes: number;
   cacheBytes: number;
   threadYoungBytes?: number | undefined;
+  /** Of a new file. The newest by default. */
+  format?: DataFormat | undefined;
 }>;
 
 /** Opens or creates the database for writing. @throws MvccError with the path when the file can not be used. */
@@ -71,7 +89,7 @@ export function openForWriting(settings: WriterSettings): Connection {
       setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
       setPragma(db, "temp_store", 2);
       setPragma(db, "journal_size_limit", walBytesKept);
-      if (isNew) createTables(db);
+      if (isNew) createTables(db, settings.format);
       checkLength(db, settings.path);
       return db;
     } catch (error) {
@@ -89,21 +107,26 @@ export function openForBuilding(settings: WriterSettings): Connection {
   return withOpenFaults(settings.path, () => {
     if (fileBytes(settings.path) > 0) throw new Error("there is a file already");
     createPrivateFile(settings.path);
-    const db = new Database(settings.path);
-    try {
-      setPragma(db, "page_size", settings.pageBytes);
-      setPragma(db, "auto_vacuum", 2);
-      setPragma(db, "journal_mode", "memory");
-      setPragma(db, "synchronous", 0);
-      setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
-      setPragma(db, "temp_store", 2);
-      createTables(db);
-      return db;
-    } catch (error) {
-      db.close();
-      throw error;
-    }
+    return openForCopy(settings);
   });
+}
+
+/** As `openForBuilding`, in an empty file. @throws SQLite's error. */
+export function openForCopy(settings: WriterSettings): Connection {
+  const db = new Database(settings.path);
+  try {
+    setPragma(db, "page_size", settings.pageBytes);
+    setPragma(db, "auto_vacuum", 2);
+    setPragma(db, "journal_mode", "memory");
+    setPragma(db, "synchronous", 0);
+    setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
+    setPragma(db, "temp_store", 2);
+    createTables(db, settings.format);
+    return db;
+  } catch (error) {
+    db.close();
+    throw error;
+  }
 }
 
 /** Opens the database for reading. */
@@ -135,12 +158,16 @@ export function openWhole<T>(path: string, look: (db: Connection) => T): T {
   });
 }
 
-function createTables(db: Connection): void {
+function createTables(db: Connection, format: DataFormat = formatVersion): void {
   db.exec("BEGIN IMMEDIATE");
-  db.exec(tables);
-  db.exec("INSERT INTO fences VALUES (x'', 0)");
+  db.exec(Object.values(schemaOf(format)).join(";"));
+  if (format === 1) db.exec("INSERT INTO fences VALUES (x'', 0)");
+  else {
+    db.exec(`INSERT INTO fences VALUES (x'', 0, ${fenceChecksum(Buffer.alloc(0), 0)})`);
+    db.exec(`INSERT INTO meta VALUES ('checksum', ${metaChecksum(new Map())})`);
+  }
   db.pragma(`application_id = ${applicationId}`);
-  db.pragma(`user_version = ${formatVersion}`);
+  db.pragma(`user_version = ${format}`);
   db.exec("COMMIT");
 }
 
@@ -149,9 +176,11 @@ function checkOwner(db: Connection, path: string): boolean {
   const owner = db.pragma("application_id", { simple: true });
   const format = db.pragma("user_version", { simple: true }) as number;
   if (owner === applicationId) {
+    if (format < 1) throw new MvccError({ code: "mvcc/corrupt", path, reason: `the format is given as ${format}` });
     if (format > formatVersion) {
       throw new MvccError({ code: "mvcc/newer-format", path, format, supported: formatVersion });
     }
+    db.transaction(() => checkSchema(db))();
     return false;
   }
   const objects = db.prepare("SELECT count(*) FROM sqlite_schema").pluck().get();
@@ -159,6 +188,15 @@ function checkOwner(db: Connection, path: string): boolean {
     throw new MvccError({ code: "mvcc/foreign-file", path, reason: "an SQLite database of another program" });
   }
   return true;
+}
+
+/** An altered definition would otherwise look like a mistake in a statement. Call it in a transaction. */
+export function checkSchema(db: Connection): void {
+  const rows = db.prepare("SELECT name, sql FROM sqlite_schema").raw().all() as [string, unknown][];
+  const found = new Map(rows.map(([name, sql]) => [name, String(sql).replace(/\s+/g, " ")]));
+  for (const [name, sql] of Object.entries(schemaOf(formatOf(db)))) {
+    if (found.get(name) !== sql) throw corruption(db.name, `the definition of "${name}" is altered`);
+  }
 }
 
 /** A file cut short opens without complaint and fails much later. Say so now. */

@@ -1,6 +1,21 @@
+import { corruption, unsoundRow } from "./corruption.js";
+import { rowSqlOf } from "./row-checksums.js";
+import { type Connection, formatOf } from "./schema.js";
+
 /** What a search of the history needs: where it ends, and a look at the first row at or after a place. */
 export type HistoryEnd = Readonly<{ lastSeq: number; lastRevision: number }>;
 export type RowProbe = (seq: number) => { seq: number; main: number } | undefined;
+
+/** A probe that verifies the rows that it finds. */
+export function prepareProbe(db: Connection): RowProbe {
+  const { isSound } = rowSqlOf(formatOf(db));
+  const first = db.prepare(`SELECT seq, main, ${isSound} FROM history h WHERE seq >= ? ORDER BY seq LIMIT 1`).raw();
+  return (seq) => {
+    const row = first.get(seq) as [number, number, number] | undefined;
+    if (row?.[2] === 0) throw corruption(db.name, unsoundRow);
+    return row === undefined ? undefined : { seq: row[0], main: row[1] };
+  };
+}
 
 /** The place of the first change at or after a revision; `lastSeq + 1` when there is none. */
 export function seqOfRevision(end: HistoryEnd, revision: number, rowAt: RowProbe): number {

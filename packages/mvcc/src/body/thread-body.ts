@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { MvccError, type MvccFault } from "../mvcc-error.js";
 import type { FileIdentities } from "./file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
 import { LocalBody } from "./local-body.js";
@@ -18,6 +19,7 @@ export type SentError = {
   code: string | undefined;
   errno: number | undefined;
   stack: string | undefined;
+  fault: MvccFault | undefined;
 };
 
 /** From the store thread to the core. */
@@ -137,6 +139,7 @@ class StoreThread implements Omit<Body, "opened"> {
 }
 
 function errorFrom(sent: SentError): Error {
+  if (sent.fault !== undefined) return new MvccError(sent.fault);
   const error = Object.assign(
     new Error(sent.message),
     sent.code === undefined ? {} : { code: sent.code, errno: sent.errno },

@@ -1,5 +1,6 @@
 import { parentPort, resourceLimits, workerData } from "node:worker_threads";
 import { assert } from "@quorate/common";
+import { MvccError } from "../mvcc-error.js";
 import { BodyExecutor } from "./executor.js";
 import { failureKindOf, withSystemCause } from "./failures.js";
 import { checkIdentities } from "./file-identity.js";
@@ -79,5 +80,5 @@ function answer(message: FromThread): void {
 
 function toSend(error: unknown): SentError {
   const { message, stack, code, errno } = error as NodeJS.ErrnoException;
-  return { message, stack, code, errno };
+  return { message, stack, code, errno, fault: error instanceof MvccError ? error.fault : undefined };
 }

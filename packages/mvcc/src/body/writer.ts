@@ -1,14 +1,15 @@
-import type { BucketChange } from "../mvcc.js";
+import type { BucketChange, DataFormat } from "../mvcc.js";
 import { assert } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { bytesFromLatin1 } from "../record/key-range.js";
 import { PackedChanges } from "../record/run.js";
-import { readBuckets, readState, stateNames } from "./body-state.js";
+import { metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "./body-state.js";
 import { ChangeWriter } from "./change-writer.js";
 import { FenceKeeper } from "./fence-keeper.js";
 import type { FenceEdits } from "./fences.js";
 import type { BodyOpened, BodySize, BodyState } from "./jobs.js";
-import type { Connection } from "./schema.js";
+import { bucketChecksum, metaChecksum } from "./row-checksums.js";
+import { type Connection, formatOf } from "./schema.js";
 
 /** What a flush writes. */
 type FlushedChanges = Readonly<{
@@ -22,8 +23,9 @@ type FlushedChanges = Readonly<{
 export class BodyWriter {
   readonly #db: Connection;
   readonly #fences: FenceKeeper;
-  readonly #state: BodyState;
-  #historyRows: number;
+  readonly #format: DataFormat;
+  /** Table `meta` as this writer has left it. After a failed transaction, a new writer is needed. */
+  readonly #meta: Map<string, number>;
   #end: { lastSeq: number; lastRevision: number };
   readonly #pageBytes: number;
   #changes: ChangeWriter | undefined;
@@ -33,21 +35,25 @@ export class BodyWriter {
 
   constructor(db: Connection) {
     this.#db = db;
+    this.#format = formatOf(db);
     this.#fences = new FenceKeeper(db);
     this.#pageBytes = db.pragma("page_size", { simple: true }) as number;
-    this.#putBucket = db.prepare("INSERT OR REPLACE INTO bucket VALUES (?, ?, ?)");
+    this.#putBucket = db.prepare(`INSERT OR REPLACE INTO bucket VALUES (?, ?, ?${this.#format === 1 ? "" : ", ?"})`);
     this.#deleteBucket = db.prepare("DELETE FROM bucket WHERE name = ? AND key = ?");
     this.#putMeta = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
-    this.#state = readState(db);
-    this.#historyRows = this.#state.historyRows;
-    this.#end = { lastSeq: this.#state.lastSeq, lastRevision: this.#state.revision };
+    this.#meta = readMeta(db);
+    this.#end = { lastSeq: this.state.lastSeq, lastRevision: this.state.revision };
+  }
+
+  get state(): BodyState {
+    return stateOf(this.#meta);
   }
 
   /** Reads all that is kept in memory: a few thousand rows, never the keys. */
   readOpened(): BodyOpened {
     const { fences } = this.#fences;
     return {
-      state: this.#state,
+      state: this.state,
       fences: Array.from({ length: fences.length }, (_, i) => ({ key: fences.keyAt(i), count: fences.countAt(i) })),
       buckets: readBuckets(this.#db),
       size: this.size(),
@@ -67,10 +73,10 @@ export class BodyWriter {
     assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
-      writer?.write(changes, firstSeq);
+      const savedBytes = writer?.write(changes, firstSeq) ?? 0;
       for (const change of bucketChanges) this.#changeBucket(change);
       this.writeState(state);
-      this.countRows(changes.length);
+      this.count({ rows: changes.length, savedBytes });
       return this.#fences.settle();
     };
     const edits = this.inTransaction(write, { staysOpen: job.isPart === true });
@@ -78,22 +84,32 @@ export class BodyWriter {
     return edits;
   }
 
-  /** Takes note of rows that came or went; in the transaction that wrote them. */
-  countRows(change: number): void {
-    this.#historyRows += change;
-    if (change !== 0) this.writeState({ historyRows: this.#historyRows });
+  /** Takes note of rows that came or went, and of what compression saves on them; in the transaction that wrote them. */
+  count({ rows, savedBytes }: Readonly<{ rows: number; savedBytes: number }>): void {
+    const { state } = this;
+    if (rows !== 0) this.writeState({ historyRows: state.historyRows + rows });
+    if (savedBytes !== 0) this.writeState({ savedBytes: state.savedBytes + savedBytes });
   }
 
   writeState(state: Partial<BodyState>): void {
-    for (const [name, value] of Object.entries(state)) this.#putMeta.run(stateNames[name as keyof BodyState], value);
+    for (const [field, value] of Object.entries(state)) {
+      const name = stateNames[field as keyof BodyState];
+      this.#meta.set(name, value);
+      this.#putMeta.run(name, value);
+    }
+    if (this.#format === 2) this.#putMeta.run(metaChecksumName, metaChecksum(this.#meta));
   }
 
   size(): BodySize {
+    const { historyRows, savedBytes, unconvertedSeq } = this.state;
     return {
       pageBytes: this.#pageBytes,
       pages: this.#db.pragma("page_count", { simple: true }) as number,
       freePages: this.#db.pragma("freelist_count", { simple: true }) as number,
-      historyRows: this.#historyRows,
+      historyRows,
+      savedBytes,
+      format: this.#format,
+      isConverted: this.#format === 2 && unconvertedSeq === 0,
       walBytes: this.#db.inTransaction ? 0 : this.#uncheckpointedFrames() * this.#pageBytes,
     };
   }
@@ -119,13 +135,15 @@ export class BodyWriter {
 
   /** Made when there is something to write: a start does not wait for it. */
   #changeWriter(): ChangeWriter {
-    this.#changes ??= new ChangeWriter(this.#db, this.#fences);
+    this.#changes ??= new ChangeWriter(this.#db, this.#fences, this.#format);
     return this.#changes;
   }
 
   #changeBucket(change: BucketChange): void {
     const key = bytesFromLatin1(change.key);
-    if (change.value === undefined) this.#deleteBucket.run(change.bucket, key);
-    else this.#putBucket.run(change.bucket, key, change.value);
+    const { bucket, value } = change;
+    if (value === undefined) this.#deleteBucket.run(bucket, key);
+    else if (this.#format === 1) this.#putBucket.run(bucket, key, value);
+    else this.#putBucket.run(bucket, key, value, bucketChecksum(bucket, key, value));
   }
 }

@@ -1,4 +1,4 @@
-import { Block } from "../record/block.js";
+import type { Block } from "../record/block.js";
 import type { BlockFile, Slot } from "./block-file.js";
 import type { FenceEdits, Fences } from "../body/fences.js";
 import type { BodyReader } from "../body/reader.js";
@@ -136,9 +136,8 @@ export class BlockCache {
   }
 
   /** The record in a place of the history, kept because it will probably be read again. */
-  large(seq: number): Uint8Array | undefined {
+  large(seq: number): Uint8Array {
     const record = this.#large.get(seq) ?? this.#reader.record(seq);
-    if (record === undefined) return undefined;
     if (!this.#large.delete(seq)) this.#largeBytes += record.length;
     this.#large.set(seq, record);
     for (const [oldest, { length }] of this.#large) {
@@ -255,9 +254,8 @@ export class BlockCache {
   }
 
   #gathered(place: Place, span: TextSpan, count: number): Block | undefined {
-    const bytes = this.#reader.latestBytes(span, count);
-    if (bytes === null) return undefined;
-    const block = new Block(bytes);
+    const block = this.#reader.latest(span, count);
+    if (block.length === 0) return undefined;
     place.isUnfit = block.weight > this.#bytesMax / 4 || block.hasStandIns;
     place.drift = Number.POSITIVE_INFINITY;
     return place.isUnfit ? undefined : block;

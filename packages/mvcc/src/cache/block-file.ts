@@ -1,3 +1,4 @@
+import { crc32c } from "@node-rs/crc32";
 import { ByteSlab, type Clock, type Timer } from "@quorate/common";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
@@ -17,7 +18,7 @@ const batchBytes = 1024 * 1024;
 /** Bytes that wait or are on their way to the disk at most. What comes meanwhile is not kept. */
 const writingBytesMax = 8 * 1024 * 1024;
 const padding = new Uint8Array(unitBytes);
-/** What indexes of blocks in the file take of the memory at most, by default: enough for four million keys. */
+/** What indexes of blocks in the file take of the memory at most, by default: enough for 2.5 million keys. */
 const indexBytesDefault = 32 * 1024 * 1024;
 
 /** Where a block is in the file. */
@@ -28,6 +29,8 @@ export type Slot = {
   readonly units: number;
   readonly startsLength: number;
   readonly size: number;
+  /** CRC-32C of those bytes. */
+  readonly checksum: number;
   /** Finds single keys in the file; undefined when there was no memory for it. */
   readonly index: KeyIndex | undefined;
   /** The block itself, until it is written. */
@@ -37,7 +40,8 @@ export type Slot = {
 
 /**
  * Keeps blocks that have no room in memory, as they are: reading one back takes a fiftieth of the time of gathering its records. The file
- * has no name and holds nothing that is not in the database as well, so whatever goes wrong with it only costs time.
+ * has no name and holds nothing that is not in the database as well, so whatever goes wrong with it only costs time. It is
+ * verified when it is read, and dropped if it is corrupt.
  */
 export class BlockFile {
   readonly #path: string;
@@ -92,7 +96,18 @@ export class BlockFile {
     const file = this.#file;
     const index = this.#indexBytes < this.#indexBytesMax ? new KeyIndex(block) : undefined;
     this.#indexBytes += index?.weight ?? 0;
-    const slot: Slot = { file, position, units, startsLength: starts.length, size, index, block, isDropped: false };
+    const checksum = crc32c(bytes, crc32c(new Uint8Array(starts.buffer, starts.byteOffset, starts.byteLength)));
+    const slot: Slot = {
+      file,
+      position,
+      units,
+      startsLength: starts.length,
+      size,
+      checksum,
+      index,
+      block,
+      isDropped: false,
+    };
     this.#waiting.push(slot);
     this.#waitingBytes += size;
     this.#writingBytes += size;
@@ -109,6 +124,10 @@ export class BlockFile {
     if (slot.file !== this.#file) return undefined;
     const found = options.isLent ? this.#lend(slot.size) : newMemory(slot.size);
     if (!slot.file.read(found, slot.position * unitBytes)) return undefined;
+    if (crc32c(found) !== slot.checksum) {
+      this.#giveBack(slot.file);
+      return undefined;
+    }
     const starts = new Uint32Array(found.buffer, 0, slot.startsLength);
     return new Block(found.subarray(starts.byteLength), starts, options);
   }
@@ -122,6 +141,10 @@ export class BlockFile {
     for (let place = index.next(key, 0); place >= 0; place = index.next(key, place + 1)) {
       const record = this.#slab.take(index.sizeAt(place));
       if (!file.read(record, bytesAt + index.startAt(place))) return null;
+      if (!index.isIntact(place, record)) {
+        this.#giveBack(file);
+        return null;
+      }
       if (keyLatin1Of(record) === keyLatin1) return record;
     }
     return undefined;

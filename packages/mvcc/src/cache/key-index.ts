@@ -1,29 +1,37 @@
+import { crc32c } from "@node-rs/crc32";
 import type { Block } from "../record/block.js";
 import { keyHashOf } from "./key-hash.js";
 import { keyEndOf, keyStartOf } from "../record/record.js";
 
-/** Where each record of a block begins, and a hash of its key: finds one without the block. Eight bytes a key. */
+/** Where each record of a block begins, a hash of its key and its checksum: finds one without the block. Twelve bytes a key. */
 export class KeyIndex {
   readonly #starts: Uint32Array;
   readonly #hashes: Uint32Array;
+  readonly #checksums: Uint32Array;
 
   constructor(block: Block) {
     this.#starts = block.parts.starts.slice();
     this.#hashes = new Uint32Array(block.length);
+    this.#checksums = new Uint32Array(block.length);
     for (let place = 0; place < block.length; place++) {
       const record = block.record(place);
       this.#hashes[place] = keyHashOf(record, keyStartOf(record), keyEndOf(record));
+      this.#checksums[place] = crc32c(record);
     }
   }
 
   /** Memory it takes, about. */
   get weight(): number {
-    return this.#starts.byteLength + this.#hashes.byteLength + 300;
+    return this.#starts.byteLength + this.#hashes.byteLength + this.#checksums.byteLength + 300;
   }
 
   /** The first place from `from` on that may hold the key; -1 when there is none. */
   next(key: Uint8Array, from: number): number {
     return this.#hashes.indexOf(keyHashOf(key, 0, key.length), from);
+  }
+
+  isIntact(place: number, record: Uint8Array): boolean {
+    return crc32c(record) === this.#checksums[place];
   }
 
   startAt(place: number): number {

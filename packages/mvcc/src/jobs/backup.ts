@@ -1,4 +1,4 @@
-import type { Clock, Revision } from "@quorate/common";
+import { assert, type Clock, type Pacing, type Revision } from "@quorate/common";
 import { CopyThread, ownCopy } from "../body/copy-thread.js";
 import {
   backupPath,
@@ -9,125 +9,210 @@ import {
   removeAside,
   removeFile,
 } from "../body/files.js";
-import { failureFault } from "../body/failures.js";
+import { failureFault, isDamage } from "../body/failures.js";
+import { scrubDatabase } from "../body/scrub.js";
 import { MvccError } from "../mvcc-error.js";
 import { type DatabaseFacts, inspectDatabase } from "../offline/inspect-database.js";
-import type { Backup, CopyProgram, EntryId, StoreCopy } from "../mvcc.js";
+import type { Backup, CopyProgram, CopyRequest, EntryId, ScrubOptions, ScrubResult, StoreCopy } from "../mvcc.js";
+import { StreamedCopy } from "./streamed-copy.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /**
- * Makes consistent copies of the database beside it while it is written to. The copy is a compact
- * file of its own.
+ * Keeps the rows of the history as they are, from when it resolves until its result is called.
+ * @param awaited is called when a compaction has to wait.
  */
+export type FreezeHistory = (awaited?: () => void) => Promise<() => void>;
+
+type Parts = Readonly<{
+  path: string;
+  usesThread: boolean;
+  telemetry: MvccTelemetry;
+  clock: Clock;
+  pacing: Pacing | undefined;
+}>;
+
+/** Work that reads the whole database through a connection of its own while it is written to: copies and scrubs. */
 export class Backups {
-  readonly #path: string;
-  readonly #usesThread: boolean;
-  readonly #telemetry: MvccTelemetry;
-  readonly #clock: Clock;
+  readonly #parts: Parts;
   readonly #running = new Map<Promise<unknown>, AbortController>();
   #count = 0;
+  #transactions = 0;
 
-  constructor(parts: { path: string; usesThread: boolean; telemetry: MvccTelemetry; clock: Clock }) {
-    this.#path = parts.path;
-    this.#usesThread = parts.usesThread;
-    this.#telemetry = parts.telemetry;
-    this.#clock = parts.clock;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
-  /** Whether a copy is reading the database. */
+  /** Whether a copy may be holding an older state of the database. */
   get isCopying(): boolean {
-    return this.#running.size > 0;
+    return this.#transactions > 0;
   }
 
   /**
    * @throws the signal's reason, what `stop` was told, or an MvccError that says why there is no
    * copy, such as "mvcc/no-space". The temporary file is gone then.
    */
-  make(signal: AbortSignal | undefined): Promise<Backup> {
-    return this.#whileRunning(ownCopy, signal, (copy) => new DatabaseBackup(copy));
+  make(freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<Backup> {
+    return this.#copy(freeze, [signal], (to, either) =>
+      this.#write(ownCopy, to, either, (copy) => new DatabaseBackup(copy)),
+    );
   }
 
   /** As `make`, in the form that a program writes. */
-  copy(program: CopyProgram, signal: AbortSignal | undefined): Promise<StoreCopy> {
-    return this.#whileRunning(program, signal, (copy) => copy);
-  }
-
-  async #whileRunning<T>(
-    program: CopyProgram,
-    signal: AbortSignal | undefined,
-    finish: (copy: CopiedFile) => T,
-  ): Promise<T> {
-    const stopping = new AbortController();
-    const either = signal === undefined ? stopping.signal : AbortSignal.any([signal, stopping.signal]);
-    const making = this.#write(program, either, finish);
-    this.#running.set(making, stopping);
+  async copy(program: CopyProgram, freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<StoreCopy> {
+    this.#transactions++;
     try {
-      return await making;
+      return await this.#copy(freeze, [signal], (to, either) => this.#write(program, to, either, (copy) => copy));
     } finally {
-      this.#running.delete(making);
+      this.#transactions--;
     }
   }
 
+  /** @see Mvcc.stream. Without threads it is a file. */
+  async stream(program: CopyProgram, freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<StoreCopy> {
+    if (!this.#parts.usesThread) return this.copy(program, freeze, signal);
+    const to = backupPath(this.#parts.path, ++this.#count);
+    const copy = new StreamedCopy(to);
+    const request = { ...this.#requestFor(to), ring: copy.memory };
+    const making = this.#copy(
+      () => freeze(() => copy.hurry()),
+      [signal, copy.signal],
+      (_, either) => new CopyThread(program.thread, request, (message) => copy.receive(message)).finished(either),
+      to,
+    );
+    await copy.start(making);
+    return copy;
+  }
+
+  /** @see Mvcc.scrub */
+  scrub({ signal, onProgress = () => {} }: ScrubOptions): Promise<ScrubResult> {
+    const { path, usesThread, pacing } = this.#parts;
+    return this.#whileRunning([signal], async (either) => {
+      try {
+        if (!usesThread) return scrubDatabase({ scrubbed: path, pacing: undefined }, onProgress);
+        let result: ScrubResult | undefined;
+        const receive = (message: number | ScrubResult): void => {
+          if (typeof message === "number") onProgress(message);
+          else result = message;
+        };
+        await new CopyThread(ownCopy.thread, { scrubbed: path, pacing: pacing?.memory }, receive).finished(either);
+        assert(result !== undefined, "a scrub that ends has a result");
+        return result;
+      } catch (cause) {
+        throw either.aborted ? cause : new MvccError(failureFault(path, cause), { cause });
+      }
+    });
+  }
+
   /**
-   * Ends the copies that are being made, and waits until nothing reads the database for them any
-   * more. Those that are made stay.
+   * Ends the copies that are being made and the scrubs, and waits until nothing reads the database for
+   * them any more. Copies that are made stay.
    */
   async stop(error: Error): Promise<void> {
     for (const stopping of this.#running.values()) stopping.abort(error);
     await Promise.allSettled([...this.#running.keys()]);
   }
 
-  async #write<T>(program: CopyProgram, signal: AbortSignal, finish: (copy: CopiedFile) => T): Promise<T> {
-    signal.throwIfAborted();
-    const to = backupPath(this.#path, ++this.#count);
-    const span = this.#telemetry.start("mvcc.backup", {});
-    const startMs = this.#clock.monotonicMs();
+  async #whileRunning<T>(
+    signals: readonly (AbortSignal | undefined)[],
+    run: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const stopping = new AbortController();
+    const either = AbortSignal.any([...signals.filter((signal) => signal !== undefined), stopping.signal]);
+    either.throwIfAborted();
+    const running = run(either);
+    this.#running.set(running, stopping);
     try {
-      if (this.#usesThread) {
-        await createEmptyAside(to);
-        signal.throwIfAborted();
-        await new CopyThread(program.thread, { from: this.#path, to }).finished(signal);
-      } else {
-        removeFile(to);
-        createPrivateFile(to);
-        program.write({ from: this.#path, to });
-      }
-      signal.throwIfAborted();
-      const made = finish(new CopiedFile(to, this.#usesThread));
-      this.#telemetry.end(span, undefined);
-      this.#telemetry.countBackup((this.#clock.monotonicMs() - startMs) / 1000);
-      return made;
-    } catch (cause) {
-      for (const file of [to, `${to}-journal`]) {
-        if (this.#usesThread) await removeAside(file);
-        else removeFile(file);
-      }
-      const error =
-        signal.aborted || cause instanceof MvccError ? cause : new MvccError(failureFault(to, cause), { cause });
-      this.#telemetry.fail(span, error as Error);
-      throw error;
+      return await running;
+    } finally {
+      this.#running.delete(running);
     }
   }
+
+  /** What all copies have in common: the frozen history, the span, and the removal of `to` after a failure. */
+  #copy<T>(
+    freeze: FreezeHistory,
+    signals: readonly (AbortSignal | undefined)[],
+    write: (to: string, signal: AbortSignal) => Promise<T>,
+    to = backupPath(this.#parts.path, ++this.#count),
+  ): Promise<T> {
+    const { path, usesThread, telemetry, clock } = this.#parts;
+    return this.#whileRunning(signals, async (signal) => {
+      const span = telemetry.start("mvcc.backup", {});
+      const startMs = clock.monotonicMs();
+      let thaw: (() => void) | undefined;
+      try {
+        // Without threads, nothing else runs while the copy is made.
+        if (usesThread) thaw = await freeze();
+        signal.throwIfAborted();
+        const made = await write(to, signal);
+        telemetry.end(span, undefined);
+        telemetry.countBackup((clock.monotonicMs() - startMs) / 1000);
+        return made;
+      } catch (cause) {
+        if (usesThread) await removeAside(to);
+        else removeFile(to);
+        // The copy is verified, but what is wrong with it comes from the original.
+        const isKnown = signal.aborted || (cause instanceof MvccError && !isDamage(cause));
+        const error = isKnown ? cause : new MvccError(failureFault(isDamage(cause) ? path : to, cause), { cause });
+        telemetry.fail(span, error as Error);
+        throw error;
+      } finally {
+        thaw?.();
+      }
+    });
+  }
+
+  async #write<T>(program: CopyProgram, to: string, signal: AbortSignal, finish: (copy: CopiedFile) => T): Promise<T> {
+    const { path, usesThread } = this.#parts;
+    if (usesThread) {
+      await createEmptyAside(to);
+      signal.throwIfAborted();
+      await new CopyThread(program.thread, this.#requestFor(to)).finished(signal);
+    } else {
+      removeFile(to);
+      createPrivateFile(to);
+      program.write({ from: path, to });
+    }
+    signal.throwIfAborted();
+    return finish(new CopiedFile(to, this.#parts));
+  }
+
+  #requestFor(to: string): CopyRequest {
+    return { from: this.#parts.path, to, pacing: this.#parts.pacing?.memory };
+  }
 }
+
+/** Whoever reads a copy is paced in slices of this size, the time that it takes for them included. */
+const readSliceBytes = 1024 * 1024;
 
 class CopiedFile implements StoreCopy {
   readonly path: string;
   readonly sizeBytes: number;
   readonly #readsAside: boolean;
+  readonly #ports: Pick<Parts, "clock" | "pacing">;
   /** Opened by the first reader: SQLite may look into the file before. */
   #file: PieceFile | undefined;
   #isClosed = false;
 
-  constructor(path: string, readsAside: boolean) {
+  constructor(path: string, parts: Pick<Parts, "usesThread" | "clock" | "pacing">) {
+    this.#ports = parts;
     this.path = path;
-    this.#readsAside = readsAside;
+    this.#readsAside = parts.usesThread;
     this.sizeBytes = fileBytes(path);
   }
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
     if (this.#isClosed) throw new Error("the copy is closed");
     this.#file ??= new PieceFile(this.path, { readsAside: this.#readsAside });
-    yield* this.#file.pieces(bytes, fromByte);
+    const { clock, pacing } = this.#ports;
+    let [slicedBytes, fromMs] = [0, clock.monotonicMs()];
+    for await (const piece of this.#file.pieces(bytes, fromByte)) {
+      yield piece;
+      slicedBytes += piece.length;
+      if (slicedBytes < readSliceBytes) continue;
+      await pacing?.rest(clock.monotonicMs() - fromMs);
+      [slicedBytes, fromMs] = [0, clock.monotonicMs()];
+    }
   }
 
   close(): void {

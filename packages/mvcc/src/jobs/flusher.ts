@@ -20,6 +20,8 @@ export type FlushSettings = Readonly<{
 export interface FlushListener {
   /** The body holds these layers now. Called before they leave the head. */
   flushed(layers: readonly HeadLayer[], result: BodyResult): void;
+  /** A checkpoint has written what maintenance had left in SQLite's log. */
+  maintained(workMs: number): void;
 }
 
 type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: Error) => void }>;
@@ -28,6 +30,8 @@ type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: E
 const quietMs = 100;
 /** After a checkpoint that met a reader of an older state (a backup), the next one waits this long. */
 const checkpointRetryMs = 50;
+/** Maintenance is checkpointed in small steps: the syncs of the member's WAL wait for the disk meanwhile. */
+const maintenanceCheckpointBytes = 8 * 1024 * 1024;
 
 /** Decides when the head's layers go to the body and when the body is synced, and who waited for that. */
 export class Flusher {
@@ -43,6 +47,8 @@ export class Flusher {
   #isDue = false;
   #wantsCheckpoint = false;
   #isPausing = false;
+  /** Maintenance has written since the last checkpoint, which therefore counts as its work. */
+  #isMaintaining = false;
   #flushWaiters: Waiter[] = [];
   #durableWaiters: Waiter[] = [];
   #drainWaiters: (() => void)[] = [];
@@ -130,8 +136,14 @@ export class Flusher {
   }
 
   /** Looks at what each job has left in SQLite's log: compaction and vacuum fill it too. */
-  noteSize(size: BodySize): void {
-    if (size.walBytes >= this.#settings.checkpointBytes) this.#wantsCheckpoint = true;
+  noteSize(size: BodySize, kind: BodyJob["kind"]): void {
+    const isMaintenance = kind === "compact" || kind === "vacuum" || kind === "convert";
+    this.#isMaintaining ||= isMaintenance;
+    const bytesMax = Math.min(
+      this.#settings.checkpointBytes,
+      isMaintenance ? maintenanceCheckpointBytes : Number.POSITIVE_INFINITY,
+    );
+    if (size.walBytes >= bytesMax) this.#wantsCheckpoint = true;
   }
 
   whenFlushed(index: LogIndex): Promise<void> {
@@ -237,6 +249,8 @@ export class Flusher {
     const done = (result: BodyResult): void => {
       this.#telemetry.end(span, result);
       this.#telemetry.countCheckpoint(result);
+      if (this.#isMaintaining) this.#listener.maintained(result.workMs);
+      this.#isMaintaining = false;
       if (result.isComplete !== true) return isRequired ? this.#pause() : this.#periodic.schedule();
       this.#state = { ...this.#state, durable: flushed };
       this.#durableWaiters = settle(this.#durableWaiters, flushed.index);

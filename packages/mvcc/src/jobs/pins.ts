@@ -1,6 +1,7 @@
 /** Revisions that readers in progress still need. Physical compaction stays at or below the smallest. */
 export class Pins {
   readonly #pinned = new Map<object, number>();
+  readonly #freezes = new Set<{ awaited: () => void }>();
   readonly #released: () => void;
 
   /** @param released runs when a pin went. */
@@ -10,8 +11,28 @@ export class Pins {
 
   /** True when rows that only revisions below `revision` can see may go. */
   allow(revision: number): boolean {
+    for (const { awaited } of this.#freezes) awaited();
+    if (this.isHistoryFrozen) return false;
     for (const pinned of this.#pinned.values()) if (pinned < revision) return false;
     return true;
+  }
+
+  /** True while no row of the history may be removed or rewritten. */
+  get isHistoryFrozen(): boolean {
+    return this.#freezes.size > 0;
+  }
+
+  /**
+   * Keeps all rows as they are, for a copy.
+   * @param awaited is called whenever a compaction has to wait for that.
+   * @returns what ends it.
+   */
+  freeze(awaited: () => void = () => {}): () => void {
+    const freeze = { awaited };
+    this.#freezes.add(freeze);
+    return () => {
+      if (this.#freezes.delete(freeze)) this.#released();
+    };
   }
 
   /** @returns what releases the pin; calling it again does nothing. */

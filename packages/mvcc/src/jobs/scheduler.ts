@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import type { Clock, Pacing } from "@quorate/common";
 import { type Consequence, consequences, failureKindOf } from "../body/failures.js";
 import type { Body, BodyJob, BodyResult } from "../body/jobs.js";
 import type { MvccError } from "../mvcc-error.js";
@@ -29,6 +29,11 @@ export interface SchedulerListener {
   fatal(error: Error): void;
 }
 
+/** Jobs that nobody's request waits for, or only an operator's. They rest as `Pacing` says. */
+const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set(["compact", "vacuum", "hash", "convert"]);
+/** Shorter rests are added up: a timer is no finer. */
+const restMsMin = 2;
+
 /** Work that has failed and is to be done all the same is tried again after this. */
 const retryMs = 1000;
 
@@ -49,14 +54,25 @@ export class Scheduler {
   #isStopped = false;
   #wasUrgent = false;
   #whenIdle: (() => void)[] = [];
+  #afterJob: (() => void)[] = [];
   /** Work that comes before all other. While the body is reserved, there is no other. */
   #submitted: Work[] = [];
   #isReserved = false;
+  readonly #pacing: Pacing | undefined;
+  /** No slice starts during a rest; urgent work does. */
+  #isSliceResting = false;
+  #owedRestMs = 0;
 
-  constructor(body: Body, clock: Clock, urgent: UrgentWork, listener: SchedulerListener) {
+  constructor(
+    body: Body,
+    ports: { clock: Clock; pacing?: Pacing | undefined },
+    urgent: UrgentWork,
+    listener: SchedulerListener,
+  ) {
     this.#body = body;
     this.#listener = listener;
-    this.#clock = clock;
+    this.#clock = ports.clock;
+    this.#pacing = ports.pacing;
     this.#urgent = urgent;
   }
 
@@ -90,6 +106,18 @@ export class Scheduler {
     });
   }
 
+  /** Background work took so long: the next slice waits as long as the pacing asks for. */
+  restAfter(workMs: number): void {
+    this.#owedRestMs += this.#pacing?.restMs(workMs) ?? 0;
+    if (this.#isSliceResting || this.#owedRestMs < restMsMin) return;
+    this.#isSliceResting = true;
+    this.after(this.#owedRestMs, () => {
+      this.#isSliceResting = false;
+      this.restAfter(0);
+    });
+    this.#owedRestMs = 0;
+  }
+
   /** Starts what can be started. */
   pump(): void {
     if (this.#isPumping) return;
@@ -97,6 +125,11 @@ export class Scheduler {
     while (!this.#isBusy && !this.#isStopped && this.#startOne());
     this.#isPumping = false;
     if (!this.#isBusy) this.#tellIdle();
+  }
+
+  /** Resolves when the job that runs now has ended, however it does. */
+  async afterRunningJob(): Promise<void> {
+    if (this.#isBusy) await new Promise<void>((resolve) => this.#afterJob.push(resolve));
   }
 
   /** Starts nothing any more and waits for the job that runs. */
@@ -108,7 +141,7 @@ export class Scheduler {
   /** The body is gone: the job that runs will never answer. */
   fail(error: Error): void {
     this.#isStopped = true;
-    this.#isBusy = false;
+    this.#endJob();
     this.failTasks(error);
     this.#tellIdle();
   }
@@ -142,6 +175,7 @@ export class Scheduler {
 
   /** The first task that is ready; it goes to the end of the line. */
   #nextSlice(): { task: BackgroundTask; job: BodyJob } | undefined {
+    if (this.#isSliceResting) return undefined;
     for (const task of this.#tasks) {
       const job = task.nextJob();
       if (job === undefined) continue;
@@ -154,6 +188,7 @@ export class Scheduler {
   #runSlice(task: BackgroundTask, job: BodyJob): void {
     this.#wasUrgent = false;
     const done = (result: BodyResult): void => {
+      if (pacedJobs.has(job.kind)) this.restAfter(result.workMs);
       const place = this.#tasks.indexOf(task);
       if (place === -1) return; // It was given up while its job ran.
       if (task.take(result)) this.#tasks.splice(place, 1);
@@ -173,7 +208,7 @@ export class Scheduler {
   ): void {
     this.#isBusy = true;
     const succeeded = (result: BodyResult): void => {
-      this.#isBusy = false;
+      this.#endJob();
       this.#listener.changed(result, job.kind);
       done(result);
       this.pump();
@@ -181,11 +216,16 @@ export class Scheduler {
     this.#body.run(job, succeeded, (cause) => {
       const consequence = consequences[job.kind][failureKindOf(cause)];
       if (consequence === "stop") return this.#listener.fatal(cause);
-      this.#isBusy = false;
+      this.#endJob();
       if (consequence === "again") this.#rest();
       failed(this.#listener.failed(job.kind, consequence, cause), consequence);
       this.pump();
     });
+  }
+
+  #endJob(): void {
+    this.#isBusy = false;
+    for (const run of this.#afterJob.splice(0)) run();
   }
 
   #rest(): void {

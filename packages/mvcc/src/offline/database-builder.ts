@@ -3,7 +3,7 @@ import type { Statement } from "better-sqlite3";
 import { BodyWriter } from "../body/writer.js";
 import { syncFile } from "../body/files.js";
 import { type Connection, openForBuilding } from "../body/schema.js";
-import type { BucketChange, EntryId } from "../mvcc.js";
+import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
 import { encodeRun, type RunChange, RunMemory } from "../record/run.js";
@@ -44,12 +44,14 @@ export class DatabaseBuilder {
 
   /**
    * @param options `cacheBytes` is the size of the page cache, 32 MiB by default. Buffers grow with it.
+   *   `format` is 2 by default.
    * @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made.
    */
-  constructor(path: string, { cacheBytes = cacheBytesDefault }: { cacheBytes?: number | undefined } = {}) {
+  constructor(path: string, options: { cacheBytes?: number | undefined; format?: DataFormat | undefined } = {}) {
+    const { cacheBytes = cacheBytesDefault, format } = options;
     this.#batchBytesMax = cacheBytes * batchShareOfCache;
     this.#path = path;
-    this.#db = openForBuilding({ path, pageBytes: 4096, cacheBytes });
+    this.#db = openForBuilding({ path, pageBytes: 4096, cacheBytes, format });
     this.#writer = new BodyWriter(this.#db);
     this.#latest = this.#db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
   }

@@ -1,30 +1,54 @@
 import type { Revision } from "@quorate/common";
 import { readState } from "../body/body-state.js";
-import { type Connection, openForReading, openWhole, rowKind, withOpenFaults } from "../body/schema.js";
+import { HistoryScan } from "../body/history-scan.js";
+import { isCompressedAt } from "../body/record-decoder.js";
+import { trailer } from "../body/record-encoder.js";
+import {
+  type Connection,
+  formatOf,
+  givenLimit,
+  openForReading,
+  openWhole,
+  rowKind,
+  withOpenFaults,
+} from "../body/schema.js";
 import { type DatabaseFacts, factsOf } from "./inspect-database.js";
-import { isBlank } from "../record/record.js";
+import { blankRecord, isBlank } from "../record/record.js";
 import type { StoredRecord } from "./stored-record.js";
 import { noteGarbage } from "../body/garbage.js";
+import { corruption } from "../body/corruption.js";
 
 const cacheBytes = 2 * 1024 * 1024;
+const sliceRows = 2000;
 const noRecord = new Uint8Array(0);
 
 /**
+ * `isFrozen`: the writer only appends to the history while it is read, as for a `CopyRequest`. No
+ * transaction stays open then, so the writer's checkpoints are not held back.
+ */
+type ReaderOptions = Readonly<{ isFrozen?: boolean | undefined }>;
+
+/**
  * One state of a database file, which others may go on writing to. Reading it takes no more memory
- * than a row.
+ * than a few megabytes.
  */
 export class DatabaseReader {
   readonly facts: DatabaseFacts;
   /** The last compaction whose rows are gone; undefined: none. */
   readonly finishedCompaction: Revision | undefined;
   readonly #db: Connection;
+  readonly #scan: HistoryScan;
+  readonly #history: Readonly<{ endSeq: number; rows: number }>;
 
-  private constructor(db: Connection) {
+  private constructor(db: Connection, { isFrozen }: ReaderOptions) {
     this.#db = db;
     // A transaction sees the state of its first read.
     db.exec("BEGIN");
     this.facts = factsOf(db);
-    const { finishedPlusOne } = readState(db);
+    const { finishedPlusOne, lastSeq, historyRows } = readState(db);
+    this.#history = { endSeq: lastSeq + 1, rows: historyRows };
+    this.#scan = new HistoryScan(db);
+    if (isFrozen === true) db.exec("COMMIT");
     this.finishedCompaction = finishedPlusOne === 0 ? undefined : ((finishedPlusOne - 1) as Revision);
   }
 
@@ -32,12 +56,12 @@ export class DatabaseReader {
    * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt",
    * each with the path.
    */
-  static open(path: string): DatabaseReader {
+  static open(path: string, options: ReaderOptions = {}): DatabaseReader {
     openWhole(path, () => {});
     return withOpenFaults(path, () => {
       const db = openForReading({ path, cacheBytes });
       try {
-        return new DatabaseReader(db);
+        return new DatabaseReader(db, options);
       } catch (error) {
         db.close();
         throw error;
@@ -45,13 +69,48 @@ export class DatabaseReader {
     });
   }
 
-  /** All changes that are kept, in order. Nothing else may be asked before the walk has ended. */
+  /** All changes that are kept, in order. @throws MvccError "mvcc/corrupt". */
   *records(): Generator<StoredRecord> {
-    const rows = this.#db.prepare("SELECT main, sub, kind, record FROM history ORDER BY seq").raw().iterate();
-    for (const row of rows) {
-      const [main, sub, kind, record] = row as [number, number, number, Uint8Array];
-      noteGarbage(record.length);
-      yield { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
+    const scan = this.#scan;
+    let count = 0;
+    for (let fromSeq = -1, next = 0; next > fromSeq; ) {
+      fromSeq = next;
+      for (const { seq, main, sub, kind, bytes, start, end } of scan.slice(fromSeq, this.#history.endSeq, sliceRows)) {
+        let record = bytes.subarray(start, end);
+        if (isCompressedAt(bytes, end)) {
+          record = scan.decoder.decode(bytes.subarray(start, end + trailer.compressedBytes));
+          noteGarbage(record.length);
+        }
+        yield { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
+        next = seq + 1;
+        count++;
+      }
+    }
+    const { rows } = this.#history;
+    if (count !== rows) throw corruption(this.#db.name, `there are ${count} changes, and ${rows} are counted`);
+  }
+
+  /** The same changes with the lengths of their records, which are not read. */
+  *recordLengths(): Generator<Omit<StoredRecord, "record"> & Readonly<{ bytes: number }>> {
+    const bytes =
+      formatOf(this.#db) === 1
+        ? "octet_length(record)"
+        : `ifnull(size, octet_length(record) - iif(checksum IS NULL, 0, ${trailer.plainBytes}))`;
+    const slice = this.#db
+      .prepare(
+        `SELECT group_concat(concat_ws(',', seq, main, sub, kind, bytes))
+         FROM (SELECT seq, main, sub, kind, ${bytes} AS bytes FROM history WHERE seq > ? AND seq < ? ORDER BY seq ${givenLimit})`,
+      )
+      .pluck();
+    for (let after = 0; ; ) {
+      const numbers = (slice.get(after, this.#history.endSeq, sliceRows) as string | null)?.split(",");
+      if (numbers === undefined) return;
+      for (let at = 0; at < numbers.length; at += 5) {
+        const [seq = 0, main = 0, sub = 0, kind, length = 0] = numbers.slice(at, at + 5).map(Number);
+        if (!(seq > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
+        after = seq;
+        yield { main, sub, isDeletion: kind === rowKind.deletion, bytes: length === blankRecord.length ? 0 : length };
+      }
     }
   }
 

@@ -2,9 +2,9 @@ import type { LogIndex, Revision, Term } from "@quorate/common";
 import { readBuckets, readState } from "../body/body-state.js";
 import { replaceFile } from "../body/files.js";
 import { type Connection, openWhole } from "../body/schema.js";
+import { verifyRows, verifyStructure } from "../body/verify.js";
 import { Buckets } from "../head/buckets.js";
 import type { EntryId } from "../mvcc.js";
-import { MvccError } from "../mvcc-error.js";
 
 /** What a database file holds, as far as it can be told without reading its keys. */
 export type DatabaseFacts = Readonly<{
@@ -26,13 +26,13 @@ export function inspectDatabase(path: string): DatabaseFacts {
 }
 
 /**
- * Reads a whole database file and what SQLite keeps beside it, which takes as long as that. Nobody else may have it open.
+ * Verifies a whole database file and what SQLite keeps beside it, which takes as long as that. Nobody else may have it open.
  * @throws MvccError as `inspectDatabase`: "mvcc/corrupt" says what is wrong first.
  */
 export function checkDatabase(path: string): void {
   openWhole(path, (db) => {
-    const found = db.pragma("quick_check(1)", { simple: true });
-    if (found !== "ok") throw new MvccError({ code: "mvcc/corrupt", path, reason: String(found) });
+    for (const _ of verifyRows(db));
+    verifyStructure(db);
   });
 }
 

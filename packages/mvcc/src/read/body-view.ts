@@ -1,14 +1,22 @@
-import { assert, ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/common";
+import { ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/common";
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/fences.js";
 import type { KeyVolume } from "../mvcc.js";
 import type { BodyKey, BodyReader } from "../body/reader.js";
+import type { DecodeOptions } from "../body/record-decoder.js";
 import { seqOfRevision } from "../body/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
 import { isStandIn, seqOfStandIn } from "../body/large-records.js";
 import { bytesFromLatin1, latin1FromBytes, spanHas, type TextSpan } from "../record/key-range.js";
 import { LentRecords } from "../cache/lent-records.js";
-import { encodeKeyRecord, type FoundKey, keyLatin1Of, modRevisionOf, withoutValue } from "../record/record.js";
+import {
+  encodeKeyRecord,
+  type FoundKey,
+  keyEndOf,
+  keyLatin1Of,
+  modRevisionOf,
+  withoutValue,
+} from "../record/record.js";
 
 /** Bytes meant to be read from the body in one piece: a few milliseconds. */
 const pieceBytes = 2 * 1024 * 1024;
@@ -16,16 +24,16 @@ const pieceBytes = 2 * 1024 * 1024;
 /** What counting within a fence costs, in rows that are read: it only walks keys. */
 const rowsOfCount = 16;
 
-/** Rows read in one piece, at least and at most. */
-const pieceRowsMin = 32;
+/** Rows read in one piece at most, and the least part of a piece that is read. */
 const pieceRowsMax = 512;
+const pieceShareMin = 1 / 16;
 
 /** What a row of the history costs to count, in bytes, at least and at most. */
 const rowBytesMin = 64;
 const rowBytesMax = 1024;
 
 /** How much of a span is read. */
-export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
+export type ReadLimits = DecodeOptions & Readonly<{ limit: number; bytesMax: number }>;
 
 /**
  * What a walk over a span finds at a key: its record, or the key alone when it does not exist at the
@@ -34,7 +42,7 @@ export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
 export type Walked = Uint8Array | string;
 
 /** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values and leases. */
-export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
+export type WalkOptions = DecodeOptions & Readonly<{ rows: number; keysOnly: boolean }>;
 
 /** A key that may have been deleted since a revision. `seq` is its first signpost after that, where it is known. */
 type GoneKey = Readonly<{ key: string; seq?: number }>;
@@ -57,7 +65,7 @@ export class BodyView {
   revision: Revision;
   /** The last `seq` in the body. */
   lastSeq: number;
-  /** Bytes of the file for each record in it. */
+  /** Bytes of the file for each record in it, before compression. */
   averageRecordBytes = 1;
 
   constructor(
@@ -90,9 +98,7 @@ export class BodyView {
 
   /** The record in a place that was read just now. */
   record(seq: number): Uint8Array {
-    const record = this.#reader.record(seq);
-    assert(record !== undefined, "the latest row of a key has its row in the history");
-    return record;
+    return this.#reader.record(seq);
   }
 
   /** The latest record of a key. */
@@ -116,24 +122,25 @@ export class BodyView {
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
     const latest = this.#reader.meta(key);
     if (latest !== undefined && latest.revision <= revision) return this.record(latest.seq);
-    return this.#recordBefore(this.#reader.signpostAfter(key, revision) ?? latest?.seq ?? 0, revision);
+    return this.#recordBefore(key, this.#reader.signpostAfter(key, revision) ?? latest?.seq ?? 0, revision);
   }
 
-  #recordBefore(from: number, revision: Revision): Uint8Array | undefined {
+  #recordBefore(key: Uint8Array, from: number, revision: Revision): Uint8Array | undefined {
     for (let seq = from; seq !== 0; ) {
       const row = this.#reader.row(seq);
       // A superseded row that is gone was a deletion that compaction removed, or nothing that this revision may see.
       if (row === undefined) return undefined;
-      if (row.revision <= revision) return row.isDeletion ? undefined : this.record(seq);
+      if (row.revision <= revision) return row.isDeletion ? undefined : this.#reader.recordOf(key, seq);
       seq = row.previous;
     }
     return undefined;
   }
 
   /** Adds the first records of a span to `records`: whole pieces, until they weigh `bytesMax`. */
-  first(records: Uint8Array[], span: TextSpan, { limit, bytesMax }: ReadLimits): void {
+  first(records: Uint8Array[], span: TextSpan, limits: ReadLimits): void {
+    const { limit, bytesMax } = limits;
     let bytes = 0;
-    for (const piece of this.#pieces(span, limit, limit)) {
+    for (const piece of this.#pieces(span, limit, limit, limits)) {
       for (const record of piece) {
         records.push(record);
         bytes += record.length;
@@ -144,14 +151,14 @@ export class BodyView {
 
   /** The keys of a span in order, as of a revision. */
   *walk(span: TextSpan, revision: Revision | undefined, options: WalkOptions): Generator<Walked> {
-    const latest = options.keysOnly ? this.#latestKeys(span, options.rows) : this.#latest(span, options.rows);
+    const latest = options.keysOnly ? this.#latestKeys(span, options.rows) : this.#latest(span, options);
     if (revision === undefined || revision >= this.revision) {
       yield* latest;
       return;
     }
     const older = ({ key, seq }: GoneKey): Walked => {
-      const record =
-        seq === undefined ? this.recordAt(bytesFromLatin1(key), revision) : this.#recordBefore(seq, revision);
+      const bytes = bytesFromLatin1(key);
+      const record = seq === undefined ? this.recordAt(bytes, revision) : this.#recordBefore(bytes, seq, revision);
       if (record === undefined) return key;
       return options.keysOnly ? withoutValue(this.#slab, record, { keepLease: false }) : record;
     };
@@ -257,8 +264,8 @@ export class BodyView {
     for (const found of this.keys(span, rows)) yield encodeKeyRecord(this.#slab, bytesFromLatin1(found.key), found);
   }
 
-  *#latest(span: TextSpan, pieceHint: number): Generator<Uint8Array> {
-    for (const piece of this.#pieces(span, Number.POSITIVE_INFINITY, pieceHint)) yield* piece;
+  *#latest(span: TextSpan, options: WalkOptions): Generator<Uint8Array> {
+    for (const piece of this.#pieces(span, Number.POSITIVE_INFINITY, options.rows, options)) yield* piece;
   }
 
   /**
@@ -266,7 +273,7 @@ export class BodyView {
    * cut by the span comes from its block, if it has one, or from SQL; half of it is taken to be wanted. `hint` says how many records will
    * probably be read in all. A piece with large records among them is given out one by one, each read when it is its turn.
    */
-  *#pieces(span: TextSpan, limit: number, hint: number): Generator<Uint8Array[]> {
+  *#pieces(span: TextSpan, limit: number, hint: number, options: DecodeOptions): Generator<Uint8Array[]> {
     const fences = this.#fences;
     let { start } = span;
     let left = limit;
@@ -289,17 +296,23 @@ export class BodyView {
         const to = isWhole || span.end === undefined ? block.length : block.lowerBound(span.end);
         piece = block.records(from, Math.min(to, from + left));
       } else if (count > 0) {
-        const rows = Math.min(left, count, rowsMax, Math.max(hint, pieceRowsMin));
-        const found = this.#reader.latest({ start, end: isLast ? span.end : fenceEnd }, rows);
+        const rows = Math.min(left, count, rowsMax, Math.max(hint, Math.ceil(rowsMax * pieceShareMin)));
+        const found = this.#reader.latest({ start, end: isLast ? span.end : fenceEnd }, rows, options);
         piece = found.records(0, rows);
         hasStandIns = found.hasStandIns;
         isCut = piece.length === rows && rows < Math.min(left, count);
         rowsMax = Math.min(rowsMax, rowsOfSize(averageOf(piece)));
       }
-      if (hasStandIns) for (const record of piece) yield [this.#whole(record)];
-      else if (piece.length > 0) yield piece;
+      let last = piece[piece.length - 1];
+      if (hasStandIns) {
+        for (const record of piece) {
+          const whole = this.#whole(record, options);
+          if (isCut && record === last) last = Uint8Array.from(whole.subarray(0, keyEndOf(whole))); // Its taker may free it.
+          yield [whole];
+        }
+      } else if (piece.length > 0) yield piece;
       left -= piece.length;
-      if (isCut) start = `${keyLatin1Of(this.#reader.whole(piece[piece.length - 1] as Uint8Array))}\0`;
+      if (isCut) start = `${keyLatin1Of(last as Uint8Array)}\0`;
       else if (isLast) return;
       else {
         start = fenceEnd;
@@ -309,16 +322,16 @@ export class BodyView {
   }
 
   /** The record itself, when a stand-in was read for it, to be given to one answer. */
-  #whole(record: Uint8Array): Uint8Array {
+  #whole(record: Uint8Array, options: DecodeOptions): Uint8Array {
     if (!isStandIn(record)) return record;
     const seq = seqOfStandIn(record);
     const kept = this.#blocks.keptLarge(seq);
     if (kept !== undefined) return kept;
     const lent = this.#lent.find(seq);
     if (lent !== undefined) return giveAway(lent);
-    const read = giveAway(this.record(seq));
+    const read = giveAway(this.#reader.record(seq, options));
     this.#reader.countLargeRead(read.length);
-    this.#lent.note(seq, read);
+    if (options.lengthsOnly !== true) this.#lent.note(seq, read);
     return read;
   }
 

@@ -1,14 +1,18 @@
 import type { Revision, Steps } from "@quorate/common";
-import type { TakeRecords } from "../mvcc.js";
+import type { TakeRecords, ValueDemand } from "../mvcc.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
+import type { WalkOptions } from "./body-view.js";
 import type { ReadPace } from "./read-pace.js";
 import { type Batch, overshootMax, type ReadView } from "./read-view.js";
 
 /** Keys that are looked at in one batch at most. */
 const batchRowsMax = 1000;
 
+/** From this size on, a batch reads no more records than its step takes: none of them comes from a block. */
+const largeRecordBytes = 2048;
+
 /** `keysOnly`: records come without values and leases. `limit`: no more records are wanted. */
-export type ScanOptions = Readonly<{ keysOnly: boolean; limit: number }>;
+export type ScanOptions = ValueDemand & Readonly<{ keysOnly: boolean; limit: number }>;
 
 /** One state of the keys, which does not change while it is read in steps. */
 export interface RangeSource {
@@ -54,7 +58,7 @@ export class RevisionSource implements RangeSource {
     return record;
   }
 
-  *scan(span: TextSpan, { keysOnly, limit }: ScanOptions, take: TakeRecords): Steps<number> {
+  *scan(span: TextSpan, { keysOnly, limit, needsValues }: ScanOptions, take: TakeRecords): Steps<number> {
     let rest = isEmptySpan(span) ? undefined : span;
     let taken = 0;
     let { recordBytes } = this;
@@ -63,7 +67,8 @@ export class RevisionSource implements RangeSource {
     const readBatch = (from: TextSpan): TextSpan | undefined => {
       // Reading beyond the limit is only worth it behind keys that do not exist at the revision.
       const wanted = limit - taken;
-      const batch = this.#batch(from, { rows: wanted + skippedRows, recordBytes, keysOnly });
+      const lengthsOnly = needsValues?.() === false;
+      const batch = this.#batch(from, { rows: wanted + skippedRows, recordBytes, keysOnly, lengthsOnly });
       const records = batch.records.length > wanted ? batch.records.slice(0, wanted) : batch.records;
       skippedRows += batch.rows - batch.records.length;
       recordBytes = batch.bytes / batch.rows;
@@ -110,10 +115,12 @@ export class RevisionSource implements RangeSource {
     return this.#view.body.keyWellBefore(end);
   }
 
-  #batch(span: TextSpan, wanted: { rows: number; recordBytes: number; keysOnly: boolean }): Batch {
+  #batch(span: TextSpan, wanted: WalkOptions & { recordBytes: number }): Batch {
+    const { recordBytes, keysOnly, lengthsOnly } = wanted;
     const bytes = this.pace.memory.stepBytes();
-    const rows = Math.min(wanted.rows, batchRowsMax, Math.ceil((bytes * overshootMax) / wanted.recordBytes));
-    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly: wanted.keysOnly });
+    const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
+    const rows = Math.min(wanted.rows, batchRowsMax, Math.ceil((bytes * overshoot) / recordBytes));
+    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly, lengthsOnly });
     this.pace.spend(batch.rows, batch.bytes);
     return batch;
   }

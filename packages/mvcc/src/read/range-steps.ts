@@ -40,10 +40,14 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
   if (query.countOnly === true) return { count: yield* source.count(span), more: false };
   const limit = query.limit ?? Number.POSITIVE_INFINITY;
   if (isInKeyOrder(query) && !hasFilters(query)) {
-    const taken = yield* source.scan(span, { keysOnly: query.keysOnly === true, limit }, (records) => {
-      emit(records);
-      return true;
-    });
+    const taken = yield* source.scan(
+      span,
+      { keysOnly: query.keysOnly === true, limit, needsValues: query.needsValues },
+      (records) => {
+        emit(records);
+        return true;
+      },
+    );
     // What was read to its end has been counted.
     const count = taken < limit ? taken : yield* source.count(span);
     return { count, more: count > limit };

@@ -84,7 +84,7 @@ export class ReadView {
     let last: Walked | undefined;
     if (isPlain && this.#head.isEmptyIn(span)) {
       // The common case goes without a generator for each record.
-      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
+      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes, lengthsOnly: bounds.lengthsOnly });
       for (; rows < records.length && bytes < bounds.bytes * overshootMax; rows++) {
         last = records[rows] as Uint8Array;
         bytes += last.length;

@@ -32,11 +32,6 @@ export function recordStarts(bytes: Uint8Array): number[] {
   return starts;
 }
 
-/** Cuts records that stand one after the other into views. */
-export function splitRecords(bytes: Uint8Array | null): Uint8Array[] {
-  return bytes === null ? [] : new Block(bytes).records(0, Number.POSITIVE_INFINITY);
-}
-
 /** Records in key order, one after the other in one piece of memory. */
 export class Block {
   readonly #bytes: Uint8Array;

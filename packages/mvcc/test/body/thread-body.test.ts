@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
@@ -74,7 +75,7 @@ describe("openThreadBody", () => {
     const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);
     let saved = 0;
     for (const key of keys) {
-      put(store, key, "x".repeat(8000));
+      put(store, key, randomBytes(8000).toString("latin1"));
       await store.flush();
       if (key !== "key5" && key !== "key15") continue;
       const backup = await store.backup();

@@ -23,7 +23,8 @@ export function* writeRange(
   query: RangeQuery,
   trace: SpanContext | undefined,
 ): Steps<undefined> {
-  writeTotals(out, yield* snapshot.range(query, (records) => out.records(field.kvs, records), trace));
+  const demanding = { ...query, needsValues: () => out.isKeeping };
+  writeTotals(out, yield* snapshot.range(demanding, (records) => out.records(field.kvs, records), trace));
 }
 
 function writeTotals(out: ResponseWriter, { more, count }: RangeTotals): void {

@@ -58,7 +58,7 @@ export const defaultPeerLimits: PeerLimits = {
   // Below 64 KiB, with all heads: above, each buffer is a mapping of its own for the system.
   snapshotChunkBytes: 64_000,
   snapshotWindowBytes: 1024 * 1024,
-  snapshotBytesPerSecondMax: 128 * 1024 * 1024,
+  snapshotBytesPerSecondMax: Number.POSITIVE_INFINITY,
   snapshotStallMs: 60_000,
   snapshotAttemptsMax: 10,
 };

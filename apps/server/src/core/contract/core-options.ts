@@ -66,6 +66,8 @@ export type StoreOptions = Readonly<{
   batchIntervalMs?: number | undefined;
   /** Bytes of changes that may wait for the database before apply waits; the store's default when absent. */
   headBytesMax?: number | undefined;
+  /** The newest data format that this member accepts. Absent: 2. */
+  dataFormatMax?: number | undefined;
   compactionBatchLimit: number;
   compactionSleepMs: number;
   unsafeNoSync: boolean;

@@ -17,6 +17,7 @@ export const PeerQuestion = {
   backup: 13,
   largeEntries: 14,
   etcdFacts: 15,
+  dataFormat: 16,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

@@ -5,6 +5,7 @@ import {
   type Logger,
   type LogIndex,
   type MemberId,
+  type Pacing,
   type SnapshotSink,
   formatGoBytes,
 } from "@quorate/common";
@@ -20,6 +21,7 @@ type ReceiverParts = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied"> };
   progress: Pick<Progress, "commit">;
   inbox: Pick<Inbox, "push">;
+  pacing?: Pick<Pacing, "rest">;
 }>;
 type Options = Readonly<{ databasePath: string; hasStoreThread: boolean }>;
 
@@ -148,7 +150,9 @@ export class SnapshotReceiver {
    */
   async #append(arriving: Arriving, chunk: Uint8Array): Promise<void> {
     try {
+      const fromMs = this.#clock.monotonicMs();
       await arriving.file.append(chunk);
+      if (this.#options.hasStoreThread) await this.#parts.pacing?.rest(this.#clock.monotonicMs() - fromMs);
     } catch (error) {
       if (this.#arriving === arriving) this.#arriving = undefined;
       await arriving.file.discard();

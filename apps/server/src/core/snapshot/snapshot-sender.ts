@@ -23,14 +23,7 @@ import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js
  */
 const inFlightMax = 16;
 /** Bytes of a copy that are read in one piece. */
-const pieceBytes = 131_072;
-/**
- * Send rate for snapshots. One megabyte costs the main thread about 6 ms, for checksums and
- * sockets, so a higher rate would slow down puts. A large snapshot goes faster, so that it arrives
- * within a minute: the log has to keep everything that is written meanwhile for its receiver.
- */
-const bytesPerSecondMin = 33_554_432;
-const sendSecondsMax = 60;
+const pieceBytes = 512_000;
 /**
  * How long a copy is kept after its last use, together with the log that follows it. The member
  * that has received it will ask for those entries, and one whose connection broke continues where
@@ -180,7 +173,7 @@ export class SnapshotSender {
       header: encodeSnapshotHeader({ token: copy.token, message }),
       sizeBytes: backup.sizeBytes,
       path: backup.path,
-      chunks: (fromByte: number) => this.#paced(backup.chunks(pieceBytes, fromByte), backup.sizeBytes),
+      chunks: (fromByte: number) => backup.chunks(pieceBytes, fromByte),
       close: () => {},
     };
     this.#network.sendSnapshot(to, source, (isDelivered) => {
@@ -190,18 +183,6 @@ export class SnapshotSender {
       this.#end(to, copy, { isMade: true, isDelivered });
       if (isDelivered) this.#parts.delivered?.(to);
     });
-  }
-
-  async *#paced(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): AsyncGenerator<Uint8Array> {
-    const bytesPerSecond = Math.max(bytesPerSecondMin, sizeBytes / sendSecondsMax);
-    const startMs = this.#clock.monotonicMs();
-    let bytes = 0;
-    for await (const piece of pieces) {
-      yield piece;
-      bytes += piece.length;
-      const aheadMs = startMs + (bytes / bytesPerSecond) * 1000 - this.#clock.monotonicMs();
-      if (aheadMs >= 1) await new Promise<void>((resolve) => this.#clock.after(aheadMs, resolve));
-    }
   }
 
   #end(to: MemberId, copy: Copy, { isMade, isDelivered }: { isMade: boolean; isDelivered: boolean }): void {

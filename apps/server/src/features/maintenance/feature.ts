@@ -3,6 +3,7 @@ import { routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { AutoCompaction } from "./auto-compaction.js";
 import { CorruptionCheck } from "./corruption-check.js";
+import { FormatAgreement } from "./format-agreement.js";
 import { MaintenanceJobs } from "./maintenance-jobs.js";
 import { OriginCheck, type OriginRecord } from "./origin-check.js";
 import { OrphanedAlarms } from "./orphaned-alarms.js";
@@ -22,6 +23,7 @@ export function openMaintenance(
   const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
   const autoCompaction = new AutoCompaction(kernel, options, ports);
   const corruptionCheck = new CorruptionCheck(kernel, options, ports);
+  const formats = new FormatAgreement(kernel, options, ports);
   const jobs = new MaintenanceJobs(kernel, options, ports);
   return {
     origins,
@@ -37,9 +39,12 @@ export function openMaintenance(
       autoCompaction.start();
       corruptionCheck.start();
     },
-    upToDate: () => orphanedAlarms.check(),
+    upToDate() {
+      orphanedAlarms.check();
+      formats.check();
+    },
     stop() {
-      for (const part of [jobs, autoCompaction, corruptionCheck, origins]) part.stop();
+      for (const part of [jobs, autoCompaction, corruptionCheck, origins, formats]) part.stop();
     },
   };
 }

@@ -176,11 +176,21 @@ export class MaintenanceJobs implements RequestOwner {
     this.#snapshots.set(serial, making);
     const { mvcc } = this.#parts.state;
     const { signal } = making;
-    const backup = await (format === "etcd" ? mvcc.copy(etcdCopy, signal) : mvcc.backup(signal));
+    const backup = await (format === "etcd" ? mvcc.stream(etcdCopy, signal) : mvcc.backup(signal));
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
     const { compatibility, membership } = this.#parts.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
     const storageVersion = olderVersion ?? this.#options.storageVersion;
+    const { quotaShown } = this.#options;
+    if (format === "etcd" && quotaShown > 0 && backup.sizeBytes > quotaShown) {
+      this.#logger.warn(
+        "the snapshot is larger than the quota, because etcd's format is not compressed; an etcd that restores it needs a larger --quota-backend-bytes",
+        {
+          "total-bytes": backup.sizeBytes,
+          "quota-size-bytes": quotaShown,
+        },
+      );
+    }
     const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger });
     this.#snapshots.set(serial, job);
     await this.#sendSnapshot(serial);

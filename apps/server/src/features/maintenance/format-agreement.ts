@@ -1,0 +1,73 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { MemberState } from "@quorate/state-machine";
+import type { StoreOptions } from "../../core/contract/core-options.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+
+const askEveryMs = 2000;
+const nothing = new Uint8Array(0);
+
+type Parts = Readonly<{ state: MemberState; questions: PeerQuestions; others: OtherMembers }>;
+
+/** A member's answer: the newest format that it accepts, and the one that its database has. */
+type Formats = Readonly<{ accepted: number; current: number }>;
+
+/**
+ * Upgrades this member's database to format 2 once no member needs format 1 any more. Until then,
+ * snapshots can go in both directions, and any member can return to release 0.1.0.
+ */
+export class FormatAgreement {
+  readonly #parts: Parts;
+  readonly #accepted: number;
+  readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
+  #askAtMs = 0;
+  #waitedFor = "";
+  #isStopped = false;
+
+  constructor(
+    parts: Parts,
+    { store }: { store: Pick<StoreOptions, "dataFormatMax"> },
+    ports: Readonly<{ clock: Clock; logger: Logger }>,
+  ) {
+    this.#parts = parts;
+    this.#accepted = store.dataFormatMax ?? 2;
+    this.#ports = ports;
+    parts.questions.register(PeerQuestion.dataFormat, async () =>
+      Uint8Array.of(this.#accepted, parts.state.mvcc.format),
+    );
+  }
+
+  /** Call it only while this member has applied an entry of the current term, so that it knows the members. */
+  check(): void {
+    const { mvcc, compatibility } = this.#parts.state;
+    if (mvcc.format === 2 || this.#accepted < 2 || compatibility.isMigrating) return;
+    const { clock, logger } = this.#ports;
+    if (clock.monotonicMs() < this.#askAtMs) return;
+    this.#askAtMs = Number.POSITIVE_INFINITY;
+    this.#upgradeIfAgreed()
+      .catch((error: unknown) => logger.debug("the database was not upgraded this time", { error: String(error) }))
+      .finally(() => {
+        this.#askAtMs = clock.monotonicMs() + askEveryMs;
+      });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #upgradeIfAgreed(): Promise<void> {
+    const { state, others } = this.#parts;
+    const decode = ([accepted = 1, current = 1]: Uint8Array): Formats => ({ accepted, current });
+    const answers = await others.ask(PeerQuestion.dataFormat, nothing, { decode });
+    if (this.#isStopped) return;
+    const agreed = new Set(answers.filter(({ answer }) => answer.accepted >= 2).map(({ member }) => member));
+    const missing = others.ids.filter((id) => !agreed.has(id));
+    // A member that has format 2 has heard from all, including those that are away now.
+    if (missing.length === 0 || answers.some(({ answer }) => answer.current >= 2)) return state.mvcc.upgradeFormat();
+    const members = missing.map(others.nameOf).join();
+    if (members !== this.#waitedFor) {
+      this.#ports.logger.info("the database keeps format 1 until these members accept format 2", { members });
+    }
+    this.#waitedFor = members;
+  }
+}

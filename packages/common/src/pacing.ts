@@ -1,0 +1,82 @@
+import type { Clock, Timer } from "./clock.js";
+
+/** In shared memory: the rest after a slice, in hundredths of its duration, and a flag that each slice sets. */
+const restAt = 0;
+const isWorkingAt = 1;
+
+/** The first step of slowing down, and the last: background work always gets a quarter of the time. */
+const restPercentMin = 25;
+const restPercentMax = 300;
+/** No single rest is longer, however long its slice took. */
+const restMsMax = 1000;
+/** A sync is slow above this, and above so many times the usual one. */
+const slowSyncMsMin = 5;
+const slowSyncFactor = 3;
+/** The rest doubles at most this often, and halves after the second time without a slow sync. */
+const slowDownEveryMs = 100;
+const speedUpAfterMs = 250;
+/** Syncs count as disturbed for so long after a slice. */
+const workingMs = 1000;
+
+/**
+ * The one policy for background work (snapshots, compaction, hashing, scrubs): it runs as fast as it
+ * can while the WAL's syncs stay fast, and rests between its slices while they do not.
+ */
+export class Pacing {
+  /** For other threads, which pass it to `restAfter`. */
+  readonly memory = new SharedArrayBuffer(8);
+  readonly #shared = new Int32Array(this.memory);
+  readonly #clock: Clock;
+  /** Moving average of the syncs beside which no background work ran. */
+  #usualSyncMs = 0;
+  #workedAtMs = Number.NEGATIVE_INFINITY;
+  #slowedAtMs = Number.NEGATIVE_INFINITY;
+  #speedUp: Timer | undefined;
+
+  constructor(ports: { clock: Clock }) {
+    this.#clock = ports.clock;
+  }
+
+  /** To be told the duration of each sync of the WAL. */
+  noteSync(syncMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (Atomics.exchange(this.#shared, isWorkingAt, 0) === 1) this.#workedAtMs = nowMs;
+    if (nowMs - this.#workedAtMs > workingMs) {
+      this.#usualSyncMs += (syncMs - this.#usualSyncMs) / 16;
+      return;
+    }
+    const isSlow = syncMs > Math.max(slowSyncMsMin, slowSyncFactor * this.#usualSyncMs);
+    if (!isSlow || nowMs - this.#slowedAtMs < slowDownEveryMs) return;
+    this.#slowedAtMs = nowMs;
+    this.#setRest(Math.min(Math.max(2 * Atomics.load(this.#shared, restAt), restPercentMin), restPercentMax));
+  }
+
+  /** How long to rest after a slice of work that took `workMs`. */
+  restMs(workMs: number): number {
+    return restAfter(this.memory, workMs);
+  }
+
+  /** Rests after a slice of work. */
+  async rest(workMs: number): Promise<void> {
+    const restMs = this.restMs(workMs);
+    if (restMs > 0) await new Promise<void>((resolve) => this.#clock.after(restMs, resolve));
+  }
+
+  stop(): void {
+    this.#setRest(0);
+  }
+
+  #setRest(percent: number): void {
+    const kept = percent < restPercentMin ? 0 : percent;
+    Atomics.store(this.#shared, restAt, kept);
+    this.#speedUp?.cancel();
+    this.#speedUp = kept === 0 ? undefined : this.#clock.after(speedUpAfterMs, () => this.#setRest(kept >>> 1));
+  }
+}
+
+/** As `Pacing.restMs`, in any thread. */
+export function restAfter(memory: SharedArrayBuffer, workMs: number): number {
+  const shared = new Int32Array(memory);
+  Atomics.store(shared, isWorkingAt, 1);
+  return Math.min((workMs * Atomics.load(shared, restAt)) / 100, restMsMax);
+}

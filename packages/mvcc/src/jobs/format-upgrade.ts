@@ -1,0 +1,65 @@
+import type { Logger } from "@quorate/common";
+import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
+import type { Pins } from "./pins.js";
+import type { BackgroundTask } from "./scheduler.js";
+
+const rowsPerSlice = 1000;
+
+type Parts = Readonly<{
+  pins: Pins;
+  /** The file as the last job has left it. */
+  size: () => BodySize;
+  /** A conversion that makes the file larger waits while it has this many bytes in use. */
+  bytesMax: number;
+  logger: Logger;
+}>;
+
+/** Upgrades the file to format 2 when asked to, and then converts its rows. A restart resumes the conversion. */
+export class FormatUpgrade implements BackgroundTask {
+  readonly #parts: Parts;
+  #waiters: Readonly<{ resolve: () => void; reject: (error: Error) => void }>[] = [];
+  #job: "upgrade" | "convert" = "convert";
+  #pagesBefore = 0;
+  #isGrowing = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when the file has format 2. The scheduler has to be woken. */
+  request(): Promise<void> {
+    if (this.#parts.size().format === 2) return Promise.resolve();
+    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+  }
+
+  nextJob(): BodyJob | undefined {
+    const { pins, size, bytesMax } = this.#parts;
+    const { format, isConverted, pages, freePages, pageBytes } = size();
+    if (isConverted || pins.isHistoryFrozen) return undefined;
+    this.#job = format === 1 ? "upgrade" : "convert";
+    if (format === 1) return this.#waiters.length > 0 ? { kind: "upgrade" } : undefined;
+    this.#pagesBefore = pages - freePages;
+    if (this.#isGrowing && this.#pagesBefore * pageBytes >= bytesMax) return undefined;
+    return { kind: "convert", rows: rowsPerSlice };
+  }
+
+  take({ size }: BodyResult): boolean {
+    const { logger } = this.#parts;
+    if (this.#job === "upgrade") {
+      logger.info("upgraded the database to format 2");
+      for (const { resolve } of this.#waiters.splice(0)) resolve();
+      return false;
+    }
+    this.#isGrowing = size.pages - size.freePages > this.#pagesBefore;
+    const inUseBytes = (size.pages - size.freePages) * size.pageBytes;
+    if (size.isConverted) logger.info("converted all records to format 2", { "size-in-use-bytes": inUseBytes });
+    else if (this.#isGrowing && inUseBytes >= this.#parts.bytesMax) {
+      logger.warn("the conversion to format 2 waits until the database is smaller or its quota is raised");
+    }
+    return false;
+  }
+
+  fail(error: Error): void {
+    for (const { reject } of this.#waiters.splice(0)) reject(error);
+  }
+}

@@ -1,0 +1,96 @@
+import { assert } from "@quorate/common";
+import { ring, type StreamMessage } from "../body/copy-stream.js";
+import { PieceFile, removeAside } from "../body/files.js";
+import type { StoreCopy } from "../mvcc.js";
+
+/** The reading end of a `CopyOutput`. It is read once, from its start. */
+export class StreamedCopy implements StoreCopy {
+  readonly memory = new SharedArrayBuffer(ring.headerBytes + ring.pieces * ring.pieceBytes);
+  sizeBytes = 0;
+  readonly #header = new Int32Array(this.memory, 0, 2);
+  readonly #overflowPath: string;
+  readonly #stopping = new AbortController();
+  /** Messages of the thread that have not been taken. */
+  readonly #messages: StreamMessage[] = [];
+  #making: Promise<void> | undefined;
+  #outcome: { error: unknown } | "made" | undefined;
+  #wake: (() => void) | undefined;
+  #overflow: PieceFile | undefined;
+  #isRead = false;
+
+  constructor(overflowPath: string) {
+    this.#overflowPath = overflowPath;
+  }
+
+  /** Aborts when the copy is closed. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** Resolves once the size is known. @param making settles when the thread has ended. */
+  async start(making: Promise<void>): Promise<void> {
+    const end = (outcome: { error: unknown } | "made"): void => {
+      this.#outcome = outcome;
+      this.#wake?.();
+    };
+    this.#making = making.then(
+      () => end("made"),
+      (error: unknown) => end({ error }),
+    );
+    const first = await this.#next();
+    assert(first?.kind === "size", "a streamed copy begins with its size");
+    this.sizeBytes = first.bytes;
+  }
+
+  receive(message: StreamMessage): void {
+    this.#messages.push(message);
+    this.#wake?.();
+  }
+
+  /** A compaction waits for this copy. */
+  hurry(): void {
+    Atomics.store(this.#header, ring.isAwaitedAt, 1);
+  }
+
+  async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
+    assert(!this.#isRead && fromByte === 0, "a streamed copy is read once, from its start");
+    this.#isRead = true;
+    for (let taken = 0; ; ) {
+      const message = await this.#next();
+      if (message === undefined) return;
+      if (message.kind === "overflow") break;
+      const piece = new Uint8Array(
+        this.memory,
+        ring.headerBytes + (taken % ring.pieces) * ring.pieceBytes,
+        message.bytes,
+      );
+      for (let at = 0; at < piece.length; at += bytes) yield piece.subarray(at, at + bytes);
+      Atomics.store(this.#header, ring.takenAt, ++taken);
+      Atomics.notify(this.#header, ring.takenAt);
+    }
+    await this.#next();
+    this.signal.throwIfAborted();
+    this.#overflow = new PieceFile(this.#overflowPath, { readsAside: true });
+    for await (const piece of this.#overflow.pieces(Math.max(bytes, ring.pieceBytes), 0)) {
+      for (let at = 0; at < piece.length; at += bytes) yield piece.subarray(at, at + bytes);
+    }
+  }
+
+  close(): void {
+    if (this.signal.aborted) return;
+    this.#stopping.abort(new Error("the copy was closed while it was read"));
+    void this.#making?.then(() => removeAside(this.#overflowPath));
+    this.#overflow?.close();
+  }
+
+  /** @returns undefined when the thread has ended. @throws why it has failed. */
+  async #next(): Promise<StreamMessage | undefined> {
+    while (this.#messages.length === 0 && this.#outcome === undefined) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    if (typeof this.#outcome === "object") throw this.#outcome.error;
+    return this.#messages.shift();
+  }
+}

@@ -1,0 +1,107 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { afterEach, describe, expect, it } from "vitest";
+import { checkDatabase, isDamage, type Mvcc, MvccError, openMvcc } from "../src/index.js";
+import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
+import { everything, oneKey, put, remove, revision } from "./support/write.js";
+
+afterEach(removeScratch);
+
+const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`);
+const open = (path: string) => openMvcc({ path, storeThread: false }, buildPorts());
+
+async function build(): Promise<string> {
+  const path = `${scratchDirectory()}/db`;
+  const store = open(path);
+  for (let i = 0; i < 360; i++) {
+    const value = `value-${i}-`.padEnd(i % 9 === 0 ? 5000 : 20, "v");
+    put(store, keys[i % keys.length] as string, value, i % 5 === 0 ? 77n : undefined);
+  }
+  remove(store, oneKey("key-7"));
+  const transaction = store.begin(nextEntry(store));
+  transaction.setBucket("authUsers", "root", Buffer.from("password hash"));
+  transaction.commit();
+  await store.close();
+  return path;
+}
+
+function flip(path: string, text: string): void {
+  const file = readFileSync(path);
+  for (let at = file.indexOf(text); at >= 0; at = file.indexOf(text, at + 1))
+    file[at + 2] = (file[at + 2] as number) ^ 1;
+  writeFileSync(path, file);
+}
+
+async function everyAnswer(store: Mvcc): Promise<string> {
+  const lines = (records: readonly Uint8Array[]) => records.map((record) => Buffer.from(record).toString("latin1"));
+  const { changes } = store.history(revision(1), { revisionsMax: 1e6, bytesMax: 1e9 });
+  return JSON.stringify([
+    [store.revision, store.applied, store.compactedRevision, [...store.attachments()].length],
+    keys.map((key) => lines(store.range({ range: oneKey(key) }).records)),
+    [undefined, revision(100), revision(330)].map((at) =>
+      lines(store.range({ range: everything, revision: at }).records),
+    ),
+    lines(store.range({ range: everything, keysOnly: true }).records),
+    changes.map((change) => [change.kind, change.revision, change.sub, lines([change.record])]),
+    await store.hash(),
+  ]);
+}
+
+describe("a flipped bit", () => {
+  it("in a value is refused by every read, and the error names the key", async () => {
+    const path = await build();
+    flip(path, "value-359-");
+    const store = open(path);
+    const fault = { code: "mvcc/corrupt", path, keys: ["key-39"] };
+    const refusal = expect.objectContaining({ fault: expect.objectContaining(fault) });
+    expect(() => store.range({ range: oneKey("key-39") })).toThrow(refusal);
+    expect(() => store.range({ range: everything })).toThrow(refusal);
+    expect(() => store.history(revision(350), { revisionsMax: 99, bytesMax: 1e9 })).toThrow(refusal);
+    expect(store.range({ range: oneKey("key-38") }).count).toBe(1);
+    await store.close();
+
+    const threaded = openMvcc({ path }, buildPorts({ clock: realClock }));
+    await expect(threaded.scrub()).rejects.toMatchObject({ fault });
+    await expect(threaded.backup()).rejects.toMatchObject({ fault });
+    await threaded.close();
+  });
+
+  it("in a side table keeps the store from opening", async () => {
+    const path = await build();
+    flip(path, "password hash");
+    expect(() => open(path)).toThrow("authUsers");
+  });
+
+  it("anywhere is found by a check of the file, or changes no answer", async () => {
+    const path = await build();
+    const original = readFileSync(path);
+    const answersOf = async (): Promise<string> => {
+      const store = open(path);
+      try {
+        return await everyAnswer(store);
+      } finally {
+        await store.close();
+      }
+    };
+    const expected = await answersOf();
+    let state = Number(process.env.SEED ?? 1);
+    const counts = { found: 0, harmless: 0 };
+    for (let run = 0; run < Number(process.env.RUNS ?? 250); run++) {
+      state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0;
+      const bit = Math.floor((state / 2 ** 32) * original.length * 8);
+      const flipped = Buffer.from(original);
+      flipped[bit >> 3] = (flipped[bit >> 3] as number) ^ (1 << (bit & 7));
+      writeFileSync(path, flipped);
+      try {
+        checkDatabase(path);
+      } catch (error) {
+        // The first hundred bytes say whose file this is, and of which format.
+        expect(bit < 800 ? error instanceof MvccError : isDamage(error), `bit ${bit}: ${error}`).toBe(true);
+        counts.found++;
+        continue;
+      }
+      expect((await answersOf()) === expected, `bit ${bit}`).toBe(true);
+      counts.harmless++;
+    }
+    expect(Math.min(counts.found, counts.harmless)).toBeGreaterThan(20);
+  }, 600_000);
+});

@@ -446,6 +446,11 @@ export interface Mvcc {
   size(): StoreSize;
   /** The bytes that would be in use without compression. */
   uncompressedBytes(): number;
+  /**
+   * What a quota should count: the file, but records that shrink to less than 1/64 with their original size.
+   * Otherwise a small file could expand to terabytes in a response or a snapshot.
+   */
+  chargedBytes(): number;
   keyCount(): number;
   headBytes(): number;
   /** True when the head has reached its limit: apply should wait for `onHeadDrained`. */

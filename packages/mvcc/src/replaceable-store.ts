@@ -162,6 +162,10 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.uncompressedBytes();
   }
 
+  chargedBytes(): number {
+    return this.#store.chargedBytes();
+  }
+
   keyCount(): number {
     return this.#store.keyCount();
   }

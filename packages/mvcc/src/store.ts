@@ -419,6 +419,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.size().inUseBytes + this.#size.savedBytes;
   }
 
+  chargedBytes(): number {
+    return this.size().totalBytes + this.#size.extremeBytes;
+  }
+
   keyCount(): number {
     return this.count({ kind: "span", start: new Uint8Array(0), end: undefined });
   }

@@ -28,7 +28,7 @@ function stepped(options: MvccOptions) {
 
 async function fill(store: Mvcc, keys: number, valueBytes: number): Promise<void> {
   for (let i = 0; i < 2 * keys; i++)
-    put(store, `k${i % keys}`, `${i},`.padEnd(valueBytes, "pod"), i % 7 === 0 ? 9n : undefined);
+    put(store, `k${i % keys}`, `${i},`.padEnd(valueBytes, "p"), i % 7 === 0 ? 9n : undefined);
   remove(store, oneKey("k3"));
   const transaction = store.begin(nextEntry(store));
   transaction.setBucket("lease", "9", Buffer.from("ttl"));
@@ -77,9 +77,11 @@ describe("the upgrade to format 2", () => {
     expect(await contentOf(store)).toEqual(before);
     expect(store.size().inUseBytes).toBeLessThan(inUseBytes / 4);
     expect(store.uncompressedBytes()).toBeGreaterThan(1200 * 6000);
+    expect(store.chargedBytes()).toBeGreaterThan(1200 * 5000);
     remove(store, everything);
     put(store, "last", "");
     await compactFully(store, store.revision);
+    expect(store.chargedBytes()).toBe(store.size().totalBytes);
     expect(store.uncompressedBytes()).toBe(store.size().inUseBytes);
     await store.close();
   });

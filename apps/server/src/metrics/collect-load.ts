@@ -1,3 +1,4 @@
+import { databaseBytesOf } from "@quorate/state-machine";
 import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry";
 import type { PeerLoad } from "../core/condition/core-load.js";
 import type { Member } from "../member/member.js";
@@ -49,6 +50,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     "quorate_mvcc_uncompressed_bytes",
     "Bytes of the database that would be in use without compression: about the size of a snapshot for etcd.",
   );
+  const charged = gauge("quorate_mvcc_quota_used_bytes", "Bytes that count against the quota.");
   const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
   const peers = Object.entries(peerGauges).map(([name, [help, read]]) => ({
     family: gauge(name, help, peerLabels),
@@ -62,6 +64,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     format.with().set(member.state.mvcc.format);
     converted.with().set(Number(member.state.mvcc.isConverted));
     uncompressed.with().set(member.state.mvcc.uncompressedBytes());
+    charged.with().set(databaseBytesOf(member.state.mvcc));
     watchLag.with().set(member.hub.lag());
     for (const { family, read } of peers) {
       family.reset(); // what is not known any more is not shown

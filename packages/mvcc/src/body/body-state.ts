@@ -16,6 +16,7 @@ export const stateNames: Readonly<Record<keyof BodyState, string>> = {
   lastSeq: "last_seq",
   historyRows: "history_rows",
   savedBytes: "saved_bytes",
+  extremeBytes: "extreme_bytes",
   unconvertedSeq: "unconverted_seq",
 };
 
@@ -49,6 +50,7 @@ export function stateOf(meta: ReadonlyMap<string, number>): BodyState {
     lastSeq: number("lastSeq", 0),
     historyRows: number("historyRows", 0),
     savedBytes: number("savedBytes", 0),
+    extremeBytes: number("extremeBytes", 0),
     unconvertedSeq: number("unconvertedSeq", 0),
   };
 }

@@ -6,6 +6,7 @@ import { BulkInsert } from "./bulk-insert.js";
 import type { FenceKeeper } from "./fence-keeper.js";
 import { RecordEncoder } from "./record-encoder.js";
 import { historyChecksum, latestChecksum } from "./row-checksums.js";
+import { noSavings, type Savings } from "./savings.js";
 import { type Connection, rowKind } from "./schema.js";
 import { KeyList, type SortedKeys } from "./sorted-keys.js";
 
@@ -42,18 +43,17 @@ export class ChangeWriter {
   /**
    * Call it in a transaction.
    * @param firstSeq belongs to the first of the changes.
-   * @returns the bytes that compression has saved.
+   * @returns what compression has saved.
    */
-  write(changes: PackedChanges, firstSeq: number): number {
+  write(changes: PackedChanges, firstSeq: number): Savings {
     this.#keys.clear();
-    const savedBytes = this.#appendHistory(changes, firstSeq);
+    const savings = this.#appendHistory(changes, firstSeq);
     this.#writeKeys(changes, this.#keys.sorted(), firstSeq);
-    return savedBytes;
+    return savings;
   }
 
-  #appendHistory(changes: PackedChanges, firstSeq: number): number {
+  #appendHistory(changes: PackedChanges, firstSeq: number): Savings {
     const [rows, encoder] = [this.#history, this.#encoder];
-    let savedBytes = 0;
     for (let place = 0; place < changes.length; place++) {
       changes.moveTo(place);
       const { run, recordStart, recordEnd } = changes;
@@ -69,11 +69,9 @@ export class ChangeWriter {
       if (encoder === undefined) continue;
       rows.count(encoder.originalBytes);
       rows.count(historyChecksum(firstSeq + place, changes, encoder.originalBytes));
-      savedBytes += encoder.savedBytes;
     }
     rows.finish();
-    encoder?.release();
-    return savedBytes;
+    return encoder?.finish() ?? noSavings;
   }
 
   /** Keys in order, each once: the pages of `latest` are visited from left to right. */

@@ -2,6 +2,7 @@ import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
 import { corruption, unsoundRow } from "./corruption.js";
 import { rowSqlOf } from "./row-checksums.js";
+import { noSavings, type Savings, savingsSql } from "./savings.js";
 import { type Connection, formatOf, givenLimit, rowKind } from "./schema.js";
 import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "./seq-search.js";
 
@@ -83,9 +84,7 @@ export class Compactor {
       .raw();
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
     this.#probe = prepareProbe(db);
-    this.#saved = db
-      .prepare(`SELECT total(${size} - octet_length(record)) FROM history h WHERE seq >= ? AND seq <= ?`)
-      .pluck();
+    this.#saved = db.prepare(`SELECT ${savingsSql(size)} FROM history h WHERE seq >= ? AND seq <= ?`).raw();
     this.#removeRows = db.prepare("DELETE FROM history WHERE seq >= ? AND seq <= ?");
     this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
   }
@@ -98,9 +97,9 @@ export class Compactor {
     slice: CompactionSlice,
     end: HistoryEnd,
     file: Readonly<{ hasCompressed: boolean }>,
-  ): { afterSeq: number | undefined; rows: number; removed: number; savedBytes: number } {
+  ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings } {
     const walk = this.#walkOf(slice, end);
-    let [rows, gone] = [0, { removed: 0, savedBytes: 0 }];
+    let [rows, gone] = [0, { removed: 0, savings: noSavings }];
     if (walk.doomed === undefined) {
       rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, doomedMax));
       if (walk.isOver || walk.found.length >= doomedMax) walk.doomed = Float64Array.from(walk.found).sort();
@@ -135,20 +134,24 @@ export class Compactor {
     return count;
   }
 
-  /** Removes the next rows of those that were found. @returns how many were still there, and what compression saved on them. */
+  /** Removes the next rows of those that were found. @returns how many were still there, and how the savings of compression have changed. */
   #remove(walk: Walk, doomed: Float64Array, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
     const count = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
     const end = Math.min(walk.removed + count, doomed.length);
-    let [removed, savedBytes] = [0, 0];
+    let [removed, savedBytes, extremeBytes] = [0, 0, 0];
     for (let first = walk.removed; first < end; first = walk.removed) {
       let last = first;
       while (last + 1 < end && doomed[last + 1] === (doomed[last] as number) + 1) last++;
-      if (file.hasCompressed) savedBytes += this.#saved.get(doomed[first], doomed[last]) as number;
+      if (file.hasCompressed) {
+        const [saved, extreme] = this.#saved.get(doomed[first], doomed[last]) as [number, number];
+        savedBytes -= saved;
+        extremeBytes -= extreme;
+      }
       removed += this.#removeRows.run(doomed[first], doomed[last]).changes;
       walk.removed = last + 1;
     }
     if (end === doomed.length) Object.assign(walk, { found: [], doomed: undefined, removed: 0, averageBytes: 0 });
-    return { removed, savedBytes };
+    return { removed, savings: { savedBytes, extremeBytes } };
   }
 
   #firstSeq(revision: number, end: HistoryEnd): number {

@@ -5,6 +5,7 @@ import { noteGarbage } from "./garbage.js";
 import { RecordDecoder } from "./record-decoder.js";
 import { RecordEncoder } from "./record-encoder.js";
 import { historyChecksum, latestChecksum } from "./row-checksums.js";
+import type { Savings } from "./savings.js";
 import { type Connection, rowKind } from "./schema.js";
 
 /** What one slice converts at most. */
@@ -40,23 +41,23 @@ export class Converter {
    * Converts up to `rows` rows from `fromSeq` on. Call it in a transaction.
    * @returns where the next slice begins, or 0 after the last row of format 1.
    */
-  advance(fromSeq: number, rows: number): { unconvertedSeq: number; savedBytes: number } {
-    let [unconvertedSeq, savedBytes] = [fromSeq, 0];
+  advance(fromSeq: number, rows: number): { unconvertedSeq: number; savings: Savings } {
+    let unconvertedSeq = fromSeq;
+    this.#encoder.finish(); // An earlier slice may have failed.
     for (let [count, bytes] = [0, 0]; count < rows && bytes < sliceBytesMax; count++) {
       const row = this.#next.get(unconvertedSeq) as Row | undefined;
       if (row === undefined || row[6] === 1) {
         unconvertedSeq = 0;
         break;
       }
-      savedBytes += this.#convert(row);
+      this.#convert(row);
       bytes += row[5].length;
       unconvertedSeq = row[0] + 1;
     }
-    this.#encoder.release();
-    return { unconvertedSeq, savedBytes };
+    return { unconvertedSeq, savings: this.#encoder.finish() };
   }
 
-  #convert([seq, main, sub, kind, previous, record]: Row): number {
+  #convert([seq, main, sub, kind, previous, record]: Row): void {
     this.#decoder.verify(record);
     const key = keyOf(record);
     if (kind !== rowKind.deletion && key.length > 0) {
@@ -80,6 +81,5 @@ export class Converter {
       checksum,
     );
     noteGarbage(record.length);
-    return encoder.savedBytes;
   }
 }

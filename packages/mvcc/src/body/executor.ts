@@ -79,8 +79,8 @@ export class BodyExecutor {
       case "compact":
         return this.#writer.inTransaction(() => {
           const file = { hasCompressed: this.#writer.state.savedBytes > 0 };
-          const { savedBytes, ...outcome } = this.#compactor.advance(job, this.#writer.end(), file);
-          this.#writer.count({ rows: -outcome.removed, savedBytes: -savedBytes });
+          const { savings, ...outcome } = this.#compactor.advance(job, this.#writer.end(), file);
+          this.#writer.count(-outcome.removed, savings);
           return outcome;
         });
       case "upgrade":
@@ -120,9 +120,9 @@ export class BodyExecutor {
 
   #convert(rows: number): void {
     this.#converter ??= new Converter(this.#db);
-    const { unconvertedSeq, savedBytes } = this.#converter.advance(this.#writer.state.unconvertedSeq, rows);
+    const { unconvertedSeq, savings } = this.#converter.advance(this.#writer.state.unconvertedSeq, rows);
     this.#writer.writeState({ unconvertedSeq });
-    this.#writer.count({ rows: 0, savedBytes });
+    this.#writer.count(0, savings);
   }
 
   #endGathering(): void {

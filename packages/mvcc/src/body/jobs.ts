@@ -1,9 +1,10 @@
 import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { TextSpan } from "../record/key-range.js";
 import type { FenceEdits } from "./fences.js";
+import type { Savings } from "./savings.js";
 
 /** Numbers kept in table `meta`. 0 stands for "none yet" of the two compaction numbers (no compaction is at 0 with rows). */
-export type BodyState = Readonly<{
+export type BodyState = Savings & Readonly<{
   appliedIndex: number;
   appliedTerm: number;
   revision: number;
@@ -14,8 +15,6 @@ export type BodyState = Readonly<{
   lastSeq: number;
   /** Rows of the history. */
   historyRows: number;
-  /** By how much the compressed records are shorter than their originals. */
-  savedBytes: number;
   /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
   unconvertedSeq: number;
 }>;
@@ -29,13 +28,12 @@ export type BodyOpened = Readonly<{
 }>;
 
 /** Pages of the file and of its log, after a job. */
-export type BodySize = Readonly<{
+export type BodySize = Savings & Readonly<{
   pageBytes: number;
   pages: number;
   freePages: number;
   walBytes: number;
   historyRows: number;
-  savedBytes: number;
   format: DataFormat;
   /** Every row has format 2. */
   isConverted: boolean;
@@ -48,7 +46,7 @@ export type BodyJob =
       /** Packed changes, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
-      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | "savedBytes" | "unconvertedSeq">;
+      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | keyof Savings | "unconvertedSeq">;
       /** The transaction stays open for the next flush. Until that commits or is rolled back, no other job may run. */
       isPart?: boolean;
     }

@@ -2,6 +2,7 @@ import { crc32c } from "@node-rs/crc32";
 import { varintLength, writeVarint } from "@quorate/common";
 import { parseRecord } from "../record/record.js";
 import { closingChecksum } from "./crc.js";
+import { addSavings, noSavings, type Savings } from "./savings.js";
 import { compress, compressedBytesMax } from "./zstd.js";
 
 // A record of format 2 is the mvccpb.KeyValue of format 1, followed by a trailer:
@@ -37,6 +38,7 @@ export class RecordEncoder {
   end = 0;
   /** The original length of the last record if it was compressed, otherwise 0. */
   originalBytes = 0;
+  #savings = noSavings;
   readonly #seen = new Uint8Array(256);
   readonly #reusing: () => void;
 
@@ -61,17 +63,16 @@ export class RecordEncoder {
     }
     bytes[this.end++] = isCompressed ? trailer.compressedEndTag : trailer.plainTag;
     this.end = bytes.writeUInt32LE(closingChecksum(bytes.subarray(start, this.end)), this.end);
+    if (isCompressed) this.#savings = addSavings(this.#savings, record.length, this.end - start);
   }
 
-  /** Bytes that compression has saved on the last record. */
-  get savedBytes(): number {
-    return this.originalBytes === 0 ? 0 : this.originalBytes - (this.end - this.start);
-  }
-
-  /** No record is needed any more. Memory that a large one took is freed. */
-  release(): void {
+  /** No record is needed any more. Memory that a large one took is freed. @returns the savings since the last call. */
+  finish(): Savings {
     if (this.bytes.length > keptBytes) this.bytes = Buffer.allocUnsafeSlow(keptBytes);
     this.end = 0;
+    const savings = this.#savings;
+    this.#savings = noSavings;
+    return savings;
   }
 
   #reserve(length: number): void {

@@ -9,6 +9,7 @@ import { FenceKeeper } from "./fence-keeper.js";
 import type { FenceEdits } from "./fences.js";
 import type { BodyOpened, BodySize, BodyState } from "./jobs.js";
 import { bucketChecksum, metaChecksum } from "./row-checksums.js";
+import { noSavings, type Savings } from "./savings.js";
 import { type Connection, formatOf } from "./schema.js";
 
 /** What a flush writes. */
@@ -73,10 +74,10 @@ export class BodyWriter {
     assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
-      const savedBytes = writer?.write(changes, firstSeq) ?? 0;
+      const savings = writer?.write(changes, firstSeq) ?? noSavings;
       for (const change of bucketChanges) this.#changeBucket(change);
       this.writeState(state);
-      this.count({ rows: changes.length, savedBytes });
+      this.count(changes.length, savings);
       return this.#fences.settle();
     };
     const edits = this.inTransaction(write, { staysOpen: job.isPart === true });
@@ -85,10 +86,11 @@ export class BodyWriter {
   }
 
   /** Takes note of rows that came or went, and of what compression saves on them; in the transaction that wrote them. */
-  count({ rows, savedBytes }: Readonly<{ rows: number; savedBytes: number }>): void {
+  count(rows: number, { savedBytes, extremeBytes }: Savings): void {
     const { state } = this;
     if (rows !== 0) this.writeState({ historyRows: state.historyRows + rows });
     if (savedBytes !== 0) this.writeState({ savedBytes: state.savedBytes + savedBytes });
+    if (extremeBytes !== 0) this.writeState({ extremeBytes: state.extremeBytes + extremeBytes });
   }
 
   writeState(state: Partial<BodyState>): void {
@@ -101,13 +103,14 @@ export class BodyWriter {
   }
 
   size(): BodySize {
-    const { historyRows, savedBytes, unconvertedSeq } = this.state;
+    const { historyRows, savedBytes, extremeBytes, unconvertedSeq } = this.state;
     return {
       pageBytes: this.#pageBytes,
       pages: this.#db.pragma("page_count", { simple: true }) as number,
       freePages: this.#db.pragma("freelist_count", { simple: true }) as number,
       historyRows,
       savedBytes,
+      extremeBytes,
       format: this.#format,
       isConverted: this.#format === 2 && unconvertedSeq === 0,
       walBytes: this.#db.inTransaction ? 0 : this.#uncheckpointedFrames() * this.#pageBytes,

@@ -28,5 +28,5 @@ export const leaseGrantCost = 64;
 
 /** The database as it will be: its file, and what has not reached it yet. */
 export function databaseBytesOf(mvcc: Mvcc): number {
-  return mvcc.size().totalBytes + mvcc.headBytes();
+  return mvcc.chargedBytes() + mvcc.headBytes();
 }

@@ -1,0 +1,22 @@
+/** What compression saves on some records: by how many bytes they are shorter than their originals. */
+export type Savings = Readonly<{
+  savedBytes: number;
+  /** The part of that which comes from records that shrink by more than `extremeRatio`, such as runs of zeros. */
+  extremeBytes: number;
+}>;
+
+const extremeRatio = 64;
+
+export const noSavings: Savings = { savedBytes: 0, extremeBytes: 0 };
+
+export function addSavings(sum: Savings, originalBytes: number, storedBytes: number): Savings {
+  const saved = originalBytes - storedBytes;
+  const extreme = originalBytes > extremeRatio * storedBytes ? saved : 0;
+  return { savedBytes: sum.savedBytes + saved, extremeBytes: sum.extremeBytes + extreme };
+}
+
+/** SQL for both numbers over rows of the history. */
+export function savingsSql(size: string): string {
+  const saved = `${size} - octet_length(record)`;
+  return `total(${saved}), total(iif(${size} > ${extremeRatio} * octet_length(record), ${saved}))`;
+}

@@ -5,7 +5,17 @@ import { BlockGathering } from "../src/jobs/block-gathering.js";
 import { keyLatin1Of } from "../src/record/record.js";
 import { ManualClock } from "./support/open.js";
 
-const size = { pageBytes: 4096, pages: 1, freePages: 0, walBytes: 0, historyRows: 0 };
+const size = {
+  pageBytes: 4096,
+  pages: 1,
+  freePages: 0,
+  walBytes: 0,
+  historyRows: 0,
+  savedBytes: 0,
+  extremeBytes: 0,
+  format: 2,
+  isConverted: true,
+} as const;
 /** A record with a key of one letter and no value. */
 const recordOf = (letter: string) => ({
   bytes: Uint8Array.of(0x0a, 1, letter.charCodeAt(0)),

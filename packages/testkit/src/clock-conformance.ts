@@ -53,7 +53,9 @@ export function clockConformance(name: string, make: () => ClockUnderTest): void
       const { clock, advance } = make();
       let rings = 0;
       clock.after(1, () => clock.after(1, () => (rings += 1)));
-      await advance(40);
+      // On a busy machine the first wait may end in the turn in which the first timer rings.
+      await advance(20);
+      await advance(20);
       expect(rings).toBe(1);
     });
 

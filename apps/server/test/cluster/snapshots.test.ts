@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
 import { type LogFields, type Logger, silentLogger } from "@quorate/common";
@@ -219,7 +220,9 @@ describe("a snapshot whose way is hard", () => {
     const harness = await start(given);
     harness.cluster.crash(lagging, "process");
     const leader = await leaderAmong(harness, [1n, 2n] as MemberId[]);
-    for (let i = 0; i < 30; i++) await harness.must(leader, "KV/Put", { key: `large${i}`, value: "x".repeat(90_000) });
+    // Digests do not compress well.
+    const value = createHash("shake128", { outputLength: 90_000 }).digest("base64");
+    for (let i = 0; i < 30; i++) await harness.must(leader, "KV/Put", { key: `large${i}`, value });
     return { harness, leader };
   }
 

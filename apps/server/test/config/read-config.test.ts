@@ -75,7 +75,7 @@ describe("readConfig", () => {
       bootstrap: { initialCluster: "default=http://localhost:2380", token: "etcd-cluster", isNewCluster: true },
       advertisedClientUrls: ["http://localhost:2379"],
       raft: { heartbeatMs: 100, electionMs: 1000, electionTicks: 10, snapshotCount: 10_000, catchUpEntries: 5000 },
-      store: { quotaBytes: 2147483648, quotaGiven: 0, compactionBatchLimit: 1000, compactionSleepMs: 10 },
+      store: { quotaBytes: 2147483648, quotaGiven: 0, compactionBatchLimit: 1000, compactionSleepMs: 0 },
       limits: { requestBytesMax: 1572864, txnOperationsMax: 128, requestTimeoutMs: 7000, watchProgressMs: 600_000 },
       keepAlive: { clientMinMs: 5000, intervalMs: 7_200_000, timeoutMs: 20_000 },
       tls: undefined,

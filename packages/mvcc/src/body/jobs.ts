@@ -4,20 +4,21 @@ import type { FenceEdits } from "./fences.js";
 import type { Savings } from "./savings.js";
 
 /** Numbers kept in table `meta`. 0 stands for "none yet" of the two compaction numbers (no compaction is at 0 with rows). */
-export type BodyState = Savings & Readonly<{
-  appliedIndex: number;
-  appliedTerm: number;
-  revision: number;
-  /** Logical compaction + 1; 0: never. */
-  compactedPlusOne: number;
-  /** Finished compaction + 1; 0: never. */
-  finishedPlusOne: number;
-  lastSeq: number;
-  /** Rows of the history. */
-  historyRows: number;
-  /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
-  unconvertedSeq: number;
-}>;
+export type BodyState = Savings &
+  Readonly<{
+    appliedIndex: number;
+    appliedTerm: number;
+    revision: number;
+    /** Logical compaction + 1; 0: never. */
+    compactedPlusOne: number;
+    /** Finished compaction + 1; 0: never. */
+    finishedPlusOne: number;
+    lastSeq: number;
+    /** Rows of the history. */
+    historyRows: number;
+    /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
+    unconvertedSeq: number;
+  }>;
 
 /** What the body was found to hold when it was opened. */
 export type BodyOpened = Readonly<{
@@ -28,16 +29,17 @@ export type BodyOpened = Readonly<{
 }>;
 
 /** Pages of the file and of its log, after a job. */
-export type BodySize = Savings & Readonly<{
-  pageBytes: number;
-  pages: number;
-  freePages: number;
-  walBytes: number;
-  historyRows: number;
-  format: DataFormat;
-  /** Every row has format 2. */
-  isConverted: boolean;
-}>;
+export type BodySize = Savings &
+  Readonly<{
+    pageBytes: number;
+    pages: number;
+    freePages: number;
+    walBytes: number;
+    historyRows: number;
+    format: DataFormat;
+    /** Every row has format 2. */
+    isConverted: boolean;
+  }>;
 
 /** Work for the store thread. One job runs at a time, in order. */
 export type BodyJob =

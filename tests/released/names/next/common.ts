@@ -69,3 +69,7 @@ export {
   toBytes,
   checkNodeVersion,
 } from "@quorate/common";
+export {
+  Pacing,
+  restAfter,
+} from "@quorate/common";

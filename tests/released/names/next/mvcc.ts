@@ -33,3 +33,9 @@ export {
   prefixRange,
   lockFileWithSqlite,
 } from "@quorate/mvcc";
+export {
+  CopyOutput,
+  type DataFormat,
+  type ScrubOptions,
+  type ScrubResult,
+} from "@quorate/mvcc";

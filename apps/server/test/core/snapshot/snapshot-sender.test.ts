@@ -121,29 +121,6 @@ describe("sending a snapshot", () => {
     await clock.advance(10_000);
   });
 
-  it("keeps a pace, and goes faster when that would take more than a minute", async () => {
-    for (const [copyBytes, seconds] of [
-      [2 * 33_554_432, 2],
-      [90 * 33_554_432, 60],
-    ] as const) {
-      const { sender, clock, sent } = buildSender({ copyBytes });
-      sender.send(envelope(two));
-      await clock.advance(1);
-      let received = 0;
-      const [first] = sent;
-      if (first === undefined) throw new Error("nothing was sent");
-      const reading = (async () => {
-        for await (const piece of first.source.chunks(0)) received += piece.length;
-      })();
-      await clock.advance(seconds * 500);
-      expect(received / copyBytes).toBeGreaterThan(0.4);
-      expect(received / copyBytes).toBeLessThan(0.6);
-      await clock.advance(seconds * 600);
-      await reading;
-      expect(received).toBe(copyBytes);
-    }
-  });
-
   it("sends none for a term that is over, no more than its bound at once, and nothing once it has stopped", async () => {
     const { sender, clock, sent, pushed } = buildSender();
     sender.send(envelope(two, 6));

@@ -20,9 +20,11 @@ describe("findCorrupt", () => {
   }
 });
 
-/** Three members of which the third has another value on its disk. */
+/** Three members of which the third has another value on its disk. In format 1 no checksum shows that. */
 async function startDamaged(intervals: { corruptCheckMs: number; compactHashCheckMs: number }) {
-  const harness = await ClusterHarness.started({ options: { maintenance: { ...maintenance, ...intervals } } });
+  const harness = await ClusterHarness.started({
+    options: { dataFormatMax: 1, maintenance: { ...maintenance, ...intervals } },
+  });
   const [first, , third] = harness.founders as [MemberId, MemberId, MemberId];
   await harness.must(first, "KV/Put", { key: "a", value: "as it was written" });
   await harness.must(first, "KV/Put", { key: "b", value: "1" });

@@ -1,0 +1,105 @@
+import { createHash } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { LogIndex, Term } from "@quorate/common";
+import { type Mvcc, type MvccOptions, openMvcc, type StoreCopy } from "@quorate/mvcc";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { etcdCopy } from "../src/etcd-copy.js";
+
+const begin = (store: Mvcc) => store.begin({ index: (store.applied.index + 1) as LogIndex, term: 1 as Term });
+
+function putMany(store: Mvcc, count: number): void {
+  for (let i = 0; i < count; i++) {
+    const transaction = begin(store);
+    const noise = createHash("shake128", { outputLength: (i * 7919) % 20_000 }).digest();
+    const value = i % 2 === 0 ? noise : Buffer.from(noise.toString("hex"));
+    const key = Buffer.from(`key-${i % 50}`);
+    if (i % 17 === 16) transaction.deleteRange({ kind: "key", key }, { wantPrevious: false });
+    else transaction.put({ key, value, lease: undefined });
+    transaction.commit();
+  }
+}
+
+function open(options: Partial<MvccOptions> = {}) {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-stream-"));
+  const store = openMvcc({ path: join(directory, "db"), compactionSleepMs: 0, ...options });
+  onTestFinished(async () => {
+    await store.close();
+    rmSync(directory, { recursive: true });
+  });
+  return { store, directory, copies: () => readdirSync(directory).filter((name) => name.includes("backup")) };
+}
+
+async function digestOf(copy: StoreCopy) {
+  const hash = createHash("sha256");
+  let bytes = 0;
+  for await (const chunk of copy.chunks(32_768)) {
+    hash.update(chunk);
+    bytes += chunk.length;
+  }
+  copy.close();
+  expect(bytes).toBe(copy.sizeBytes);
+  return hash.digest("hex");
+}
+
+describe("a snapshot for etcd that is streamed", () => {
+  it("has the bytes of the file, in both data formats, and needs none", async () => {
+    const digests = new Set<string>();
+    for (const format of [1, 2] as const) {
+      const { store, copies } = open({ format });
+      putMany(store, 600);
+      const stream = await store.stream(etcdCopy);
+      expect(copies()).toEqual([]);
+      digests.add(await digestOf(stream)).add(await digestOf(await store.copy(etcdCopy)));
+    }
+    expect(digests.size).toBe(1);
+  });
+
+  it("holds neither checkpoints nor a compaction back while its reader pauses", async () => {
+    const { store, directory, copies } = open({ checkpointBytes: 1_000_000, flushBytes: 500_000 });
+    putMany(store, 600);
+    const expected = await digestOf(await store.copy(etcdCopy));
+    const stream = await store.stream(etcdCopy);
+    for (let round = 0; round < 10; round++) {
+      putMany(store, 300);
+      await store.checkpoint();
+    }
+    expect(statSync(join(directory, "db-wal")).size).toBeLessThan(15_000_000);
+    const compaction = begin(store);
+    compaction.compact(store.revision);
+    compaction.commit();
+    await store.whenCompacted();
+    expect(copies().length).toBe(1);
+    expect(await digestOf(stream)).toBe(expected);
+    await vi.waitUntil(() => copies().length === 0, 20_000);
+  });
+
+  it("ends when its reader leaves", async () => {
+    const { store } = open();
+    putMany(store, 600);
+    const stream = await store.stream(etcdCopy);
+    stream.close();
+    const compaction = begin(store);
+    compaction.compact(store.revision);
+    compaction.commit();
+    await store.whenCompacted();
+    await expect(digestOf(stream)).rejects.toThrow("closed");
+  });
+
+  it("fails at a corrupt record", async () => {
+    const { store, directory } = open();
+    putMany(store, 600);
+    const transaction = begin(store);
+    transaction.put({ key: Buffer.from("last"), value: Buffer.from("as it was written"), lease: undefined });
+    transaction.commit();
+    await store.close();
+    const path = join(directory, "db");
+    writeFileSync(path, readFileSync(path, "latin1").replaceAll("as it was written", "as it was Written"), "latin1");
+    const again = openMvcc({ path });
+    await expect(again.stream(etcdCopy).then(digestOf)).rejects.toMatchObject({
+      fault: { code: "mvcc/corrupt", keys: ["last"] },
+    });
+    await again.close();
+  });
+});

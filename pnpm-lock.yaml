@@ -367,6 +367,34 @@ importers:
         specifier: workspace:*
         version: link:../testkit
 
+  packages/replica:
+    dependencies:
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../common
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@quorate/wal':
+        specifier: workspace:*
+        version: link:../wal
+    devDependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
+      '@opentelemetry/sdk-trace-base':
+        specifier: 2.12.1
+        version: 2.12.1(@opentelemetry/api@1.10.0)
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
+
   packages/state-machine:
     dependencies:
       '@quorate/auth':
@@ -651,6 +679,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@quorate/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
       '@quorate/server':
         specifier: workspace:*
         version: link:../../apps/server

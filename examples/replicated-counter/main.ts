@@ -1,58 +1,54 @@
 // A counter that three members replicate. They share this process, but only talk over TCP.
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
-import type { MemberId } from "@quorate/common";
-import { type Member, startMember } from "./member.ts";
+import { openReplica } from "@quorate/replica";
 
 const directory = mkdtempSync(`${tmpdir()}/counter-`);
-const voters = [1n, 2n, 3n] as MemberId[];
-const running = new Map<MemberId, Member>();
-const drivers = () => [...running.values()].map((member) => member.driver);
-const values = () => drivers().map((driver) => driver.counter.value);
-let request = 0;
+const [addressA = "", addressB = "", addressC = "", addressD = ""] = await freeAddresses(4);
 
-async function start(id: MemberId): Promise<Member> {
-  const member = await startMember(id, voters, `${directory}/${id}`);
-  running.set(id, member);
-  const addresses = [...running.values()].map(({ address }) => address);
-  for (const { network } of running.values()) network.setPeers(addresses);
-  return member;
+async function openCounter(name: string, members: Record<string, string>) {
+  let total = 0;
+  const replica = await openReplica({
+    directory: `${directory}/${name}`,
+    name,
+    members,
+    machine: {
+      apply: (amount: number) => (total += amount),
+      snapshot: () => total,
+      restore: (saved: number) => (total = saved),
+    },
+  });
+  return { replica, add: (amount: number) => replica.propose(amount), get: () => replica.read(() => total) };
 }
 
-async function stop(id: MemberId): Promise<void> {
-  await running.get(id)?.stop();
-  running.delete(id);
-}
+const members = { a: addressA, b: addressB, c: addressC };
+let a = await openCounter("a", members);
+const b = await openCounter("b", members);
+const c = await openCounter("c", members);
+console.log("added at a:", await a.add(5));
+console.log("read at b and c:", await b.get(), await c.get());
 
-/** Resolves when every running member has applied the addition. */
-async function add(amount: number): Promise<void> {
-  request += 1;
-  for (let polls = 0; drivers().some(({ counter }) => counter.request < request); polls++) {
-    if (polls % 100 === 0) drivers()[0]?.propose({ request, amount });
-    await sleep(5);
-  }
-}
+await a.replica.close();
+console.log("added without a:", await b.add(25));
+a = await openCounter("a", members);
+console.log("read at a after its restart:", await a.get());
 
-for (const id of voters) await start(id);
-await add(5);
-console.log("three members:", ...values());
+const d = await openCounter("d", { ...members, d: addressD });
+await a.replica.addMember("d", addressD);
+await a.replica.removeMember("c");
+console.log("added at the new member d:", await d.add(12));
+console.log("members:", ...d.replica.members.map(({ name }) => name));
 
-const leader = drivers().find(({ node }) => node.leader !== undefined)?.node.leader ?? (1n as MemberId);
-await stop(leader);
-for (let count = 0; count < 25; count++) await add(1);
-console.log("without the leader:", ...values());
-
-// The others have compacted the entries that this member missed.
-const returned = await start(leader);
-await add(10);
-console.log("after its return:", ...values());
-console.log("it received a snapshot:", returned.driver.snapshotsReceived > 0);
-
-for (const id of voters) await stop(id);
-for (const id of voters) await start(id);
-await add(2);
-console.log("after a restart of all:", ...values());
-
-for (const id of voters) await stop(id);
+for (const { replica } of [a, b, c, d]) await replica.close();
 rmSync(directory, { recursive: true });
+
+/** A real cluster has fixed addresses. */
+async function freeAddresses(count: number): Promise<string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  return addresses;
+}

@@ -34,6 +34,7 @@ export const edges = {
   "packages/telemetry": ["common"],
   "packages/datadir": ["common", "proto", "bbolt", "wal", "raft", "mvcc"],
   "packages/state-machine": ["common", "proto", "raft", "mvcc", "lease", "auth", "datadir", "backup"],
+  "packages/replica": ["common", "wal", "raft", "transport"],
   "packages/testkit": ["common", "wal", "raft", "mvcc"],
   "apps/server": everyPackage.filter((name) => name !== "testkit"),
   "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir", "backup", "state-machine"],
@@ -55,6 +56,7 @@ export const testEdges = {
   "packages/auth": ["testkit"],
   "packages/transport": ["testkit"],
   "packages/telemetry": ["testkit"],
+  "packages/replica": ["tests-harness", "testkit"],
   "apps/server": ["tests-harness", "testkit"],
 };
 

@@ -10,8 +10,8 @@ it("the example in README.md is the one that is compiled and run here", async ()
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   await import("./readme-example.js");
   expect(log.mock.calls).toEqual([
-    ["1: leader 1, applied hello"],
-    ["2: leader 1, applied hello"],
-    ["3: leader 1, applied hello"],
+    ["added at 2:", 5],
+    ["read at 3:", 5],
+    ["member 4 has", 5, "and knows the voters", "1 2 3 4"],
   ]);
 });

@@ -9,7 +9,7 @@ import { checkSharedClasses } from "./side-by-side.ts";
 export async function checkExamples({ work, check }: Context): Promise<void> {
   const project = join(work, "examples");
   cpSync(join(root, "examples"), project, { recursive: true, filter: (path) => basename(path) !== "node_modules" });
-  await npmInstall(project, tarballsOf(["wal", "raft", "transport", "mvcc", "client", "quorate"], work));
+  await npmInstall(project, tarballsOf(["replica", "mvcc", "client", "quorate"], work));
   await check("packages side by side with npm", () => checkSharedClasses(project));
   await check("types of the examples", () => run(project, "npm", "run", "check"));
   for (const main of globSync("*/main.ts", { cwd: project })) {

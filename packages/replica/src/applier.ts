@@ -1,0 +1,264 @@
+import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
+import { assert, type LogIndex, type Term } from "@quorate/common";
+import { decodeConfChange, type Entry, type EntryId, entryBytes, type MemberChange } from "@quorate/raft";
+import { jsonCodec } from "./codec.js";
+import type { Context } from "./context.js";
+import { electionTicks } from "./options.js";
+import { nextTurn } from "./ports.js";
+import { decodeProposal, type Proposal } from "./proposal-codec.js";
+import type { Proposals } from "./proposals.js";
+import { ReplicaError } from "./replica-error.js";
+import { changeRoster, type MemberRecord, type Roster, type RosterChange } from "./roster.js";
+import { restoreSnapshot, takeSnapshot } from "./snapshots.js";
+import type { StoredSnapshot } from "./storage.js";
+
+export type ApplierHost = Readonly<{
+  proposals: Proposals;
+  /** Entries up to here were committed before this start. */
+  replayIndex: number;
+  /** @param change absent when a snapshot has replaced the roster. */
+  rosterChanged(change?: MemberChange): void;
+  /** `applied` has moved, and the machine can be read. */
+  advanced(): void;
+  snapshotTaken(snapshot: StoredSnapshot): void;
+}>;
+
+/** The event loop runs after this much work. */
+const sliceMs = 5;
+/** About what an entry takes in memory beyond its data. */
+const entryOverheadBytes = 128;
+const snapshotRetryTicks = 5 * electionTicks;
+
+/** The only caller of the user's machine. It applies entries, takes snapshots and restores them, one at a time. */
+export class Applier {
+  roster: Roster = [];
+  applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
+  /** Committed entries that wait. */
+  queuedBytes = 0;
+  /** True while the machine's state is incomplete. */
+  isRestoring = false;
+  readonly #context: Context;
+  readonly #host: ApplierHost;
+  readonly #id: string;
+  #queue: Entry[] = [];
+  #toRestore: StoredSnapshot | undefined;
+  #syncedChange: Entry | undefined;
+  #bytesSinceSnapshot = 0;
+  #isSnapshotRequested = false;
+  #isCapturing = false;
+  #snapshotRetryMs = Number.NEGATIVE_INFINITY;
+  #saving: Promise<void> | undefined;
+  #running: Promise<void> | undefined;
+  #isRunning = false;
+  readonly #stopping = new AbortController();
+
+  constructor(context: Context, host: ApplierHost) {
+    this.#context = context;
+    this.#host = host;
+    this.#id = String(context.storage.id);
+  }
+
+  /** True while a snapshot keeps entries from being applied. */
+  get isPaused(): boolean {
+    return this.isRestoring || this.#isCapturing;
+  }
+
+  push(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    for (const entry of entries) {
+      this.#queue.push(entry);
+      this.queuedBytes += entryBytes(entry);
+    }
+    this.#wake();
+  }
+
+  /** Raft has the snapshot's configuration already, so waiting entries must not be applied: they could undo it. */
+  install(snapshot: StoredSnapshot): void {
+    this.#queue = [];
+    this.queuedBytes = 0;
+    this.#toRestore = snapshot;
+    this.#wake();
+  }
+
+  requestSnapshot(): void {
+    this.#isSnapshotRequested = true;
+  }
+
+  tick(): void {
+    this.#wake();
+  }
+
+  /** Resolves when the machine is no longer in use. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#running;
+    await this.#saving;
+  }
+
+  #wake(): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.#running = this.#run();
+  }
+
+  async #run(): Promise<void> {
+    const { storage, ports, fail } = this.#context;
+    try {
+      while (!this.#stopping.signal.aborted) {
+        const [next] = this.#queue;
+        if (this.#toRestore !== undefined) await this.#restore(this.#toRestore);
+        else if (this.#isSnapshotDue()) await this.#startSnapshot();
+        else if (next === undefined) break;
+        else if (next.kind !== "normal" && next !== this.#syncedChange) {
+          // With the commit index on disk, a restart cannot bring back a configuration that needs a removed member.
+          await storage.sync();
+          this.#syncedChange = next;
+        } else {
+          this.#applySlice();
+          if (this.#queue.length > 0) await nextTurn(ports);
+        }
+      }
+    } catch (error) {
+      fail(error);
+    }
+    this.#isRunning = false;
+  }
+
+  #applySlice(): void {
+    const { clock } = this.#context.ports;
+    const endMs = clock.monotonicMs() + sliceMs;
+    let count = 0;
+    for (const entry of this.#queue) {
+      if (this.#stopping.signal.aborted || (entry.kind !== "normal" && entry !== this.#syncedChange)) break;
+      this.#apply(entry);
+      this.applied = entry;
+      this.queuedBytes -= entryBytes(entry);
+      this.#bytesSinceSnapshot += entry.data.length + entryOverheadBytes;
+      count++;
+      if (clock.monotonicMs() >= endMs) break;
+    }
+    this.#queue.splice(0, count);
+    this.#host.advanced();
+  }
+
+  #apply(entry: Entry): void {
+    if (entry.data.length === 0) return;
+    const data = entry.kind === "normal" ? entry.data : decodeConfChange(entry.kind, entry.data).context;
+    const proposal = decodeProposal(data);
+    const { epoch, sequence, previous } = proposal;
+    const record = this.roster[proposal.proposer];
+    assert(record !== undefined, "a proposer is in the roster");
+    const last = epoch === record.epoch ? record.sequence : 0;
+    // It is from an earlier run, is a duplicate, or has overtaken its predecessor and will be sent again.
+    if (epoch < record.epoch || sequence <= last || previous > last) return;
+    record.epoch = epoch;
+    record.sequence = sequence;
+    const isOwn = this.#isOwnRun(record);
+    if (entry.kind === "normal") this.#applyCommand(entry, proposal, isOwn);
+    else this.#applyRosterChange(proposal, isOwn);
+  }
+
+  #applyCommand({ index }: Entry, { payload, sequence, trace: parent }: Proposal, isOwn: boolean): void {
+    const { settings, ports } = this.#context;
+    let command: unknown;
+    try {
+      command = settings.codec.decode(payload);
+    } catch (cause) {
+      // The proposer could decode it. Skipping it would make this member differ from that one.
+      throw new ReplicaError("replica/failed", `the codec cannot decode the command at index ${index}`, { cause });
+    }
+    const span =
+      parent !== undefined && index > this.#host.replayIndex
+        ? ports.tracer.startSpan("replica.apply", {}, trace.setSpanContext(ROOT_CONTEXT, parent))
+        : undefined;
+    let result: unknown;
+    let error: ReplicaError | undefined;
+    try {
+      result = settings.machine.apply(command);
+    } catch (cause) {
+      if (isOwn) error = new ReplicaError("replica/apply-threw", "machine.apply threw", { outcome: "applied", cause });
+      span?.setStatus({ code: SpanStatusCode.ERROR });
+    }
+    span?.setAttributes({ "raft.index": index, "replica.name": settings.name }).end();
+    if (isOwn) this.#host.proposals.applied(sequence, result, error);
+  }
+
+  #applyRosterChange({ payload, sequence }: Proposal, isOwn: boolean): void {
+    const change = changeRoster(this.roster, jsonCodec.decode(payload) as RosterChange);
+    const refusal = typeof change === "string" ? new ReplicaError("replica/membership-refused", change) : undefined;
+    if (isOwn) this.#host.proposals.applied(sequence, undefined, refusal);
+    if (typeof change !== "string") this.#host.rosterChanged(change);
+  }
+
+  /** Whether the record's `sequence` counts the proposals of this run. */
+  #isOwnRun(record: MemberRecord): boolean {
+    const { storage, settings } = this.#context;
+    if (record.id !== this.#id) return false;
+    if (record.epoch <= storage.epoch) return record.epoch === storage.epoch;
+    throw new ReplicaError("replica/data-lost", `${settings.directory} is an outdated copy; replace this member`);
+  }
+
+  async #restore(snapshot: StoredSnapshot): Promise<void> {
+    this.#toRestore = undefined;
+    await this.#saving;
+    await this.#context.storage.sync();
+    // A newer snapshot may have replaced this one and its file.
+    if (this.#toRestore !== undefined || this.#stopping.signal.aborted) return;
+    this.roster = structuredClone(snapshot.roster);
+    this.#host.rosterChanged();
+    this.isRestoring = true;
+    await restoreSnapshot(this.#context, snapshot, this.#stopping.signal);
+    this.isRestoring = false;
+    this.applied = snapshot;
+    this.#bytesSinceSnapshot = 0;
+    const own = this.roster.find((record) => this.#isOwnRun(record));
+    if (own !== undefined) this.#host.proposals.covered(own.sequence);
+    this.#host.advanced();
+  }
+
+  #isSnapshotDue(): boolean {
+    const { storage, settings, ports } = this.#context;
+    if (storage.snapshot === undefined || this.#saving !== undefined) return false;
+    // Waiting for the size of the last snapshot keeps the cost of snapshots proportional to that of the log.
+    const isLogLarge =
+      this.#bytesSinceSnapshot >= Math.max(settings.snapshotAfterBytes, storage.snapshot.file.sizeBytes);
+    return (isLogLarge || this.#isSnapshotRequested) && ports.clock.monotonicMs() >= this.#snapshotRetryMs;
+  }
+
+  /** Resolves as soon as commands can no longer affect the snapshot. */
+  async #startSnapshot(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#saving = this.#save(resolve)
+      .catch(this.#context.fail)
+      .finally(() => {
+        this.#saving = undefined;
+        resolve();
+      });
+    this.#isCapturing = true;
+    await promise;
+    this.#isCapturing = false;
+  }
+
+  async #save(captured: () => void): Promise<void> {
+    const { storage, settings, ports, warn } = this.#context;
+    const { signal } = this.#stopping;
+    const { index, term } = this.applied;
+    const { cluster } = storage.snapshot as StoredSnapshot;
+    const head = { index, term, cluster, roster: structuredClone(this.roster) };
+    const coveredBytes = this.#bytesSinceSnapshot;
+    let snapshot: StoredSnapshot;
+    try {
+      snapshot = await takeSnapshot(this.#context, head, { signal, captured });
+    } catch (cause) {
+      if (signal.aborted) return;
+      this.#snapshotRetryMs = ports.clock.monotonicMs() + snapshotRetryTicks * settings.tickMs;
+      warn(new ReplicaError("replica/snapshot-failed", "cannot take a snapshot, so the log keeps growing", { cause }));
+      return;
+    }
+    this.#isSnapshotRequested = false;
+    this.#bytesSinceSnapshot -= coveredBytes;
+    const isOutdated = index < (storage.snapshot as StoredSnapshot).index;
+    if (signal.aborted || isOutdated) storage.files.remove(snapshot.file.name);
+    else this.#host.snapshotTaken(snapshot);
+  }
+}

@@ -1,0 +1,138 @@
+import type { LogIndex, Term } from "@quorate/common";
+import type { Context } from "./context.js";
+import type { Driver } from "./driver.js";
+import { electionTicks } from "./options.js";
+import type { PeerReport } from "./peers.js";
+import { ReplicaError } from "./replica-error.js";
+import { currentMembers, type MemberRecord, type Roster, votersIn } from "./roster.js";
+import { takeSnapshot } from "./snapshots.js";
+
+type Reports = ReadonlyMap<string, PeerReport>;
+
+/** How often a member without a leader asks. One without data asks at every tick. */
+const surveyTicks = electionTicks / 2;
+
+/**
+ * Asks the other processes what is going on while this one has no data or no leader. From their reports it creates the
+ * cluster, learns that it was removed, or finds the explanation that timeouts give.
+ */
+export class Discovery {
+  readonly #context: Context;
+  readonly #driver: Driver;
+  readonly #removed: (mayStop: boolean) => void;
+  readonly #id: string;
+  readonly #stopping = new AbortController();
+  #problems: string[] = [];
+  #isAsking = false;
+  #hasWarned = false;
+  #creating: Promise<void> | undefined;
+
+  /** @param removed `mayStop` is true once the others no longer need this member's vote. */
+  constructor(context: Context, driver: Driver, removed: (mayStop: boolean) => void) {
+    this.#context = context;
+    this.#driver = driver;
+    this.#removed = removed;
+    this.#id = String(context.storage.id);
+  }
+
+  /** Why requests are not being answered, as far as this member can tell. */
+  explain(): string {
+    const { node, applier } = this.#driver;
+    if (applier.isPaused) return "the machine is taking or restoring a snapshot";
+    if (this.#context.storage.snapshot === undefined)
+      return ["this member has no data yet", ...this.#problems].join("; ");
+    if (node.leader === undefined) return ["the cluster has no leader", ...this.#problems].join("; ");
+    return "the leader or this member is too slow";
+  }
+
+  tick(): void {
+    const { leaderlessTicks, applier } = this.#driver;
+    const isMember = this.#context.storage.snapshot !== undefined && !this.#isRemovedIn(applier.roster);
+    if (isMember && leaderlessTicks < surveyTicks) this.#problems = [];
+    else if (!this.#isAsking && (!isMember || leaderlessTicks % surveyTicks === 0)) this.#startSurvey();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#creating?.catch(() => {});
+  }
+
+  #startSurvey(): void {
+    this.#isAsking = true;
+    this.#survey()
+      .catch(this.#context.fail)
+      .finally(() => {
+        this.#isAsking = false;
+      });
+  }
+
+  async #survey(): Promise<void> {
+    const { settings, storage } = this.#context;
+    const { peers, applier } = this.#driver;
+    const members = currentMembers(applier.roster).map(({ name }) => name);
+    const names = members.length > 0 ? members : [...settings.addresses.keys()].sort();
+    const answers = await Promise.all(names.map(async (name) => [name, await peers.ask(name)] as const));
+    if (this.#stopping.signal.aborted) return;
+    const reports = new Map<string, PeerReport>();
+    this.#problems = [];
+    for (const [name, answer] of answers) {
+      if (typeof answer === "string") this.#problems.push(answer);
+      else reports.set(name, answer);
+    }
+    if (storage.snapshot !== undefined) return this.#checkMembership(reports, storage.snapshot.cluster);
+    const withData = [...reports.values()].filter(({ cluster }) => cluster !== undefined);
+    if (withData.length > 0) return this.#explainWait(latestRoster(withData));
+    for (const [name, { configured }] of reports) {
+      if (JSON.stringify(configured) !== JSON.stringify(names)) this.#problems.push(`"${name}" lists other members`);
+    }
+    // Every member must confirm that it has no data. A majority could consist of members that have lost theirs.
+    if (this.#problems.length > 0) this.#problems.push("all members must be running to create the cluster");
+    else if (names[0] === settings.name) {
+      this.#creating = this.#createCluster(reports);
+      await this.#creating;
+    }
+  }
+
+  async #createCluster(reports: Reports): Promise<void> {
+    const roster = [...reports].map(([name, { id }]): MemberRecord => {
+      const address = this.#context.settings.addresses.get(name) as string;
+      return { id, name, address, role: "voter", epoch: 0, sequence: 0 };
+    });
+    const head = { index: 1 as LogIndex, term: 1 as Term, cluster: this.#id, roster };
+    this.#driver.createCluster(await takeSnapshot(this.#context, head, { signal: this.#stopping.signal }));
+  }
+
+  /** This process has no data, and a cluster exists. */
+  #explainWait(roster: Roster): void {
+    const { name, directory } = this.#context.settings;
+    const record = currentMembers(roster).find((member) => member.name === name);
+    if (this.#isRemovedIn(roster)) this.#problems = [`it was removed; empty ${directory} before it is added again`];
+    else if (record === undefined) this.#problems = [`call addMember("${name}", address) on a member of the cluster`];
+    else if (record.id !== this.#id) {
+      const problem = `the cluster knows "${name}" with other data than ${directory}; call removeMember and then addMember on another member`;
+      this.#problems = [problem];
+      if (!this.#hasWarned) this.#context.warn(new ReplicaError("replica/data-lost", problem));
+      this.#hasWarned = true;
+    }
+  }
+
+  #checkMembership(reports: Reports, cluster: string): void {
+    const { node, applier } = this.#driver;
+    for (const { name, id } of currentMembers(applier.roster)) {
+      if ((reports.get(name)?.id ?? id) !== id) this.#problems.push(`"${name}" has lost its data`);
+    }
+    const informed = [...reports.values()].filter((one) => one.cluster === cluster && this.#isRemovedIn(one.roster));
+    if (informed.length === 0) return;
+    const voters = votersIn(latestRoster(informed));
+    const informedVoters = voters.filter(({ id }) => informed.some((report) => report.id === id));
+    this.#removed(2 * informedVoters.length > voters.length && !node.isLeader);
+  }
+
+  #isRemovedIn(roster: Roster): boolean {
+    return roster.some(({ id, role }) => id === this.#id && role === "removed");
+  }
+}
+
+function latestRoster(reports: readonly PeerReport[]): Roster {
+  return reports.reduce((latest, report) => (report.applied > latest.applied ? report : latest)).roster;
+}

@@ -1,0 +1,315 @@
+import type { MemberId, SpanContext, Term } from "@quorate/common";
+import {
+  type Envelope,
+  emptyConfState,
+  isVoter,
+  MemoryLog,
+  membersOf,
+  type ProposedEntry,
+  RaftError,
+  RaftEventLog,
+  type RaftInput,
+  type RaftMessage,
+  RaftNode,
+  RaftSpans,
+  type Ready,
+  type RoleKind,
+  type Snapshot,
+} from "@quorate/raft";
+import { Applier } from "./applier.js";
+import type { Context } from "./context.js";
+import { electionTicks, mebibyte } from "./options.js";
+import { Peers } from "./peers.js";
+import { traceOf } from "./proposal-codec.js";
+import { Proposals, type Submission } from "./proposals.js";
+import { Reads } from "./reads.js";
+import { ReplicaError } from "./replica-error.js";
+import type { Requests } from "./requests.js";
+import { confStateOf, currentMembers, idOf, peerOf } from "./roster.js";
+import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } from "./storage.js";
+
+/** A member with this many committed bytes to apply takes no more entries. The leader sends them again. */
+const backlogBytesMax = 32 * mebibyte;
+
+/** Connects a Raft node to the storage, the peers, the machine and the user's requests. */
+export class Driver {
+  readonly node: RaftNode;
+  readonly applier: Applier;
+  readonly peers: Peers;
+  /** Ticks since this member has led or has heard from a leader. */
+  leaderlessTicks = 0;
+  readonly #requests: Requests;
+  readonly #proposals: Proposals;
+  readonly #reads: Reads;
+  readonly #context: Context;
+  readonly #changed: () => void;
+  readonly #log: MemoryLog;
+  readonly #spans: RaftSpans;
+  readonly #events: RaftEventLog;
+  readonly #replayed = Promise.withResolvers<void>();
+  /** This member's position in the roster, or -1. */
+  #proposer = -1;
+  #role: RoleKind = "follower";
+  #term: Term;
+  /** For so many ticks this member campaigns without waiting for its election timeout. */
+  #eagerTicks = 0;
+  #isScheduled = false;
+  #isStopped = false;
+
+  /** @param changed called when the leader or the roster may have changed. */
+  constructor(context: Context, parts: { restart: Restart; requests: Requests; changed: () => void }) {
+    const { storage, ports } = context;
+    const { hardState, entries } = parts.restart;
+    const { id, snapshot } = storage;
+    this.#context = context;
+    this.#changed = parts.changed;
+    this.#requests = parts.requests;
+    this.#log = new MemoryLog({ ...(snapshot && { base: snapshot }), entries, snapshot: () => this.#snapshotToSend() });
+    const confState = snapshot === undefined ? emptyConfState : confStateOf(snapshot.roster);
+    this.node = new RaftNode(
+      { id, start: { kind: "restart", hardState, confState }, electionTicks, uncommittedBytesMax: 64 * mebibyte },
+      { random: ports.random, log: this.#log },
+    );
+    this.#term = this.node.term;
+    this.#spans = new RaftSpans({ id, keyOf: (entry) => traceOf(entry)?.spanId ?? "", hasForwardSpan: true }, ports);
+    this.#events = new RaftEventLog(ports);
+    this.#proposals = new Proposals(parts.requests, storage);
+    this.#reads = new Reads(parts.requests, storage.epoch);
+    const replayIndex = hardState?.commit ?? 0;
+    this.applier = new Applier(context, {
+      proposals: this.#proposals,
+      replayIndex,
+      rosterChanged: (change) => {
+        if (change)
+          this.#step({ kind: "conf-change-applied", change: { version: 1, change, context: new Uint8Array() } });
+        this.#proposer = this.applier.roster.findIndex((record) => idOf(record) === id);
+        this.peers.connect();
+        this.#changed();
+      },
+      advanced: () => {
+        this.#step({ kind: "applied", index: this.applier.applied.index });
+        this.#serveReads();
+        if (this.applier.applied.index >= replayIndex) this.#replayed.resolve();
+      },
+      snapshotTaken: (taken) => {
+        // The entries since the snapshot before stay in memory, for followers that lag or are still receiving it.
+        const before = storage.snapshot as StoredSnapshot;
+        storage.save(taken);
+        if (before.index >= this.#log.firstIndex) this.#log.compact(before.index);
+      },
+    });
+    this.peers = new Peers(context, {
+      message: (from, message) => this.#receive(from, message),
+      snapshot: (from, term, received) => this.#install(from, term, received),
+      linkLost: (peer) => this.#linkLost(peer),
+      connectionRefused: (peer) => {
+        if (!this.#isLeader(peer)) return;
+        this.#step({ kind: "forget-leader" });
+        this.#eagerTicks = electionTicks;
+      },
+      state: () => ({ applied: this.applier.applied.index, roster: this.applier.roster }),
+    });
+  }
+
+  /** Resolves when the entries that were committed before this start have been applied. */
+  start(): Promise<void> {
+    const { snapshot } = this.#context.storage;
+    if (snapshot === undefined) {
+      this.peers.connect();
+      this.#replayed.resolve();
+    } else this.applier.install(snapshot);
+    return this.#replayed.promise;
+  }
+
+  propose<Result>(submission: Submission, signal: AbortSignal | undefined): Promise<Result> {
+    return this.#requests.open(submission.payload.length, signal, (request) => {
+      this.#proposals.add(request, submission);
+      this.#schedule();
+    });
+  }
+
+  read<Value>(query: () => Value, signal: AbortSignal | undefined, trace?: SpanContext): Promise<Value> {
+    return this.#requests.open(0, signal, (request) => {
+      this.#reads.add(request, query, trace);
+      this.#schedule();
+    });
+  }
+
+  /** Creates the cluster. Its first snapshot is installed as if a leader had sent it. */
+  createCluster(snapshot: StoredSnapshot): void {
+    const nobody = 1n as MemberId;
+    this.#install(nobody, (this.node.term + 1) as Term, snapshot);
+    if (this.node.leader === nobody) this.#step({ kind: "forget-leader" });
+    this.#eagerTicks = electionTicks;
+  }
+
+  tick(): void {
+    this.#step({ kind: "tick" });
+    const { node } = this;
+    this.leaderlessTicks = node.isLeader ? 0 : this.leaderlessTicks + 1;
+    if (node.leader !== undefined) this.#eagerTicks = 0;
+    // The coin keeps members that lost their leader at the same moment from splitting the vote.
+    const isEager = this.#eagerTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
+    if ((isEager || node.confState.voters.length === 1) && node.leader === undefined && this.#role !== "candidate") {
+      if (isVoter(node.confState, node.id)) this.#step({ kind: "campaign" });
+    }
+    if (node.isLeader && !isVoter(node.confState, node.id)) this.#handOver();
+    // While the applier is held up, its silence does not mean that proposals were lost.
+    if (!this.applier.isPaused) this.#proposals.tick();
+    this.#reads.tick();
+    this.applier.tick();
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#spans.stop();
+    return this.applier.stop();
+  }
+
+  #step(input: RaftInput): void {
+    if (this.#isStopped) return;
+    try {
+      this.#spans.input(input);
+      this.node.step(input);
+      this.#schedule();
+    } catch (cause) {
+      const isLost = cause instanceof RaftError && cause.fault.code === "raft/log-lost";
+      const message = `${this.#context.settings.directory} lacks entries that it has acknowledged; replace this member`;
+      this.#context.fail(isLost ? new ReplicaError("replica/data-lost", message, { cause }) : cause);
+    }
+  }
+
+  /** All inputs of one event loop iteration share one Ready, and so one write and one sync. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#context.ports.turn(() => {
+      this.#isScheduled = false;
+      this.#flush();
+    });
+  }
+
+  #flush(): void {
+    try {
+      if (this.node.leader !== undefined) this.#submit();
+      while (!this.#isStopped) {
+        const ready = this.node.takeReady();
+        if (ready === undefined) return;
+        this.#handle(ready);
+      }
+    } catch (error) {
+      this.#context.fail(error);
+    }
+  }
+
+  #submit(): void {
+    if (this.#proposer >= 0) {
+      this.#proposals.send(this.#proposer, (input) => {
+        if (input.kind === "propose-batch")
+          for (const { data } of input.proposals) this.#trace({ kind: "normal", data });
+        this.#step(input);
+      });
+    }
+    const round = this.#reads.takeRound();
+    if (round === undefined) return;
+    if (round.traces.length > 0) this.#spans.readRequested(round.context, round.traces);
+    this.#step({ kind: "read-index", context: round.context });
+  }
+
+  #handle(ready: Ready): void {
+    const { softState, persist } = ready;
+    this.#spans.ready(ready);
+    for (const event of ready.events) this.#events.write(event);
+    if (softState !== undefined || this.#term !== this.node.term) {
+      this.#role = softState?.role ?? this.#role;
+      this.#term = this.node.term;
+      this.#proposals.resend();
+      this.#reads.retry();
+      this.#schedule();
+      this.#changed();
+    }
+    this.#send(ready.sendNow);
+    if (persist !== undefined) {
+      if (persist.snapshot !== undefined) this.#log.applySnapshot(persist.snapshot);
+      this.#log.append(persist.entries);
+      const links: SpanContext[] = [];
+      for (const entry of persist.entries) {
+        const trace = traceOf(entry);
+        if (trace !== undefined) links.push(trace);
+      }
+      this.#context.storage.persist(persist, links, () => {
+        this.#send(ready.sendAfterPersist);
+        if (persist.done !== undefined) this.#step(persist.done);
+      });
+      if (persist.snapshot !== undefined) this.applier.install(decodeSnapshot(persist.snapshot));
+    }
+    for (const state of ready.readStates) this.#reads.answer(state);
+    this.applier.push(ready.committed);
+    this.#serveReads();
+  }
+
+  #serveReads(): void {
+    if (!this.applier.isRestoring) this.#reads.serve(this.applier.applied.index);
+  }
+
+  #send(envelopes: readonly Envelope[]): void {
+    if (this.#isStopped) return;
+    for (const envelope of envelopes) {
+      const { to: peer, message } = envelope;
+      if (message.kind === "snapshot") {
+        this.peers.sendSnapshot(envelope, decodeSnapshot(message.snapshot), (result) => {
+          if (result === "unreadable") this.applier.requestSnapshot();
+          this.#step({ kind: "snapshot-status", peer, isDelivered: result === "delivered" });
+        });
+      } else if (!this.peers.send(envelope)) this.#step({ kind: "unreachable", peer });
+    }
+  }
+
+  #receive(from: MemberId, message: RaftMessage): void {
+    if (message.kind === "heartbeat") this.leaderlessTicks = 0;
+    if (message.kind === "append" && this.applier.queuedBytes >= backlogBytesMax) return;
+    if (message.kind === "propose" && this.node.isLeader) for (const entry of message.entries) this.#trace(entry);
+    this.#step({ kind: "message", from, message });
+  }
+
+  #trace(entry: ProposedEntry): void {
+    const trace = traceOf(entry);
+    if (trace !== undefined) this.#spans.proposed(trace.spanId, trace);
+  }
+
+  #install(from: MemberId, term: Term, snapshot: StoredSnapshot): void {
+    const { storage } = this.#context;
+    // This member may have joined another cluster while the file was being written.
+    if ((storage.snapshot ?? snapshot).cluster === snapshot.cluster) {
+      this.#step({ kind: "message", from, message: { kind: "snapshot", term, snapshot: toRaftSnapshot(snapshot) } });
+      this.#flush(); // at once, so that no older entry is applied to the snapshot's configuration
+    }
+    if (storage.snapshot?.file.name !== snapshot.file.name) storage.files.remove(snapshot.file.name);
+  }
+
+  /** A member ignores a snapshot from before it was added, so a new member needs a new snapshot. */
+  #snapshotToSend(): Snapshot | undefined {
+    const snapshot = this.#context.storage.snapshot as StoredSnapshot;
+    const included = currentMembers(snapshot.roster).map(idOf);
+    if (membersOf(this.node.confState).every((member) => included.includes(member))) return toRaftSnapshot(snapshot);
+    this.applier.requestSnapshot();
+    return undefined;
+  }
+
+  #linkLost(peer: MemberId): void {
+    const member = membersOf(this.node.confState).find((id) => peerOf(id) === peer);
+    if (member !== undefined) this.#step({ kind: "unreachable", peer: member });
+  }
+
+  #isLeader(peer: MemberId): boolean {
+    const { leader } = this.node;
+    return leader !== undefined && peerOf(leader) === peer;
+  }
+
+  /** A removed leader transfers leadership to the voter with the longest log. */
+  #handOver(): void {
+    const { transferee, progress } = this.node.status();
+    const [best] = progress.filter(({ isLearner }) => !isLearner).sort((a, b) => b.match - a.match);
+    if (transferee === undefined && best !== undefined) this.#step({ kind: "transfer", to: best.member });
+  }
+}

@@ -1,0 +1,86 @@
+import { isAsyncFunction, isPromise } from "node:util/types";
+import type { Codec } from "./codec.js";
+import { check } from "./replica-error.js";
+
+/** A state machine whose state is saved as one value. */
+export type ValueMachine<Command, Result, State> = {
+  /** Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O. */
+  apply(command: Command): Result;
+  /** Returns the whole state. It is encoded before the next command is applied, so it need not be a copy. */
+  snapshot(): State | Promise<State>;
+  /** Replaces the whole state. */
+  restore(state: State): unknown;
+};
+
+/** A state machine whose state is saved record by record, so that it is never in memory twice. */
+export type StreamingMachine<Command, Result, Item> = {
+  /** Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O. */
+  apply(command: Command): Result;
+  /** Yields the whole state. No command is applied until the iteration ends, unless `isSnapshotImmutable` is set. */
+  snapshotStream(): Iterable<Item> | AsyncIterable<Item>;
+  /** Replaces the whole state. It must read all records. */
+  restoreStream(records: AsyncIterable<Item>): Promise<unknown>;
+  /** True: once the stream has yielded its first record, commands no longer affect it, and may be applied meanwhile. */
+  readonly isSnapshotImmutable?: boolean;
+};
+
+export type Machine<Command, Result, State> =
+  | ValueMachine<Command, Result, State>
+  | StreamingMachine<Command, Result, State>;
+
+/** Either kind of machine, with encoded snapshot records. */
+export type RecordMachine = Readonly<{
+  apply(command: unknown): unknown;
+  records(): AsyncIterable<Uint8Array>;
+  restore(records: AsyncIterable<Uint8Array>): Promise<void>;
+  isSnapshotImmutable: boolean;
+}>;
+
+const mustBeSynchronous = "machine.apply must be synchronous, and must not return a promise";
+
+/** @throws ReplicaError "replica/invalid-argument". */
+export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: Codec<unknown>): RecordMachine {
+  check(typeof given?.apply === "function" && typeof given === "object", "machine must be an object with apply");
+  check(!isAsyncFunction(given.apply), mustBeSynchronous);
+  const machine = "snapshotStream" in given ? given : streamOfOne(given);
+  check(
+    typeof machine.snapshotStream === "function" && typeof machine.restoreStream === "function",
+    "machine.snapshotStream and machine.restoreStream must both be functions",
+  );
+  return {
+    isSnapshotImmutable: machine.isSnapshotImmutable === true,
+    apply(command) {
+      const result = machine.apply(command);
+      if (!isPromise(result)) return result;
+      result.catch(() => {});
+      throw new TypeError(mustBeSynchronous);
+    },
+    async *records() {
+      for await (const record of await machine.snapshotStream()) yield codec.encode(record);
+    },
+    async restore(records) {
+      let isRead = false;
+      async function* decoded(): AsyncIterable<unknown> {
+        for await (const record of records) yield codec.decode(record);
+        isRead = true;
+      }
+      await machine.restoreStream(decoded());
+      if (!isRead) throw new TypeError("machine.restoreStream returned before it had read all records");
+    },
+  };
+}
+
+function streamOfOne(machine: ValueMachine<unknown, unknown, unknown>): StreamingMachine<unknown, unknown, unknown> {
+  check(
+    typeof machine.snapshot === "function" && typeof machine.restore === "function",
+    "machine must have the functions snapshot and restore, or snapshotStream and restoreStream",
+  );
+  return {
+    isSnapshotImmutable: true,
+    apply: (command) => machine.apply(command),
+    snapshotStream: () => [machine.snapshot()],
+    async restoreStream(records) {
+      for await (const state of records) await machine.restore(state);
+    },
+  };
+}

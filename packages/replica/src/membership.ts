@@ -1,0 +1,124 @@
+import { jsonCodec } from "./codec.js";
+import type { Context } from "./context.js";
+import type { Driver } from "./driver.js";
+import type { PeerReport } from "./peers.js";
+import { ReplicaError } from "./replica-error.js";
+import type { Requests } from "./requests.js";
+import { currentMembers, type MemberRecord, type RosterChange, votersIn } from "./roster.js";
+
+type Signal = AbortSignal | undefined;
+
+/** How long a new member that answers may take to catch up. */
+const catchUpMs = 3_600_000;
+
+/** The steps of `addMember` and `removeMember`. The checks here protect availability; `changeRoster` has the last word. */
+export class Membership {
+  readonly #context: Context;
+  readonly #driver: Driver;
+  readonly #requests: Requests;
+
+  constructor(context: Context, driver: Driver, requests: Requests) {
+    this.#context = context;
+    this.#driver = driver;
+    this.#requests = requests;
+  }
+
+  async add(name: string, address: string, signal: Signal): Promise<void> {
+    const existing = await this.#find(name, signal);
+    if (existing !== undefined && existing.address !== address) {
+      throw refused(`"${name}" is already a member at ${existing.address}; remove it first`);
+    }
+    await this.#driver.peers.withCandidate(name, address, async () => {
+      const { id, cluster } = await this.#reach(name, signal);
+      if (existing === undefined && cluster !== undefined) {
+        throw refused(
+          `"${name}" already has data; start it with an empty directory, and list the others in its members`,
+        );
+      }
+      if (existing !== undefined && existing.id !== id) {
+        throw refused(`"${name}" is already a member with other data; remove it first`);
+      }
+      if (existing?.role === "voter") return;
+      if (existing === undefined) await this.#change({ kind: "add", id, name, address }, signal);
+      try {
+        await this.#catchUp(name, id, signal);
+        await this.#change({ kind: "promote", id }, signal);
+      } catch (cause) {
+        if (!(cause instanceof ReplicaError) || cause.code === "replica/membership-refused") throw cause;
+        const message = `"${name}" may remain a learner; repeat addMember, or call removeMember`;
+        throw new ReplicaError(cause.code, message, { outcome: "unknown", cause });
+      }
+    });
+  }
+
+  async remove(name: string, signal: Signal): Promise<void> {
+    const record = await this.#find(name, signal);
+    if (record === undefined) throw refused(`"${name}" is not a member`);
+    const remaining = votersIn(this.#driver.applier.roster).filter(({ id }) => id !== record.id);
+    if (record.role === "voter" && remaining.length > 0) {
+      const isUp = async ({ name, id }: MemberRecord): Promise<boolean> => {
+        const report = await this.#driver.peers.ask(name);
+        return typeof report !== "string" && report.id === id;
+      };
+      const up = (await Promise.all(remaining.map(isUp))).filter(Boolean).length;
+      if (2 * up <= remaining.length) {
+        throw refused(`without "${name}", only ${up} of ${remaining.length} voters would be reachable`);
+      }
+    }
+    try {
+      await this.#change({ kind: "remove", id: record.id }, signal);
+    } catch (error) {
+      // A member can hear of its removal from the others before it has applied it.
+      const isSelf = name === this.#context.settings.name;
+      if (!(isSelf && error instanceof ReplicaError && error.code === "replica/removed")) throw error;
+    }
+  }
+
+  /** The member's record, by a linearizable read. */
+  #find(name: string, signal: Signal): Promise<MemberRecord | undefined> {
+    const query = () => currentMembers(this.#driver.applier.roster).find((record) => record.name === name);
+    return this.#driver.read(query, signal);
+  }
+
+  async #change(change: RosterChange, signal: Signal): Promise<void> {
+    await this.#driver.propose({ payload: jsonCodec.encode(change), isRosterChange: true, trace: undefined }, signal);
+    // A snapshot that covered the entry has not said whether it was refused.
+    const role = this.#driver.applier.roster.find(({ id }) => id === change.id)?.role ?? "removed";
+    if ((role === "removed") !== (change.kind === "remove")) throw refused("another membership change came first");
+  }
+
+  /** Waits until the learner has applied what this member had applied one poll earlier. */
+  async #catchUp(name: string, id: string, signal: Signal): Promise<void> {
+    const { applier } = this.#driver;
+    const { clock } = this.#context.ports;
+    for (const endMs = clock.monotonicMs() + catchUpMs; clock.monotonicMs() < endMs; ) {
+      const target = applier.applied.index;
+      const report = await this.#reach(name, signal);
+      if (report.id !== id) throw refused(`"${name}" has lost its data; remove it, and add it again`);
+      if (report.applied >= target) return;
+      if (!currentMembers(applier.roster).some((record) => record.id === id)) throw refused(`"${name}" was removed`);
+    }
+    throw new ReplicaError("replica/timeout", "it has not caught up within an hour");
+  }
+
+  /** Asks the process once a tick until it answers, or the request ends. */
+  #reach(name: string, signal: Signal): Promise<PeerReport> {
+    const { ports, settings } = this.#context;
+    return this.#requests.open(0, signal, (request) => {
+      const poll = (): void => {
+        const timer = ports.clock.after(settings.tickMs, async () => {
+          const report = await this.#driver.peers.ask(name);
+          if (typeof report !== "string") return this.#requests.resolve(request, report);
+          request.problem = report;
+          if (this.#requests.isOpen(request)) poll();
+        });
+        request.onEnd = () => timer.cancel();
+      };
+      poll();
+    });
+  }
+}
+
+function refused(message: string): ReplicaError {
+  return new ReplicaError("replica/membership-refused", message);
+}

@@ -1,0 +1,199 @@
+import { type MemberId, type PeerAddress, PeerError, type SnapshotSink, type Term } from "@quorate/common";
+import { decodeMessage, type Envelope, MessageEncoder, type RaftMessage } from "@quorate/raft";
+import { jsonCodec } from "./codec.js";
+import type { Context } from "./context.js";
+import { electionTicks } from "./options.js";
+import { messageOf, ReplicaError } from "./replica-error.js";
+import { currentMembers, peerIdOf, peerOf, type Roster } from "./roster.js";
+import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
+import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
+
+/** What a process tells anyone who asks. It need not be a member. */
+export type PeerReport = Readonly<{
+  id: string;
+  /** Absent while it has no data. */
+  cluster?: string | undefined;
+  /** The sorted names in its `members` option. */
+  configured: readonly string[];
+  applied: number;
+  roster: Roster;
+}>;
+
+export type PeerHost = Readonly<{
+  message(from: MemberId, message: RaftMessage): void;
+  /** The snapshot's file is on this member's disk. */
+  snapshot(from: MemberId, term: Term, snapshot: StoredSnapshot): void;
+  linkLost(peer: MemberId): void;
+  connectionRefused(peer: MemberId): void;
+  state(): Pick<PeerReport, "applied" | "roster">;
+}>;
+
+/** After "unreadable", the sender needs a new snapshot. */
+export type SnapshotResult = "delivered" | "failed" | "unreadable";
+
+/** A frame begins with the IDs of the cluster (0 while the sender has none), the sender and the receiver. */
+const headBytes = 24;
+
+/**
+ * Raft's messages and snapshots on the peer network. The network finds a process by its name, while frames carry Raft
+ * IDs. A process that has lost its directory has a new ID, and so drops whatever was meant for its predecessor.
+ */
+export class Peers {
+  readonly #context: Context;
+  readonly #host: PeerHost;
+  readonly #encoder = new MessageEncoder();
+  /** Addresses of processes that `addMember` is talking to. */
+  readonly #candidates = new Map<string, string>();
+
+  constructor(context: Context, host: PeerHost) {
+    this.#context = context;
+    this.#host = host;
+    context.ports.network.receive({
+      message: (_, frame) => {
+        const envelope = this.#decode(frame);
+        if (envelope !== undefined && envelope.message.kind !== "snapshot")
+          host.message(envelope.from, envelope.message);
+      },
+      snapshot: (_, header) => this.#receiveSnapshot(header),
+      linkLost: host.linkLost,
+      connectionRefused: host.connectionRefused,
+      answer: async () => jsonCodec.encode(this.#report()),
+    });
+  }
+
+  /** Links to the current members, or to the configured ones while there is no roster. */
+  connect(): void {
+    const { settings, ports } = this.#context;
+    const { roster } = this.#host.state();
+    const members = currentMembers(roster).map(({ name, address }) => [name, address] as const);
+    const peers: PeerAddress[] = [];
+    for (const [name, address] of new Map([
+      ...this.#candidates,
+      ...(roster.length > 0 ? members : settings.addresses),
+    ])) {
+      if (name === settings.name) continue;
+      // A member that has moved is found at its configured address.
+      const addresses = new Set([address, settings.addresses.get(name) ?? address]);
+      const urls = [...addresses].map((one) => `${settings.tls === undefined ? "http" : "https"}://${one}`);
+      peers.push({ member: peerIdOf(name), urls });
+    }
+    ports.network.setPeers(peers);
+  }
+
+  /** Keeps a link to a process that is not a member yet, for as long as `work` takes. */
+  async withCandidate(name: string, address: string, work: () => Promise<void>): Promise<void> {
+    if (this.#candidates.has(name)) throw new ReplicaError("replica/membership-refused", `"${name}" is being added`);
+    this.#candidates.set(name, address);
+    try {
+      this.connect();
+      await work();
+    } finally {
+      this.#candidates.delete(name);
+      this.connect();
+    }
+  }
+
+  /** @returns the process's report, or why there is none. */
+  async ask(name: string): Promise<PeerReport | string> {
+    const { settings, ports } = this.#context;
+    if (name === settings.name) return this.#report();
+    const timeoutMs = electionTicks * settings.tickMs;
+    try {
+      return jsonCodec.decode(await ports.network.ask(peerIdOf(name), new Uint8Array(1), { timeoutMs })) as PeerReport;
+    } catch (error) {
+      const fault = error instanceof PeerError ? error.fault : undefined;
+      const reason = fault === undefined ? messageOf(error) : "reason" in fault ? fault.reason : "no answer";
+      return `cannot reach "${name}" (${reason})`;
+    }
+  }
+
+  /** @returns false when the message was dropped. */
+  send(envelope: Envelope): boolean {
+    const { kind } = envelope.message;
+    const urgency = kind === "append" || kind === "append-response" || kind === "propose" ? "ordered" : "urgent";
+    return this.#context.ports.network.send(peerOf(envelope.to), this.#encode(envelope), urgency);
+  }
+
+  sendSnapshot(envelope: Envelope, { file }: StoredSnapshot, done: (result: SnapshotResult) => void): void {
+    const { storage, ports } = this.#context;
+    let reader: SnapshotReader;
+    try {
+      reader = storage.files.open(file);
+    } catch {
+      return done("unreadable");
+    }
+    let failure: SnapshotResult = "failed";
+    async function* chunks(): AsyncIterable<Uint8Array> {
+      try {
+        yield* reader.chunks();
+      } catch (error) {
+        failure = "unreadable";
+        throw error;
+      }
+    }
+    const header = Buffer.concat(this.#encode(envelope));
+    const source = { header, sizeBytes: file.sizeBytes, chunks, close: () => reader.close() };
+    ports.network.sendSnapshot(peerOf(envelope.to), source, (isDelivered) => done(isDelivered ? "delivered" : failure));
+  }
+
+  #receiveSnapshot(header: Uint8Array): SnapshotSink | undefined {
+    const { from, message } = this.#decode(header) ?? {};
+    if (from === undefined || message?.kind !== "snapshot") return undefined;
+    const sent = decodeSnapshot(message.snapshot);
+    const { storage, warn } = this.#context;
+    let writer: SnapshotWriter | undefined;
+    const store = async <Value>(work: (writer: SnapshotWriter) => Promise<Value> | Value): Promise<Value> => {
+      try {
+        writer ??= storage.files.create();
+        return await work(writer);
+      } catch (cause) {
+        writer?.discard();
+        warn(new ReplicaError("replica/snapshot-failed", "cannot store the leader's snapshot", { cause }));
+        throw cause;
+      }
+    };
+    return {
+      receivedBytes: 0,
+      write: (chunk) => store((writer) => writer.write(chunk)),
+      abort: () => writer?.discard(),
+      finish: () =>
+        store(async (writer) => {
+          const file = await writer.finish();
+          if (file.checksum !== sent.file.checksum) throw new Error("its checksum is wrong");
+          this.#host.snapshot(from, message.term, { ...sent, file });
+        }),
+    };
+  }
+
+  #report(): PeerReport {
+    const { storage, settings } = this.#context;
+    const configured = [...settings.addresses.keys()].sort();
+    return { id: String(storage.id), cluster: storage.snapshot?.cluster, configured, ...this.#host.state() };
+  }
+
+  #cluster(): bigint {
+    return BigInt(this.#context.storage.snapshot?.cluster ?? 0);
+  }
+
+  #encode({ from, to, message }: Envelope): Uint8Array[] {
+    const head = Buffer.allocUnsafe(headBytes);
+    head.writeBigUInt64BE(this.#cluster(), 0);
+    head.writeBigUInt64BE(from, 8);
+    head.writeBigUInt64BE(to, 16);
+    return [head, ...this.#encoder.encodeParts(message)];
+  }
+
+  /** @returns undefined when the frame is malformed, or is for another member or cluster. */
+  #decode(frame: Uint8Array): Omit<Envelope, "to"> | undefined {
+    try {
+      // The frame is valid only during the call, and decoded entries are views into it.
+      const bytes = Buffer.from(frame);
+      const [theirs, ours] = [bytes.readBigUInt64BE(0), this.#cluster()];
+      if (theirs !== ours && theirs !== 0n && ours !== 0n) return undefined;
+      if (bytes.readBigUInt64BE(16) !== this.#context.storage.id) return undefined;
+      return { from: bytes.readBigUInt64BE(8) as MemberId, message: decodeMessage(bytes.subarray(headBytes)) };
+    } catch {
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import { type SpanContext, TraceFlags } from "@opentelemetry/api";
+import type { ProposedEntry } from "@quorate/raft";
+
+/**
+ * A command or membership change as it stands in the log: a flags byte, the proposer's position in the roster
+ * (4 bytes), `epoch`, `sequence` and `previous` (6 bytes each), a trace and span ID if it is sampled, and the payload.
+ */
+export type Proposal = Readonly<{
+  proposer: number;
+  epoch: number;
+  sequence: number;
+  /** The proposer's unfinished proposal that must be applied before this one, or 0. */
+  previous: number;
+  trace: SpanContext | undefined;
+  payload: Uint8Array;
+}>;
+
+const headBytes = 23;
+const spanIdAt = headBytes + 16;
+const tracedHeadBytes = spanIdAt + 8;
+const isTraced = 1;
+
+export function encodeProposal({ proposer, epoch, sequence, previous, trace, payload }: Proposal): Uint8Array {
+  const payloadAt = trace === undefined ? headBytes : tracedHeadBytes;
+  const bytes = Buffer.allocUnsafe(payloadAt + payload.length);
+  bytes[0] = trace === undefined ? 0 : isTraced;
+  bytes.writeUInt32BE(proposer, 1);
+  bytes.writeUIntBE(epoch, 5, 6);
+  bytes.writeUIntBE(sequence, 11, 6);
+  bytes.writeUIntBE(previous, 17, 6);
+  if (trace !== undefined)
+    bytes.fill(0, headBytes, payloadAt).write(trace.traceId + trace.spanId, headBytes, 24, "hex");
+  bytes.set(payload, payloadAt);
+  return bytes;
+}
+
+export function decodeProposal(data: Uint8Array): Proposal {
+  const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
+  const trace =
+    bytes[0] === isTraced
+      ? {
+          traceId: bytes.toString("hex", headBytes, spanIdAt),
+          spanId: bytes.toString("hex", spanIdAt, tracedHeadBytes),
+          traceFlags: TraceFlags.SAMPLED,
+          isRemote: true,
+        }
+      : undefined;
+  return {
+    proposer: bytes.readUInt32BE(1),
+    epoch: bytes.readUIntBE(5, 6),
+    sequence: bytes.readUIntBE(11, 6),
+    previous: bytes.readUIntBE(17, 6),
+    trace,
+    payload: bytes.subarray(trace === undefined ? headBytes : tracedHeadBytes),
+  };
+}
+
+/** The span of a sampled command. */
+export function traceOf({ kind, data }: ProposedEntry): SpanContext | undefined {
+  return kind === "normal" && data[0] === isTraced ? decodeProposal(data).trace : undefined;
+}

@@ -1,0 +1,81 @@
+import type { LogIndex, SpanContext } from "@quorate/common";
+import type { ReadState } from "@quorate/raft";
+import type { Request, Requests } from "./requests.js";
+
+type Read = {
+  readonly request: Request;
+  readonly query: () => unknown;
+  readonly trace: SpanContext | undefined;
+  /** The first ReadIndex request that is made after the read began. It and all later ones can answer the read. */
+  readonly round: number;
+  index: LogIndex | undefined;
+};
+
+const retryTicks = 3;
+
+/** Linearizable reads. All reads of one event loop iteration share a ReadIndex request. */
+export class Reads {
+  readonly #requests: Requests;
+  readonly #epoch: number;
+  readonly #unanswered = new Set<Read>();
+  /** These have an index, and wait until it is applied. */
+  readonly #answered = new Set<Read>();
+  #round = 0;
+  #idleTicks = 0;
+  #isRoundDue = false;
+
+  constructor(requests: Requests, epoch: number) {
+    this.#requests = requests;
+    this.#epoch = epoch;
+  }
+
+  add(request: Request, query: () => unknown, trace: SpanContext | undefined): void {
+    const read: Read = { request, query, trace, round: this.#round + 1, index: undefined };
+    this.#unanswered.add(read);
+    this.#isRoundDue = true;
+    request.onEnd = () => this.#unanswered.delete(read) || this.#answered.delete(read);
+  }
+
+  /** The next ReadIndex request, if one is due, with the spans of the reads that are new in it. */
+  takeRound(): { context: Uint8Array; traces: readonly SpanContext[] } | undefined {
+    if (!this.#isRoundDue || this.#unanswered.size === 0) return undefined;
+    this.#isRoundDue = false;
+    this.#idleTicks = 0;
+    const round = ++this.#round;
+    const traces: SpanContext[] = [];
+    for (const read of this.#unanswered) if (read.trace !== undefined && read.round === round) traces.push(read.trace);
+    // The epoch keeps a late answer to an earlier run from being accepted.
+    return { context: Buffer.from(`${this.#epoch} ${round}`), traces };
+  }
+
+  retry(): void {
+    this.#isRoundDue = true;
+  }
+
+  tick(): void {
+    if (++this.#idleTicks >= retryTicks) this.retry();
+  }
+
+  answer({ context, index }: ReadState): void {
+    const [epoch, round = 0] = Buffer.from(context).toString().split(" ").map(Number);
+    if (epoch !== this.#epoch) return;
+    for (const read of this.#unanswered) {
+      if (read.round > round) return;
+      read.index = index;
+      this.#unanswered.delete(read);
+      this.#answered.add(read);
+    }
+  }
+
+  /** Runs the reads that the state as of `applied` satisfies. */
+  serve(applied: LogIndex): void {
+    for (const { request, query, index } of this.#answered) {
+      if ((index as LogIndex) > applied) return;
+      try {
+        this.#requests.resolve(request, query());
+      } catch (error) {
+        this.#requests.reject(request, error);
+      }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import type { EventEmitter } from "node:events";
+import type { RequestOptions } from "./options.js";
+import type { ReplicaError } from "./replica-error.js";
+
+/** A learner receives the log but does not vote. A member is one while `addMember` waits for it to catch up. */
+export type Member = Readonly<{ name: string; address: string; role: "voter" | "learner" }>;
+
+export type ReplicaEvents = {
+  /** This member has learned of a new leader, or knows none. */
+  leader: [name: string | undefined];
+  members: [members: readonly Member[]];
+  /** A problem that the replica outlives. Without a listener it becomes a process warning. */
+  warning: [error: ReplicaError];
+  /** The replica cannot continue and has closed. Without a listener this is an uncaught exception. */
+  error: [error: ReplicaError];
+  /** The replica has closed, for any reason, and has released its directory and port. */
+  close: [reason: ReplicaError];
+};
+
+/** One member of a replicated state machine. Its methods reject with a `ReplicaError`. */
+export interface Replica<Command, Result> extends EventEmitter<ReplicaEvents>, AsyncDisposable {
+  readonly name: string;
+  /** The leader as this member knows it. This can be outdated, so it is not a lock. */
+  readonly leader: string | undefined;
+  readonly isLeader: boolean;
+  /** The members as of the last applied entry, sorted by name. Empty until this member has data. */
+  readonly members: readonly Member[];
+  /**
+   * Commits a command and resolves to what `apply` returned for it on this member. The command is applied at most once,
+   * and after those that this replica proposed before it.
+   */
+  propose(command: Command, options?: RequestOptions): Promise<Result>;
+  /**
+   * Runs `query` once the state includes every command that completed before this call, on any member. The query must
+   * not change the state. What it throws is passed on unchanged.
+   */
+  read<Value>(query: () => Value, options?: RequestOptions): Promise<Awaited<Value>>;
+  /** Adds a process that is running with an empty directory. Resolves when it has caught up and votes. */
+  addMember(name: string, address: string, options?: RequestOptions): Promise<void>;
+  /** Removes a member, which then closes itself. Refused if a majority of the remaining voters is not reachable. */
+  removeMember(name: string, options?: RequestOptions): Promise<void>;
+  /** Rejects unfinished requests and releases the directory and the port. It can be called again. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,76 @@
+import { createHash } from "node:crypto";
+import { assert, type MemberId, type Random } from "@quorate/common";
+import { ascending, type ConfState, emptyConfState, type MemberChange } from "@quorate/raft";
+
+export type MemberRecord = {
+  /** The Raft ID in decimal: `peerIdOf(name)`, then 32 random bits that belong to the data directory. */
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  role: "voter" | "learner" | "removed";
+  /** The run of the member and the number of its last applied proposal. They make duplicates recognizable. */
+  epoch: number;
+  sequence: number;
+};
+
+/** The replicated membership. Records are never deleted, so entries name their proposer by position. */
+export type Roster = MemberRecord[];
+
+export type RosterChange = Readonly<
+  { kind: "add"; id: string; name: string; address: string } | { kind: "promote" | "remove"; id: string }
+>;
+
+/** The ID under which the peer network knows the member with this name. */
+export function peerIdOf(name: string): MemberId {
+  return BigInt(createHash("sha256").update(name).digest().readUInt32BE() || 1) as MemberId;
+}
+
+export function drawMemberId(name: string, random: Pick<Random, "integer">): MemberId {
+  return ((peerIdOf(name) << 32n) | BigInt(random.integer(0, 0xffffffff))) as MemberId;
+}
+
+/** The `peerIdOf` of the member's name. */
+export function peerOf(member: MemberId): MemberId {
+  return (member >> 32n) as MemberId;
+}
+
+export function idOf({ id }: Pick<MemberRecord, "id">): MemberId {
+  return BigInt(id) as MemberId;
+}
+
+export function currentMembers(roster: Roster): Roster {
+  return roster.filter(({ role }) => role !== "removed");
+}
+
+export function votersIn(roster: Roster): Roster {
+  return roster.filter(({ role }) => role === "voter");
+}
+
+export function confStateOf(roster: Roster): ConfState {
+  const learners = roster.filter(({ role }) => role === "learner");
+  return { ...emptyConfState, voters: ascending(votersIn(roster).map(idOf)), learners: ascending(learners.map(idOf)) };
+}
+
+/** Applies a committed change. @returns what Raft must do, or why the change is refused. */
+export function changeRoster(roster: Roster, change: RosterChange): MemberChange | string {
+  const member = idOf(change);
+  const record = roster.find(({ id }) => id === change.id);
+  if (change.kind === "remove") {
+    if (record === undefined || record.role === "removed") return { kind: "update", member };
+    if (record.role === "voter" && votersIn(roster).length === 1) return `"${record.name}" is the last voter`;
+    record.role = "removed";
+    return { kind: "remove", member };
+  }
+  if (record?.role === "removed") return `"${record.name}" was removed; start it with an empty directory`;
+  if (change.kind === "add") {
+    if (record !== undefined) return { kind: "update", member };
+    const { id, name, address } = change;
+    const rival = currentMembers(roster).find((one) => peerOf(idOf(one)) === peerOf(member));
+    if (rival !== undefined) return `the name "${name}" conflicts with the member "${rival.name}"`;
+    roster.push({ id, name, address, role: "learner", epoch: 0, sequence: 0 });
+    return { kind: "add-learner", member };
+  }
+  assert(record !== undefined, "a member is added before it is promoted");
+  record.role = "voter";
+  return { kind: "add-voter", member };
+}

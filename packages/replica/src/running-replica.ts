@@ -1,0 +1,181 @@
+import { EventEmitter } from "node:events";
+import { isDeepStrictEqual } from "node:util";
+import { type SpanContext, SpanStatusCode } from "@opentelemetry/api";
+import type { Timer } from "@quorate/common";
+import type { Context } from "./context.js";
+import { Discovery } from "./discovery.js";
+import { Driver } from "./driver.js";
+import { Membership } from "./membership.js";
+import { checkName, mebibyte, parseAddress, type RequestOptions, signalOf } from "./options.js";
+import type { Member, Replica, ReplicaEvents } from "./replica.js";
+import { check, ReplicaError } from "./replica-error.js";
+import { Requests } from "./requests.js";
+import { currentMembers, idOf } from "./roster.js";
+import type { Restart } from "./storage.js";
+
+const commandBytesMax = 16 * mebibyte;
+
+/** The public methods, the events and the lifecycle of a replica. */
+export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents> implements Replica<Command, Result> {
+  readonly name: string;
+  leader: string | undefined;
+  members: readonly Member[] = [];
+  readonly #context: Context;
+  readonly #release: () => Promise<void>;
+  readonly #requests: Requests;
+  readonly #driver: Driver;
+  readonly #discovery: Discovery;
+  readonly #membership: Membership;
+  #starting: PromiseWithResolvers<void> | undefined;
+  #ticker: Timer | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** @param release frees the port and the directory. */
+  constructor(parts: Omit<Context, "warn" | "fail">, restart: Restart, release: () => Promise<void>) {
+    super();
+    const context: Context = { ...parts, warn: (error) => this.#warn(error), fail: (cause) => this.fail(cause) };
+    this.name = parts.settings.name;
+    this.#context = context;
+    this.#release = release;
+    this.#requests = new Requests(parts.settings, parts.ports.clock);
+    this.#driver = new Driver(context, { restart, requests: this.#requests, changed: () => this.#noteChanges() });
+    this.#discovery = new Discovery(context, this.#driver, (mayStop) => this.#removed(mayStop));
+    this.#membership = new Membership(context, this.#driver, this.#requests);
+  }
+
+  get isLeader(): boolean {
+    return this.leader === this.name;
+  }
+
+  /** Resolves when the machine has the state that this member knew to be committed. */
+  start(): Promise<void> {
+    const starting = Promise.withResolvers<void>();
+    this.#starting = starting;
+    void this.#driver.start().then(() => {
+      if (this.#closing !== undefined) return;
+      this.#starting = undefined;
+      starting.resolve();
+    });
+    this.#tick();
+    return starting.promise;
+  }
+
+  async propose(command: Command, options?: RequestOptions): Promise<Result> {
+    const signal = signalOf(options);
+    let payload: Uint8Array;
+    try {
+      payload = this.#context.settings.codec.encode(command);
+    } catch (cause) {
+      throw new ReplicaError("replica/invalid-argument", "cannot encode the command", { cause });
+    }
+    if (payload.length > commandBytesMax) check(false, `the command has ${payload.length} bytes; the limit is 16 MiB`);
+    return this.#traced("replica.propose", (trace) =>
+      this.#driver.propose({ payload, isRosterChange: false, trace }, signal),
+    );
+  }
+
+  async read<Value>(query: () => Value, options?: RequestOptions): Promise<Awaited<Value>> {
+    check(typeof query === "function", "read takes a function, such as () => state");
+    const signal = signalOf(options);
+    return await this.#traced("replica.read", (trace) => this.#driver.read(query, signal, trace));
+  }
+
+  async addMember(name: string, address: string, options?: RequestOptions): Promise<void> {
+    checkName(name);
+    parseAddress("the address", address);
+    await this.#membership.add(name, address, signalOf(options));
+  }
+
+  async removeMember(name: string, options?: RequestOptions): Promise<void> {
+    checkName(name);
+    await this.#membership.remove(name, signalOf(options));
+  }
+
+  close(): Promise<void> {
+    return this.#close(new ReplicaError("replica/closed", "the replica is closed"));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  fail(cause: unknown): void {
+    if (this.#closing !== undefined) return;
+    const error =
+      cause instanceof ReplicaError ? cause : new ReplicaError("replica/failed", "the replica has stopped", { cause });
+    this.#context.ports.logger.error("replica failed", { error: error.message });
+    void this.#close(error, { isFailure: true });
+  }
+
+  #close(reason: ReplicaError, { isFailure = false } = {}): Promise<void> {
+    if (this.#closing !== undefined) return this.#closing;
+    this.#ticker?.cancel();
+    this.#requests.stop(reason);
+    const stopping = [this.#driver.stop(), this.#discovery.stop()];
+    // A microtask later, because the machine or the log may be the caller.
+    this.#closing = Promise.resolve().then(async () => {
+      await Promise.allSettled([...stopping, this.#context.storage.close()]);
+      await this.#release();
+      if (this.#starting !== undefined) return this.#starting.reject(reason);
+      if (isFailure) queueMicrotask(() => this.emit("error", reason));
+      queueMicrotask(() => this.emit("close", reason));
+    });
+    this.#setLeader(undefined);
+    return this.#closing;
+  }
+
+  #removed(mayStop: boolean): void {
+    const reason = new ReplicaError("replica/removed", `"${this.name}" was removed from the cluster`);
+    if (mayStop) void this.#close(reason);
+    else this.#requests.stop(reason);
+  }
+
+  #tick(): void {
+    const { ports, settings } = this.#context;
+    this.#ticker = ports.clock.after(settings.tickMs, () => this.#tick());
+    this.#driver.tick();
+    this.#discovery.tick();
+    this.#requests.expire(() => this.#discovery.explain());
+  }
+
+  /** Listeners run in microtasks, so that one that throws or calls back finds the replica in a consistent state. */
+  #noteChanges(): void {
+    if (this.#closing !== undefined) return;
+    const { node, applier } = this.#driver;
+    const members = (currentMembers(applier.roster) as Member[])
+      .map(({ name, address, role }) => ({ name, address, role }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    if (!isDeepStrictEqual(members, this.members)) {
+      this.members = members;
+      queueMicrotask(() => this.emit("members", members));
+    }
+    this.#setLeader(applier.roster.find((record) => idOf(record) === node.leader)?.name);
+  }
+
+  #setLeader(leader: string | undefined): void {
+    if (leader === this.leader) return;
+    this.leader = leader;
+    queueMicrotask(() => this.emit("leader", leader));
+  }
+
+  #warn(error: ReplicaError): void {
+    this.#context.ports.logger.warn("replica needs attention", { error: error.message });
+    queueMicrotask(() => this.emit("warning", error) || process.emitWarning(error));
+  }
+
+  #traced<Value>(name: string, work: (trace: SpanContext | undefined) => Promise<Value>): Promise<Value> {
+    const span = this.#context.ports.tracer.startSpan(name);
+    if (!span.isRecording()) return work(undefined);
+    span.setAttribute("replica.name", this.name);
+    const promise = work(span.spanContext());
+    promise.then(
+      () => span.end(),
+      (error: unknown) => {
+        if (error instanceof ReplicaError)
+          span.setAttributes({ "error.type": error.code, "replica.outcome": error.outcome });
+        span.setStatus({ code: SpanStatusCode.ERROR }).end();
+      },
+    );
+    return promise;
+  }
+}

@@ -1,0 +1,71 @@
+import { SpanStatusCode } from "@opentelemetry/api";
+import type { Context } from "./context.js";
+import { ReplicaError } from "./replica-error.js";
+import type { SnapshotHead, StoredSnapshot } from "./storage.js";
+
+/** Writes the machine's state to a new, synced file. @param captured called when commands may be applied again. */
+export function takeSnapshot(
+  context: Context,
+  head: SnapshotHead,
+  { signal, captured }: { signal: AbortSignal; captured?: () => void },
+): Promise<StoredSnapshot> {
+  const { machine } = context.settings;
+  return traced(context, "replica.snapshot", async () => {
+    const writer = context.storage.files.create();
+    try {
+      for await (const record of machine.records()) {
+        if (machine.isSnapshotImmutable) captured?.();
+        await writer.writeRecord(record);
+        signal.throwIfAborted();
+      }
+      captured?.();
+      return { ...head, file: await writer.finish() };
+    } catch (error) {
+      writer.discard();
+      throw error;
+    }
+  });
+}
+
+/** Replaces the machine's state. The file is verified first, so that the machine never sees damaged records. */
+export async function restoreSnapshot(context: Context, snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
+  await traced(context, "replica.restore", async () => {
+    const reader = context.storage.files.open(snapshot.file);
+    async function* records(): AsyncIterable<Uint8Array> {
+      for await (const record of reader.records()) {
+        signal.throwIfAborted();
+        yield record;
+      }
+    }
+    try {
+      for await (const _ of reader.chunks()) signal.throwIfAborted();
+      await context.settings.machine.restore(records());
+    } catch (cause) {
+      if (cause instanceof ReplicaError) throw cause;
+      throw new ReplicaError("replica/failed", "the machine cannot restore a snapshot", { cause });
+    } finally {
+      reader.close();
+    }
+    return snapshot;
+  });
+}
+
+async function traced(
+  { ports, settings }: Context,
+  name: string,
+  work: () => Promise<StoredSnapshot>,
+): Promise<StoredSnapshot> {
+  const span = ports.tracer.startSpan(name, { root: true, attributes: { "replica.name": settings.name } });
+  try {
+    const snapshot = await work();
+    const fields = { "raft.index": snapshot.index, "replica.snapshot.bytes": snapshot.file.sizeBytes };
+    span.setAttributes(fields);
+    ports.logger.info(name === "replica.snapshot" ? "took snapshot" : "restored snapshot", fields);
+    return snapshot;
+  } catch (error) {
+    span.setStatus({ code: SpanStatusCode.ERROR });
+    throw error;
+  } finally {
+    span.end();
+  }
+}

@@ -1,0 +1,158 @@
+import type { LogIndex, MemberId, SpanContext, Term } from "@quorate/common";
+import {
+  decodeEntry,
+  decodeHardState,
+  type Entry,
+  encodeEntry,
+  encodeHardState,
+  type HardState,
+  type PersistRequest,
+  type Snapshot,
+} from "@quorate/raft";
+import { openWal, type Recovered, type Wal, type WalPorts } from "@quorate/wal";
+import { jsonCodec } from "./codec.js";
+import type { Settings } from "./options.js";
+import type { Ports } from "./ports.js";
+import { check, ReplicaError } from "./replica-error.js";
+import { confStateOf, drawMemberId, idOf, type Roster } from "./roster.js";
+import { type SnapshotFile, SnapshotFiles } from "./snapshot-files.js";
+
+/** A snapshot without its file. `cluster` is the ID of the member that created the cluster. */
+export type SnapshotHead = Readonly<{ index: LogIndex; term: Term; cluster: string; roster: Roster }>;
+
+/** The log's snapshot record, and the `data` of Raft's snapshots. */
+export type StoredSnapshot = SnapshotHead & Readonly<{ file: SnapshotFile }>;
+
+type Identity = Readonly<{ format: string; name: string; id: string }>;
+
+const format = "quorate-replica-1";
+const epochBytes = 6;
+
+export function toRaftSnapshot(snapshot: StoredSnapshot): Snapshot {
+  const { index, term, roster } = snapshot;
+  return { index, term, confState: confStateOf(roster), data: jsonCodec.encode(snapshot) };
+}
+
+export function decodeSnapshot({ data }: Pick<Snapshot, "data">): StoredSnapshot {
+  return jsonCodec.decode(data) as StoredSnapshot;
+}
+
+/** What Raft needs from the log at a start. */
+export type Restart = Readonly<{ hardState: HardState | undefined; entries: readonly Entry[] }>;
+
+/** A member's directory: its identity, its write-ahead log and its latest snapshot. */
+export class Storage {
+  readonly id: MemberId;
+  /** Grows with each start, so that no two runs of this member number their requests alike. */
+  readonly epoch: number;
+  readonly files: SnapshotFiles;
+  /** Undefined until this member has created a cluster or received a snapshot. */
+  snapshot: StoredSnapshot | undefined;
+  readonly #wal: Wal;
+  readonly #syncs = new Set<() => void>();
+  #isClosed = false;
+
+  /** @param ports `disk` is used for the log unless `thread` is set. */
+  static async open(
+    settings: Settings,
+    ports: Ports & Pick<WalPorts, "fatal" | "flush">,
+    thread: boolean,
+  ): Promise<{ storage: Storage; restart: Restart }> {
+    const { directory, name } = settings;
+    const { disk, random } = ports;
+    const files = new SnapshotFiles(`${directory}/snapshots`, ports);
+    const hasLog = disk.exists(`${directory}/wal`) && disk.list(`${directory}/wal`).length > 0;
+    if (!hasLog && files.list().length > 0) {
+      throw new ReplicaError("replica/data-lost", `${directory} has a snapshot but no log; replace this member`);
+    }
+    const metadata = jsonCodec.encode({ format, name, id: String(drawMemberId(name, random)) } satisfies Identity);
+    const segmentBytesMax = Math.min(Math.max(settings.snapshotAfterBytes, 16_384), 64_000_000);
+    const options = { directory: `${directory}/wal`, thread, metadata, segmentBytesMax, segmentsKept: 1, lock: false };
+    const { wal, recovered } = await openWal(options, ports);
+    try {
+      const isOurs = Buffer.from(recovered.metadata).includes(`"${format}"`);
+      check(isOurs, `${directory} holds the log of another program or of a newer release`);
+      const identity = jsonCodec.decode(recovered.metadata) as Identity;
+      check(identity.name === name, `${directory} belongs to the member "${identity.name}", not to "${name}"`);
+      const state = Buffer.from(recovered.state ?? new Uint8Array(epochBytes));
+      // The step is random so that a directory restored from an old copy does not repeat an epoch.
+      const epoch = state.readUIntBE(0, epochBytes) + random.integer(1, 2 ** 20);
+      const storage = new Storage({ id: idOf(identity), epoch, files, wal, recovered });
+      const hardState = state.length > epochBytes ? decodeHardState(state.subarray(epochBytes)) : undefined;
+      wal.append({ entries: [], state: storage.#encodeState(hardState), mustSync: true }, () => {});
+      disk.makeDirectory(`${directory}/snapshots`);
+      disk.syncDirectory(directory);
+      for (const file of files.list()) if (file !== storage.snapshot?.file.name) files.remove(file);
+      return { storage, restart: { hardState, entries: recovered.entries.map(({ data }) => decodeEntry(data)) } };
+    } catch (error) {
+      await wal.close();
+      throw error;
+    }
+  }
+
+  private constructor(parts: { id: MemberId; epoch: number; files: SnapshotFiles; wal: Wal; recovered: Recovered }) {
+    this.id = parts.id;
+    this.epoch = parts.epoch;
+    this.files = parts.files;
+    this.#wal = parts.wal;
+    this.snapshot = parts.recovered.snapshot && decodeSnapshot(parts.recovered.snapshot);
+  }
+
+  persist(request: PersistRequest, links: readonly SpanContext[], done: () => void): void {
+    const { snapshot, entries, hardState, mustSync } = request;
+    const retire = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
+    const batch = {
+      reset: snapshot && { index: snapshot.index, data: snapshot.data },
+      entries: entries.map((entry) => ({ index: entry.index, data: encodeEntry(entry) })),
+      state: hardState && this.#encodeState(hardState),
+      mustSync: mustSync || snapshot !== undefined,
+      links: links.length > 0 ? links : undefined,
+    };
+    this.#wal.append(batch, () => {
+      retire?.();
+      done();
+    });
+  }
+
+  /** Records a snapshot of this member's own state. */
+  save(snapshot: StoredSnapshot): void {
+    this.#wal.saveSnapshot(
+      { index: snapshot.index, data: jsonCodec.encode(snapshot) },
+      this.#replaceSnapshot(snapshot),
+    );
+  }
+
+  /** Resolves when everything written so far is durable, or the storage is closed. */
+  sync(): Promise<void> {
+    if (this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#syncs.add(resolve);
+      this.#wal.append({ entries: [], mustSync: true }, () => {
+        this.#syncs.delete(resolve);
+        resolve();
+      });
+    });
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    for (const resolve of this.#syncs) resolve();
+    return this.#wal.close();
+  }
+
+  /** @returns what to run once the new record is durable. */
+  #replaceSnapshot(snapshot: StoredSnapshot): () => void {
+    const before = this.snapshot;
+    this.snapshot = snapshot;
+    return () => {
+      if (before !== undefined) this.files.remove(before.file.name);
+      if (!this.#isClosed) this.#wal.release(snapshot.index);
+    };
+  }
+
+  #encodeState(hardState: HardState | undefined): Uint8Array {
+    const epoch = Buffer.alloc(epochBytes);
+    epoch.writeUIntBE(this.epoch, 0, epochBytes);
+    return hardState === undefined ? epoch : Buffer.concat([epoch, encodeHardState(hardState)]);
+  }
+}

@@ -1,0 +1,18 @@
+export {
+  type Codec,
+  type Machine,
+  type StreamingMachine,
+  type ValueMachine,
+  openReplica,
+  type ReplicaOptions,
+  type ReplicaPorts,
+  type RequestOptions,
+  type Member,
+  type Replica,
+  type ReplicaEvents,
+  type Outcome,
+  ReplicaError,
+  type ReplicaErrorCode,
+  type ReplicaFault,
+  peerIdOf,
+} from "@quorate/replica";

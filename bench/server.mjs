@@ -34,7 +34,7 @@ class Process {
     this.logFile = join(directory, "log");
   }
 
-  spawn(initialCluster, environment) {
+  spawn(initialCluster, environment, flags = []) {
     const words = [
       `--name=${this.name}`,
       `--data-dir=${this.directory}/data`,
@@ -45,6 +45,7 @@ class Process {
       `--initial-cluster=${initialCluster}`,
       "--quota-backend-bytes=16000000000",
       "--log-level=error",
+      ...flags,
     ];
     if (this.tls) words.push(`--cert-file=${fixtures}/server.crt`, `--key-file=${fixtures}/server.key`);
     if (this.peerTls) {

@@ -67,6 +67,7 @@ import { watchForEtcd } from "./process/watch-for-etcd.js";
 import { FrontThreads } from "./threads/front-threads.js";
 import { collectMemory } from "./metrics/collect-memory.js";
 import type { MemoryGuard } from "./ports/memory-guard.js";
+import { adaptHeapGrowth } from "./process/heap-growth.js";
 import { checkBlockFile, guardMemory, memoryOptionsOf } from "./process/member-memory.js";
 
 /** The world of a member that a process does not pass on by itself. */
@@ -127,6 +128,7 @@ class ServingMember implements RunningMember {
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
   #guard: MemoryGuard | undefined;
+  #heapGrowth: Timer | undefined;
   #network: GrpcPeerNetwork | undefined;
   #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
   #mixed: MixedNetwork | undefined;
@@ -253,7 +255,10 @@ class ServingMember implements RunningMember {
 
   #watchMemory(member: Member): void {
     const { config, logger, metrics } = this.#context;
-    if (this.#ports.sharesProcess !== true) this.#guard = guardMemory(config, member, { ...this.#ports, logger });
+    if (this.#ports.sharesProcess !== true) {
+      this.#guard = guardMemory(config, member, { ...this.#ports, logger });
+      this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, this.#ports.clock);
+    }
     const transport = () => ({ requestBytes: this.#clients.requestBytes(), unsentBytes: this.#clients.unsentBytes() });
     collectMemory(metrics, { budget: config.memory, member, guard: this.#guard, transport });
   }
@@ -384,6 +389,7 @@ class ServingMember implements RunningMember {
     this.#view.stopWaiting();
     this.#spareMemory?.stop();
     this.#guard?.stop();
+    this.#heapGrowth?.cancel();
     await this.#stopClients({ graceMs: 0 });
     await this.#member?.stop();
     this.#resident?.stop();

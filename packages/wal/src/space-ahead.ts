@@ -72,7 +72,7 @@ export class SpaceAhead {
     if (batchBytes < entryBatchBytesMin) return;
     this.#averageBatchBytes += (Math.min(batchBytes, sliceBytes) - this.#averageBatchBytes) / 16;
     this.#isOvertaken = batchBytes > sliceBytes || this.#averageBatchBytes > filledBatchBytesMax;
-    this.#pieceBytes = batchBytes > pageBytes ? sliceBytes : pageBytes;
+    this.#pieceBytes = batchBytes > pageBytes ? 4 * pageBytes : pageBytes;
   }
 
   /** Where the prepared space of the current segment ends. */

@@ -26,7 +26,7 @@ const lookEveryMs = 200;
 export class CopyOutput {
   readonly #request: CopyRequest;
   readonly #header: Int32Array;
-  readonly #pieces: Uint8Array;
+  readonly #pieces: Buffer;
   readonly #pace: ThreadPace;
   #restBytes: number;
   #sent = 0;
@@ -39,7 +39,7 @@ export class CopyOutput {
     assert(request.ring !== undefined, "the copy is one that is streamed");
     this.#request = request;
     this.#header = new Int32Array(request.ring, 0, 2);
-    this.#pieces = new Uint8Array(request.ring, ring.headerBytes);
+    this.#pieces = Buffer.from(request.ring, ring.headerBytes);
     this.#pace = new ThreadPace(request.pacing);
     this.#restBytes = sizeBytes;
     tell({ kind: "size", bytes: sizeBytes });
@@ -51,7 +51,7 @@ export class CopyOutput {
       if (this.#filledBytes === 0 && this.#overflow === undefined) this.#awaitRoom();
       const part = rest.subarray(0, ring.pieceBytes - this.#filledBytes);
       if (this.#overflow !== undefined) this.#overflow.append(part);
-      else this.#pieces.set(part, (this.#sent % ring.pieces) * ring.pieceBytes + this.#filledBytes);
+      else copyBytes(part, this.#pieces, (this.#sent % ring.pieces) * ring.pieceBytes + this.#filledBytes);
       this.#filledBytes += part.length;
       this.#restBytes -= part.length;
       rest = rest.subarray(part.length);
@@ -83,6 +83,11 @@ export class CopyOutput {
       if (this.#overflow !== undefined) return tell({ kind: "overflow" });
     }
   }
+}
+
+/** `set` and `Buffer.copy` move shared memory word by word. `fill` copies a pattern in one piece. */
+export function copyBytes(source: Uint8Array, target: Buffer, at: number): void {
+  target.fill(source, at, at + source.length);
 }
 
 function tell(message: StreamMessage): void {

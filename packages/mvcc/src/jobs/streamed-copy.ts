@@ -1,5 +1,5 @@
 import { assert } from "@quorate/common";
-import { ring, type StreamMessage } from "../body/copy-stream.js";
+import { copyBytes, ring, type StreamMessage } from "../body/copy-stream.js";
 import { PieceFile, removeAside } from "../body/files.js";
 import type { StoreCopy } from "../mvcc.js";
 
@@ -55,6 +55,7 @@ export class StreamedCopy implements StoreCopy {
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
     assert(!this.#isRead && fromByte === 0, "a streamed copy is read once, from its start");
     this.#isRead = true;
+    const chunk = Buffer.allocUnsafeSlow(Math.min(bytes, ring.pieceBytes));
     for (let taken = 0; ; ) {
       const message = await this.#next();
       if (message === undefined) return;
@@ -64,7 +65,11 @@ export class StreamedCopy implements StoreCopy {
         ring.headerBytes + (taken % ring.pieces) * ring.pieceBytes,
         message.bytes,
       );
-      for (let at = 0; at < piece.length; at += bytes) yield piece.subarray(at, at + bytes);
+      for (let at = 0; at < piece.length; at += bytes) {
+        const part = piece.subarray(at, at + bytes);
+        copyBytes(part, chunk, 0);
+        yield chunk.subarray(0, part.length);
+      }
       Atomics.store(this.#header, ring.takenAt, ++taken);
       Atomics.notify(this.#header, ring.takenAt);
     }

@@ -3,7 +3,9 @@ import { assert, type Logger } from "@quorate/common";
 import type { StoreCopy } from "@quorate/mvcc";
 import { SnapshotResponse } from "@quorate/proto";
 
+/** etcd's size of a message. Those of a large snapshot are larger, since each costs both sides as much as 30 kB do. */
 const chunkBytes = 32_768;
+const large = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
 
 /**
  * A backup on its way to a client: the copy of the database in pieces, then the SHA-256 of all of
@@ -20,7 +22,9 @@ export class ClientSnapshot {
 
   constructor(backup: StoreCopy, options: { storageVersion: string }, ports: { logger: Logger }) {
     this.#backup = backup;
-    this.#chunks = backup.chunks(chunkBytes)[Symbol.asyncIterator]();
+    this.#chunks = backup
+      .chunks(backup.sizeBytes < large.fromBytes ? chunkBytes : large.chunkBytes)
+      [Symbol.asyncIterator]();
     this.#remaining = backup.sizeBytes;
     this.#version = options.storageVersion;
     this.#logger = ports.logger;

@@ -1,0 +1,82 @@
+// pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited]
+//                 [--phases quiet,list,snapshot,compact,defrag] [--json FILE]
+//
+// A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
+// maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { machineFacts, versionOf } from "../machine.mjs";
+import { quorateBinary } from "../server.mjs";
+import { markdownTable } from "../table.mjs";
+import { type Figures, PodsRun, type Shape } from "./workload.ts";
+
+const text = { type: "string" } as const;
+const flag = { type: "boolean", default: false } as const;
+const { values } = parseArgs({
+  allowPositionals: true,
+  options: {
+    peer: text,
+    members: text,
+    pods: text,
+    "pod-bytes": text,
+    random: flag,
+    limited: flag,
+    phases: text,
+    json: text,
+  },
+});
+const shape: Shape = {
+  pods: Number(values.pods ?? 150_000),
+  podBytes: Number(values["pod-bytes"] ?? 14_000),
+  members: Number(values.members ?? 1),
+  isRandom: values.random,
+  isLimited: values.limited,
+  phases: (values.phases ?? "quiet,list,snapshot,compact,defrag").split(",").filter((phase) => phase !== ""),
+};
+// Fewer pods would reach a new member from the log, and not as a snapshot.
+if (!(shape.pods >= 10_000 && shape.podBytes >= 500 && shape.members >= 1)) {
+  console.error("--pods must be at least 10000, --pod-bytes 500 and --members 1");
+  process.exit(2);
+}
+
+async function measure(side: string, binary: string, program: string): Promise<Figures> {
+  const run = new PodsRun(side, binary, shape, program);
+  const interrupted = (): void => void run.destroy().finally(() => process.exit(130));
+  process.once("SIGINT", interrupted).once("SIGTERM", interrupted);
+  try {
+    return await run.run();
+  } finally {
+    process.off("SIGINT", interrupted).off("SIGTERM", interrupted);
+    await run.destroy();
+    execFileSync("sync");
+  }
+}
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-pods-"));
+process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+const program = join(directory, "pods");
+execFileSync("go", ["build", "-o", program, "./pods"], { cwd: join(import.meta.dirname, "../../tests/compat/go") });
+const quorate = await measure("quorate", quorateBinary, program);
+const peer = values.peer === undefined ? undefined : await measure("peer", values.peer, program);
+
+const shown = (value: number | undefined): string =>
+  Number.isFinite(value) ? String(Number(value?.toPrecision(3))) : "";
+const lines = Object.entries(quorate).map(([name, own]) => [
+  name,
+  shown(own),
+  shown(peer?.[name]),
+  shown(own / (peer?.[name] ?? Number.NaN)),
+]);
+console.log(markdownTable(["figure", "Quorate", "peer", "ratio"], lines));
+if (values.json !== undefined) {
+  const about = {
+    date: new Date().toISOString(),
+    machine: machineFacts(),
+    peerVersion: values.peer && versionOf(values.peer),
+  };
+  writeFileSync(values.json, `${JSON.stringify({ ...about, shape, quorate, peer }, undefined, 2)}\n`);
+}
+process.exitCode = quorate.failed === 0 && quorate.killed === 0 ? 0 : 1;

@@ -1,0 +1,142 @@
+// One side of the pods benchmark: a cluster under the Go program in tests/compat/go/pods.
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { MemoryGroup } from "../memory-group.ts";
+import { Server } from "../server.mjs";
+
+export type Shape = Readonly<{
+  pods: number;
+  podBytes: number;
+  isRandom: boolean;
+  members: number;
+  /** What runs after the load, in order: phases of the Go program. */
+  phases: readonly string[];
+  /** Each member runs in a cgroup of 1 GiB, which counts the page cache. */
+  isLimited: boolean;
+}>;
+
+/** Figures by name. Less is better in all of them. */
+export type Figures = Record<string, number>;
+
+type Latencies = readonly [p50: number, p99: number, max: number] | null;
+type Phase = Readonly<{ phase: string; s: number; put: Latencies; watch: Latencies; failed: number; dbMB: number }>;
+type Member = Server["processes"][number];
+
+const updatesPerSecond = 300;
+const memoryLimit = 2 ** 30;
+const waitMsMax = 1_800_000;
+
+export class PodsRun {
+  readonly figures: Figures = { failed: 0, peakMB: 0 };
+  readonly #server: Server;
+  readonly #shape: Shape;
+  readonly #program: string;
+  readonly #groups: MemoryGroup[] = [];
+  #client: ChildProcess | undefined;
+
+  constructor(side: string, binary: string, shape: Shape, program: string) {
+    const environment = side === "quorate" ? { ETCD_MEMORY_LIMIT: String(memoryLimit) } : {};
+    // One more is prepared, and joins at the end.
+    this.#server = new Server(side, binary, { members: shape.members + 1, environment });
+    this.#shape = shape;
+    this.#program = program;
+  }
+
+  async run(): Promise<Figures> {
+    const all: Member[] = await this.#server.prepare();
+    const [founders, joiner] = [all.slice(0, -1), all.at(-1) as Member];
+    for (const one of this.#shape.isLimited ? all : []) {
+      this.#groups.push(new MemoryGroup(memoryLimit));
+      one.binary = this.#groups.at(-1)?.launcher(one.binary, `${one.directory}/launch`);
+    }
+    for (const one of founders) this.#spawn(one, founders);
+    await Promise.all(founders.map((one) => one.answered()));
+    const sampling = setInterval(() => this.#sampleMemory(founders), 100);
+    await this.#runPhases(founders).finally(() => clearInterval(sampling));
+    const first = founders[0] as Member;
+    await first.stop("SIGKILL");
+    this.#spawn(first, founders);
+    this.figures.restartSeconds = await first.answered();
+    this.figures.joinSeconds = await this.#join(first, joiner, all);
+    this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
+    return this.figures;
+  }
+
+  async destroy(): Promise<void> {
+    this.#client?.kill("SIGKILL");
+    await this.#server.destroy();
+    for (const group of this.#groups.splice(0)) group.remove();
+  }
+
+  #spawn(one: Member, cluster: readonly Member[], flags: readonly string[] = []): void {
+    const initial = cluster.map(({ name, peer }) => `${name}=${peer}`).join();
+    one.spawn(initial, this.#server.environment, ["--quota-backend-bytes=68719476736", ...flags]);
+  }
+
+  #sampleMemory(members: readonly Member[]): void {
+    const running = members.filter((one) => !one.hasEnded);
+    this.figures.peakMB = Math.max(this.figures.peakMB ?? 0, ...running.map((one) => one.memory("RssAnon")));
+  }
+
+  async #runPhases(members: readonly Member[]): Promise<void> {
+    const { pods, podBytes, isRandom, phases } = this.#shape;
+    const endpoints = members.map(({ client }) => client).join();
+    const env = { ...process.env, POD_BYTES: String(podBytes), POD_RANDOM: isRandom ? "1" : "" };
+    const words = [endpoints, String(pods), String(updatesPerSecond), "fill", "history", ...phases];
+    const client = spawn(this.#program, words, { env, stdio: ["ignore", "pipe", "inherit"] });
+    this.#client = client;
+    const exited = once(client, "exit");
+    const first = members[0] as Member;
+    let before: Record<string, number> = first.cpuByThread();
+    for await (const line of createInterface({ input: client.stdout })) {
+      this.#note(JSON.parse(line) as Phase, first);
+      const now: Record<string, number> = first.cpuByThread();
+      const spent = Object.entries(now).map(([name, us]) => [name, (us - (before[name] ?? 0)) / 1e6] as const);
+      const threads = spent
+        .filter(([, seconds]) => seconds >= 0.1)
+        .map(([name, seconds]) => `${name} ${seconds.toFixed(1)}`);
+      console.error(`${this.#server.side} ${line} CPU seconds: ${threads.join(", ")}`);
+      before = now;
+    }
+    const [code] = await exited;
+    if (code !== 0) throw new Error(`the Go client has exited with ${code}`);
+  }
+
+  #note({ phase, s, put, watch, failed, dbMB }: Phase, member: Member): void {
+    const { figures } = this;
+    figures.failed = (figures.failed ?? 0) + failed;
+    if (phase === "fill" || phase === "history") figures.loadSeconds = (figures.loadSeconds ?? 0) + s;
+    else {
+      figures[`${phase}Seconds`] = s;
+      figures[`${phase}P99Ms`] = Math.max(put?.[1] ?? 0, watch?.[1] ?? 0);
+    }
+    if (phase !== "history") return;
+    const written = /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${member.child.pid}/io`, "utf8"))?.[1];
+    Object.assign(figures, { writtenGB: Number(written) / 1e9, fileGB: (dbMB * 2 ** 20) / 1e9 });
+  }
+
+  /** From its start until a new learner has installed the leader's snapshot, which both programs log alike. */
+  async #join(first: Member, joiner: Member, all: readonly Member[]): Promise<number> {
+    const body = JSON.stringify({ peerURLs: [joiner.peer], isLearner: true });
+    await until("the member is added", async () => {
+      return (await fetch(`${first.client}/v3/cluster/member/add`, { method: "POST", body })).ok;
+    });
+    this.#spawn(joiner, all, ["--initial-cluster-state=existing", "--log-level=info"]);
+    await until("the snapshot is installed", async () => {
+      if (joiner.hasEnded) throw new Error(`the new member has ended: ${joiner.lastError()}`);
+      return readFileSync(joiner.logFile, "utf8").includes('"applied snapshot"');
+    });
+    return (performance.now() - joiner.startedAt) / 1000;
+  }
+}
+
+async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + waitMsMax;
+  while (!(await isSo())) {
+    if (performance.now() > deadline) throw new Error(`waited in vain until ${what}`);
+    await sleep(100);
+  }
+}

@@ -1,4 +1,4 @@
-// pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited]
+// pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
 //                 [--phases quiet,list,snapshot,compact,defrag] [--json FILE]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
@@ -24,6 +24,7 @@ const { values } = parseArgs({
     "pod-bytes": text,
     random: flag,
     limited: flag,
+    backup: flag,
     phases: text,
     json: text,
   },
@@ -34,6 +35,7 @@ const shape: Shape = {
   members: Number(values.members ?? 1),
   isRandom: values.random,
   isLimited: values.limited,
+  hasBackup: values.backup,
   phases: (values.phases ?? "quiet,list,snapshot,compact,defrag").split(",").filter((phase) => phase !== ""),
 };
 // Fewer pods would reach a new member from the log, and not as a snapshot.

@@ -1,11 +1,12 @@
 // One side of the pods benchmark: a cluster under the Go program in tests/compat/go/pods.
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MemoryGroup } from "../memory-group.ts";
-import { Server } from "../server.mjs";
+import { quorateBinary, Server } from "../server.mjs";
 
 export type Shape = Readonly<{
   pods: number;
@@ -16,6 +17,8 @@ export type Shape = Readonly<{
   phases: readonly string[];
   /** Each member runs in a cgroup of 1 GiB, which counts the page cache. */
   isLimited: boolean;
+  /** Quorate also writes a base of a continuous backup, and restores it. Needs one member. */
+  hasBackup: boolean;
 }>;
 
 /** Figures by name. Less is better in all of them. */
@@ -60,6 +63,7 @@ export class PodsRun {
     await first.stop("SIGKILL");
     this.#spawn(first, founders);
     this.figures.restartSeconds = await first.answered();
+    if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, founders);
     this.figures.joinSeconds = await this.#join(first, joiner, all);
     this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
     return this.figures;
@@ -118,6 +122,24 @@ export class PodsRun {
     Object.assign(figures, { writtenGB: Number(written) / 1e9, fileGB: (dbMB * 2 ** 20) / 1e9 });
   }
 
+  async #backUp(member: Member, members: readonly Member[]): Promise<void> {
+    const { directory } = this.#server;
+    const archive = `file://${directory}/archive`;
+    await member.stop();
+    this.#spawn(member, members, [`--backup-url=${archive}`, "--log-level=info"]);
+    await until("the base is uploaded", async () => logs(member, "uploaded a base snapshot"));
+    this.figures.backupSeconds = (performance.now() - member.startedAt) / 1000;
+    await member.stop();
+    const tool = join(dirname(quorateBinary), "quorateutl");
+    const words = ["backup", "restore", archive, `--data-dir=${directory}/restored`];
+    const startMs = performance.now();
+    execFileSync(this.#groups[0]?.launcher(tool, `${directory}/restore`) ?? tool, words, { stdio: "ignore" });
+    this.figures.restoreSeconds = (performance.now() - startMs) / 1000;
+    for (const name of ["archive", "restored"]) rmSync(join(directory, name), { recursive: true });
+    this.#spawn(member, members);
+    await member.answered();
+  }
+
   /** From its start until a new learner has installed the leader's snapshot, which both programs log alike. */
   async #join(first: Member, joiner: Member, all: readonly Member[]): Promise<number> {
     const body = JSON.stringify({ peerURLs: [joiner.peer], isLearner: true });
@@ -125,12 +147,14 @@ export class PodsRun {
       return (await fetch(`${first.client}/v3/cluster/member/add`, { method: "POST", body })).ok;
     });
     this.#spawn(joiner, all, ["--initial-cluster-state=existing", "--log-level=info"]);
-    await until("the snapshot is installed", async () => {
-      if (joiner.hasEnded) throw new Error(`the new member has ended: ${joiner.lastError()}`);
-      return readFileSync(joiner.logFile, "utf8").includes('"applied snapshot"');
-    });
+    await until("the snapshot is installed", async () => logs(joiner, "applied snapshot"));
     return (performance.now() - joiner.startedAt) / 1000;
   }
+}
+
+function logs(member: Member, message: string): boolean {
+  if (member.hasEnded) throw new Error(`${member.name} has ended: ${member.lastError()}`);
+  return readFileSync(member.logFile, "utf8").includes(`"${message}"`);
 }
 
 async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {

@@ -18,13 +18,14 @@ const lookedPerRemoved = 4;
 /** Rows that are found before any is removed. They take two megabytes, and some milliseconds to be put in order. */
 const doomedMax = 262_144;
 
-/** Rows that were looked at: how many, the last one, their bytes, what they supersede, separated by commas, and whether all are sound. */
+/** Rows that were looked at: how many, the last one, their bytes, what they supersede, whether all are sound, and those with signposts. Lists are separated by commas. */
 type Stretch = [
   count: number,
   last: number | null,
   bytes: number | null,
   previous: string | null,
   isSound: number | null,
+  posts: string | null,
 ];
 /** A row with a signpost. */
 type Post = [seq: number, main: number, kind: number, record: Uint8Array | null];
@@ -70,16 +71,16 @@ export class Compactor {
     // Rows beyond the revision are verified too: one of them may only seem to be.
     this.#stretch = db
       .prepare(
-        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound)
+        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq))
          FROM (SELECT iif(main <= @to, seq) AS seq, iif(main <= @to, previous) AS previous,
-                 iif(main <= @to, length(record)) AS bytes, ${isSound} AS sound
+                 iif(main <= @to, length(record)) AS bytes, kind, ${isSound} AS sound
                FROM history h WHERE h.seq > ? ORDER BY h.seq ${givenLimit})`,
       )
       .raw();
     this.#posts = db
       .prepare(
         `SELECT seq, main, kind, CASE WHEN length(record) <= ${shortBytesMax} THEN record END
-         FROM history WHERE seq > ? AND seq <= ? AND kind <> ${rowKind.put}`,
+         FROM history WHERE seq IN (SELECT value FROM json_each(?))`,
       )
       .raw();
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
@@ -120,12 +121,14 @@ export class Compactor {
 
   /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
   #look(walk: Walk, limit: number): number {
-    const [count, last, bytes, previous, isSound] = this.#stretch.get(walk.afterSeq, limit, { to: walk.to }) as Stretch;
+    const [count, last, bytes, previous, isSound, posts] = this.#stretch.get(walk.afterSeq, limit, {
+      to: walk.to,
+    }) as Stretch;
     if (isSound === 0) throw corruption(this.#path, unsoundRow);
     walk.isOver = count < limit;
     if (last === null) return 0;
     if (previous !== null) for (const seq of previous.split(",")) walk.found.push(Number(seq));
-    for (const [seq, main, kind, record] of this.#posts.all(walk.afterSeq, last) as Post[]) {
+    for (const [seq, main, kind, record] of this.#posts.all(`[${posts ?? ""}]`) as Post[]) {
       if (kind === rowKind.deletion && main < walk.to) walk.found.push(seq);
       this.#removeSignpost.run(keyOf(record ?? (this.#record.get(seq) as Uint8Array)), main, seq);
     }

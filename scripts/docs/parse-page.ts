@@ -29,6 +29,20 @@ export function parsePage(markdown: string): Page {
   return { links, code, anchors };
 }
 
+/** An inline link or image. `source` is all of it. */
+export type Link = Readonly<{ source: string; text: string; target: string }>;
+
+/** Replaces each inline link and image outside code by what `replace` returns. */
+export function replaceLinks(markdown: string, replace: (link: Link) => string): string {
+  const linkOrLiteral = new RegExp(
+    String.raw`!?\[(?<text>[^\[\]]*)\]\((?<target>[^\s()]+)\)|${literal.source}`,
+    literal.flags,
+  );
+  return markdown.replaceAll(linkOrLiteral, (source, text?: string, target?: string) =>
+    text === undefined || target === undefined ? source : replace({ source, text, target }),
+  );
+}
+
 function slugOf(heading: string): string {
   return heading
     .replaceAll(/\]\([^)]*\)/g, "")

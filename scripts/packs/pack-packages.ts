@@ -1,9 +1,21 @@
 // Packs workspace packages so that they install without a registry of their own.
 import { execFile } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { renderReference } from "../docs/library-api/render.ts";
+import { openRepository, type Repository } from "../docs/repository.ts";
+import { pagesOf } from "./package-pages.ts";
 
 export const root = join(import.meta.dirname, "../..");
 const scope = "@quorate/";
@@ -20,6 +32,7 @@ type Manifest = {
   version: string;
   private?: boolean;
   files: string[];
+  types?: string;
   dependencies?: Versions;
   peerDependencies?: Versions;
   devDependencies?: Versions;
@@ -71,12 +84,35 @@ function packedManifestOf(name: string): Manifest {
   return { ...manifest, dependencies, peerDependencies };
 }
 
-/** Copies what a package ships into `directory`. @returns that directory. */
-function stage(name: string, directory: string): string {
-  const manifest = packedManifestOf(name);
-  for (const file of manifest.files) cpSync(join(directoryOf(name), file), join(directory, file), { recursive: true });
+/** The API reference of a built package, in Markdown. */
+export function referenceOf(name: string): string {
+  const manifest = manifestOf(name);
+  return renderReference(
+    manifest.name,
+    join(directoryOf(name), name === product ? (manifest.types ?? "") : "dist/index.d.ts"),
+  );
+}
+
+let repository: Repository | undefined;
+
+/** Copies what a package ships into `directory`, and adds its documentation. @returns that directory. */
+export function stage(name: string, directory: string): string {
+  const { files: listed, ...manifest } = packedManifestOf(name);
+  // The source maps refer to src.
+  const shipped = [...new Set([...listed, "src"])];
+  for (const file of shipped) cpSync(join(directoryOf(name), file), join(directory, file), { recursive: true });
   cpSync(join(root, "LICENSE"), join(directory, "LICENSE"));
-  writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
+  repository ??= openRepository(root);
+  for (const [path, file] of pagesOf(repository, `packages/${name}`, shipped)) {
+    const place = join(directory, path);
+    mkdirSync(dirname(place), { recursive: true });
+    if ("text" in file) writeFileSync(place, file.text);
+    else cpSync(join(root, file.copyOf), place);
+  }
+  writeFileSync(join(directory, "API.md"), referenceOf(name));
+  appendFileSync(join(directory, "README.md"), "\n## API reference\n\n[API.md](API.md) describes every export.\n");
+  const files = readdirSync(directory);
+  writeFileSync(join(directory, "package.json"), `${JSON.stringify({ ...manifest, files }, undefined, 2)}\n`);
   return directory;
 }
 

@@ -1,7 +1,7 @@
-import { compareBytes, type LogIndex } from "@quorate/common";
+import { checkInteger, checkNumber, checkType, compareBytes, type LogIndex } from "@quorate/common";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { allowed, type Decision, refusals } from "./decision.js";
-import { equalRanges, isGrantable, type KeyRange, startOf } from "./key-range.js";
+import { checkRange, equalRanges, isGrantable, type KeyRange, startOf } from "./key-range.js";
 import { noTokens } from "./no-tokens.js";
 import {
   type AuthRecord,
@@ -92,6 +92,8 @@ export class AuthStore {
    * @throws AuthError "auth/user-name-empty", "auth/user-exists".
    */
   addUser(name: string, passwordHash: string | undefined): readonly AuthRecord[] {
+    checkType(name, "name", "string");
+    if (passwordHash !== undefined) checkType(passwordHash, "passwordHash", "string");
     if (name === "") throw refused("auth/user-name-empty");
     if (this.#users.has(name)) throw refused("auth/user-exists");
     return this.#changed([this.#setUser({ name, passwordHash, roles: [] })]);
@@ -107,6 +109,7 @@ export class AuthStore {
 
   /** Changes a password, and ends the user's tokens. A user without password stays one. @throws AuthError "auth/user-not-found". */
   changePassword(name: string, passwordHash: string): readonly AuthRecord[] {
+    checkType(passwordHash, "passwordHash", "string");
     const user = this.#mustFindUser(name);
     this.#tokens.endUser(name);
     return this.#changed([
@@ -135,6 +138,7 @@ export class AuthStore {
 
   /** @throws AuthError "auth/role-name-empty", "auth/role-exists". */
   addRole(name: string): readonly AuthRecord[] {
+    checkType(name, "name", "string");
     if (name === "") throw refused("auth/role-name-empty");
     if (this.#roles.has(name)) throw refused("auth/role-exists");
     return this.#changed([this.#setRole({ name, grants: [] })]);
@@ -155,6 +159,8 @@ export class AuthStore {
    * @throws AuthError "auth/invalid-range", "auth/role-not-found".
    */
   grantPermission(name: string, grant: Grant, { keepsInvalid = false } = {}): readonly AuthRecord[] {
+    checkInteger(grant?.access, "grant.access (a value of Access)");
+    checkRange(grant.range);
     if (!keepsInvalid && !isGrantable(grant.range)) throw refused("auth/invalid-range");
     const role = this.#mustFindRole(name);
     const grants = [...role.grants];
@@ -171,6 +177,7 @@ export class AuthStore {
 
   /** Takes back what was granted on exactly this range. @throws AuthError "auth/role-not-found", "auth/permission-not-granted". */
   revokePermission(name: string, range: KeyRange): readonly AuthRecord[] {
+    checkRange(range);
     const role = this.#mustFindRole(name);
     const grants = role.grants.filter((grant) => !equalRanges(grant.range, range));
     if (grants.length === role.grants.length) throw refused("auth/permission-not-granted");
@@ -197,6 +204,7 @@ export class AuthStore {
    * `passwordHashOf` throws; what the token provider throws.
    */
   login(login: Login): string {
+    checkInteger(login?.revision, "login.revision");
     this.passwordHashOf(login.user);
     if (login.revision !== this.#revision) throw refused("auth/old-revision");
     return this.#tokens.issue(login);
@@ -223,6 +231,7 @@ export class AuthStore {
   authorize(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): Decision {
     if (!this.#isEnabled) return allowed;
     if (identity === undefined) return refusals.noCredentials;
+    checkRequest(identity, wanted, range);
     if (identity.revision < this.#revision) return refusals.oldRevision;
     const rights = this.#rightsOf(identity.user);
     if (rights === undefined) return refusals.denied;
@@ -341,6 +350,13 @@ export class AuthStore {
 
 /** The faults that say no more than their code. */
 type PlainCode = Exclude<AuthFault["code"], "auth/password-too-long" | "auth/invalid-key">;
+
+function checkRequest(identity: Identity, wanted: "read" | "write", range: KeyRange): void {
+  checkType(identity, "identity (the result of identify)", "object");
+  checkNumber(identity.revision, "identity.revision", Number.NEGATIVE_INFINITY);
+  if (wanted !== "read" && wanted !== "write") throw new TypeError('wanted must be "read" or "write"');
+  checkRange(range);
+}
 
 function refused(code: PlainCode): AuthError {
   return new AuthError({ code });

@@ -4,7 +4,7 @@ export { AuthStore } from "./auth-store.js";
 export type { Decision } from "./decision.js";
 export { type JwtKeyFiles, type JwtMethod, jwtMethods } from "./jwt-keys.js";
 export { JwtTokens, type JwtTokensOptions } from "./jwt-tokens.js";
-export { isGrantable, type KeyRange } from "./key-range.js";
+export { isGrantable, type KeyRange, prefixRange } from "./key-range.js";
 export { noTokens } from "./no-tokens.js";
 export { findPasswordFault, hashAtOnce, Passwords, type PasswordsOptions } from "./passwords.js";
 export {

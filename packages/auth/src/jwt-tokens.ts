@@ -1,7 +1,7 @@
-import type { Clock } from "@quorate/common";
+import { checkNumber, checkOneOf, checkType, type Clock } from "@quorate/common";
 import { createSigner, createVerifier } from "fast-jwt";
 import { AuthError } from "./auth-error.js";
-import { type JwtKeyFiles, type JwtMethod, readJwtKeys } from "./jwt-keys.js";
+import { type JwtKeyFiles, type JwtMethod, jwtMethods, readJwtKeys } from "./jwt-keys.js";
 import type { AuthRevision, Identity } from "./records.js";
 import type { Login, TokenProvider } from "./token-provider.js";
 
@@ -32,6 +32,9 @@ export class JwtTokens implements TokenProvider {
   /** @throws AuthError "auth/invalid-key". */
   constructor(options: JwtTokensOptions, keys: JwtKeyFiles, ports: { clock: Pick<Clock, "wallMs"> }) {
     this.#options = { ttlMs: 300_000, rememberedMax: 10_000, ...options };
+    checkOneOf(this.#options.method, "options.method", jwtMethods);
+    checkNumber(this.#options.ttlMs, "options.ttlMs", Number.NEGATIVE_INFINITY);
+    checkType(ports?.clock?.wallMs, "ports.clock.wallMs", "function");
     this.#clock = ports.clock;
     ({ sign: this.#sign, verify: this.#verify } = makeCodec(options.method, keys));
   }

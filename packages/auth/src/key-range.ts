@@ -1,9 +1,29 @@
-import { compareBytes, equalBytes } from "@quorate/common";
+import { checkBytes, compareBytes, equalBytes, invalidArgument, prefixEnd, toBytes } from "@quorate/common";
 
 /** One key, or all keys from `start` on and before `end` (undefined: to the end of all keys). Byte order. */
 export type KeyRange =
   | { readonly kind: "key"; readonly key: Uint8Array }
   | { readonly kind: "span"; readonly start: Uint8Array; readonly end: Uint8Array | undefined };
+
+/** The range of all keys that begin with `prefix`. A string is encoded as UTF-8, and an empty prefix selects every key. */
+export function prefixRange(prefix: string | Uint8Array): KeyRange {
+  const start = toBytes(prefix, "prefix");
+  const end = prefixEnd(start);
+  // A grant must begin at a key, and the first key is a zero byte.
+  return {
+    kind: "span",
+    start: start.length === 0 ? Uint8Array.of(0) : start,
+    end: end.at(-1) === 0 ? undefined : end,
+  };
+}
+
+/** Strings in place of bytes would compare as equal, and so give rights on other keys. */
+export function checkRange(range: KeyRange): void {
+  if (range?.kind === "key") return checkBytes(range.key, "range.key");
+  if (range?.kind !== "span") invalidArgument("range", "a KeyRange, such as the result of prefixRange", range);
+  checkBytes(range.start, "range.start");
+  if (range.end !== undefined) checkBytes(range.end, "range.end");
+}
 
 /** The first key that a range may hold. */
 export function startOf(range: KeyRange): Uint8Array {

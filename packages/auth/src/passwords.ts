@@ -1,4 +1,5 @@
 import { hash, hashSync, verify } from "@node-rs/bcrypt";
+import { checkInteger, checkNumber, checkType } from "@quorate/common";
 import { AuthError, type AuthFault } from "./auth-error.js";
 
 export type PasswordsOptions = Readonly<{
@@ -41,10 +42,14 @@ export class Passwords {
 
   constructor(options: Partial<PasswordsOptions> = {}) {
     this.#options = { ...defaults, ...options };
+    checkInteger(this.#options.cost, "options.cost");
+    checkNumber(this.#options.atOnceMax, "options.atOnceMax", 1);
+    checkNumber(this.#options.waitingMax, "options.waitingMax");
   }
 
   /** @throws AuthError "auth/password-too-long", "auth/too-many-logins", "auth/bcrypt-failed". */
   async hash(password: string): Promise<string> {
+    checkType(password, "password", "string");
     const fault = findPasswordFault(password);
     if (fault !== undefined) throw new AuthError(fault);
     return this.#inTurn(() => hash(password, { cost: this.#options.cost }));
@@ -55,6 +60,8 @@ export class Passwords {
    * @throws AuthError "auth/too-many-logins", "auth/bcrypt-failed".
    */
   async matches(password: string, passwordHash: string): Promise<boolean> {
+    checkType(password, "password", "string");
+    checkType(passwordHash, "passwordHash", "string");
     const key = `${passwordHash} ${password}`;
     const same = this.#comparing.get(key);
     if (same !== undefined) return same;

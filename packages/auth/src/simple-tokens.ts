@@ -1,4 +1,4 @@
-import type { Clock, LogIndex, Random } from "@quorate/common";
+import { checkInteger, checkNumber, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
 import type { AuthRevision, Identity } from "./records.js";
 import type { Login, TokenProvider } from "./token-provider.js";
 
@@ -29,6 +29,9 @@ export class SimpleTokens implements TokenProvider {
 
   constructor(options: Partial<SimpleTokensOptions>, ports: { clock: Pick<Clock, "monotonicMs"> }) {
     this.#options = { ...defaults, ...options };
+    checkNumber(this.#options.ttlMs, "options.ttlMs", Number.NEGATIVE_INFINITY);
+    checkNumber(this.#options.tokensMax, "options.tokensMax");
+    checkType(ports?.clock?.monotonicMs, "ports.clock.monotonicMs", "function");
     this.#clock = ports.clock;
   }
 
@@ -37,6 +40,9 @@ export class SimpleTokens implements TokenProvider {
   }
 
   issue(login: Login): string {
+    // Without a nonce the token could be guessed.
+    checkType(login.nonce, "login.nonce (the result of makeNonce)", "string");
+    checkInteger(login.index, "login.index");
     const nowMs = this.#clock.monotonicMs();
     this.#sweep(nowMs);
     const token = `${login.nonce}.${login.index}`;

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import type { LogIndex } from "@quorate/common";
-import { Access, AuthStore, makeNonce, Passwords, SimpleTokens } from "../src/index.js";
+import { Access, AuthStore, makeNonce, Passwords, prefixRange, SimpleTokens } from "../src/index.js";
 
 const key = (text: string) => new TextEncoder().encode(text);
 const passwords = new Passwords({ cost: 10 });
@@ -12,7 +12,7 @@ store.addUser("root", await passwords.hash("secret"));
 store.grantRole("root", "root");
 store.addUser("ann", await passwords.hash("correct horse"));
 store.addRole("reader");
-store.grantPermission("reader", { access: Access.read, range: { kind: "span", start: key("a/"), end: key("a0") } });
+store.grantPermission("reader", { access: Access.read, range: prefixRange("a/") });
 store.grantRole("ann", "reader");
 store.enable();
 

@@ -1,3 +1,4 @@
+import { checkBytes } from "@quorate/common";
 import { asBuffer, type BoltSource, Pages, type TreeRoot, treeRootOf } from "./pages.js";
 import { TreeWalk } from "./tree-walk.js";
 
@@ -79,6 +80,7 @@ class Bucket implements BoltBucket {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
+    checkBytes(key, "key");
     const found = this.#find(key);
     return found?.kind === "value" ? found.value : undefined;
   }

@@ -5,10 +5,16 @@ import { closeSync, fstatSync, fsyncSync, openSync, readSync, writevSync } from 
  * will do.
  */
 export class BoltFile {
-  readonly #file: number;
+  #descriptor: number | undefined;
 
   private constructor(file: number) {
-    this.#file = file;
+    this.#descriptor = file;
+  }
+
+  /** After `close`, the descriptor's number may belong to another file. */
+  get #file(): number {
+    if (this.#descriptor === undefined) throw new Error("the file is closed");
+    return this.#descriptor;
   }
 
   /** Opens a file for reading. @throws the system's error. */
@@ -64,6 +70,8 @@ export class BoltFile {
   }
 
   close(): void {
-    closeSync(this.#file);
+    const descriptor = this.#descriptor;
+    this.#descriptor = undefined;
+    if (descriptor !== undefined) closeSync(descriptor);
   }
 }

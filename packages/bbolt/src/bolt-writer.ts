@@ -1,4 +1,4 @@
-import { assert } from "@quorate/common";
+import { assert, checkBytes } from "@quorate/common";
 import { BoltError } from "./bolt-error.js";
 import { keyBytesMax, valueBytesMax, writeMeta } from "./layout.js";
 import { type BoltSink, PageOutput } from "./page-output.js";
@@ -52,6 +52,7 @@ export class BoltWriter {
    */
   beginBucket(name: Uint8Array | string): void {
     const key = typeof name === "string" ? Buffer.from(name) : name;
+    checkBytes(key, "a name that is not a string");
     checkKey(key, this.#top.tree.lastKey);
     this.#open.push({ tree: new TreeBuilder(this.#output), name: key });
   }
@@ -63,6 +64,8 @@ export class BoltWriter {
    * behind the last one.
    */
   put(key: Uint8Array, value: Uint8Array): void {
+    checkBytes(key, "key");
+    checkBytes(value, "value");
     assert(this.#open.length > 1, "an entry belongs to a bucket");
     const { tree } = this.#top;
     checkKey(key, tree.lastKey);

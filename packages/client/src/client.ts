@@ -1,9 +1,11 @@
 import { type Tracer, trace } from "@opentelemetry/api";
+import { checkArray, checkOneOf, checkOptions, checkType } from "@quorate/common";
 import { Auth } from "./admin/auth.js";
 import { Cluster } from "./admin/cluster.js";
 import { Maintenance } from "./admin/maintenance.js";
 import type { CallOptions, StreamOptions, WriteRetry } from "./call-options.js";
 import { authenticateBy, Caller, decodeAnswer } from "./caller.js";
+import { checked } from "./checks.js";
 import { ClientError, closedError } from "./client-error.js";
 import { type Backoff, checkedMs, type Clock, systemClock } from "./clock.js";
 import { type Bytes, bytes, text } from "./codec.js";
@@ -89,6 +91,7 @@ export class Client implements AsyncDisposable {
 
   /** @internal */
   constructor(options: ClientOptions, ports: ClientPorts) {
+    checkClientOptions(options);
     const clock = ports.clock ?? systemClock;
     this.#tls = options.tls;
     const open = ports.transport ?? ((endpoint: Endpoint) => createGrpcTransport(endpoint, transportOptions(options)));
@@ -152,6 +155,10 @@ export class Client implements AsyncDisposable {
 
   /** The store seen through codecs. */
   keyspace<K, V>(codecs: Codecs<K, V>): Keyspace<K, V> {
+    checked("client/bad-option", () => {
+      checkType(codecs?.key?.encode, "codecs.key.encode", "function");
+      checkType(codecs.value?.encode, "codecs.value.encode", "function");
+    });
     return new Keyspace(codecs, this.#ports());
   }
 
@@ -249,6 +256,7 @@ export class Client implements AsyncDisposable {
   }
 
   #parse(endpoints: string | readonly string[]): Endpoint[] {
+    checkEndpoints(endpoints);
     const urls = typeof endpoints === "string" ? splitEndpoints(endpoints) : endpoints.map((url) => url.trim());
     return urls.map((url) => {
       const endpoint = parseEndpoint(url, this.#tls !== undefined);
@@ -276,4 +284,26 @@ function transportOptions(options: ClientOptions) {
   }
   const connectTimeoutMs = checkedMs("connectTimeoutMs", options.connectTimeoutMs ?? 2_000);
   return { tls: options.tls, pings, connectTimeoutMs };
+}
+
+function checkClientOptions(options: ClientOptions): void {
+  checked("client/bad-option", () => {
+    checkOptions(options, "options", { attemptsMax: 0, hasLeader: "boolean" });
+    const { tls, credentials, retryWrites } = options;
+    if (retryWrites !== undefined) checkOneOf(retryWrites, "retryWrites", ["unsent", "always", "never"]);
+    if (tls !== undefined) checkOptions(tls, "tls", { insecureSkipVerify: "boolean" });
+    if (credentials === undefined) return;
+    checkType(credentials, "credentials", "object");
+    if ("token" in credentials) return checkType(credentials.token, "credentials.token", "string");
+    checkType(credentials.user, "credentials.user", "string");
+    checkType(credentials.password, "credentials.password", "string");
+  });
+}
+
+function checkEndpoints(endpoints: string | readonly string[]): void {
+  if (typeof endpoints === "string") return;
+  checked("client/bad-option", () => {
+    checkArray(endpoints, "endpoints");
+    for (const endpoint of endpoints) checkType(endpoint, "an endpoint", "string");
+  });
 }

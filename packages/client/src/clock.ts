@@ -53,8 +53,12 @@ export function pause(clock: Clock, delayMs: number, signal: AbortSignal | undef
  * @throws ClientError "client/bad-option" for NaN: timers take it for no time, and comparisons for one without an end.
  */
 export function checkedMs(name: string, ms: number): number {
-  if (!Number.isNaN(ms)) return ms;
-  throw new ClientError({ code: "client/bad-option", message: `${name} has to be a number of milliseconds, not NaN` });
+  if (typeof ms === "number" && !Number.isNaN(ms)) return ms;
+  const found = typeof ms === "number" ? "NaN" : `of type ${typeof ms}`;
+  throw new ClientError({
+    code: "client/bad-option",
+    message: `${name} has to be a number of milliseconds, not ${found}`,
+  });
 }
 
 /** Waiting times between attempts: doubled from `firstMs` to `maxMs`, each shortened at random by up to half. */

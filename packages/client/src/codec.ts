@@ -1,3 +1,6 @@
+import { checkBytes, checkType, invalidArgument, isBytes } from "@quorate/common";
+import { checked } from "./checks.js";
+
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */
 export type Bytes = string | Uint8Array;
 
@@ -14,18 +17,31 @@ const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 
 /** The UTF-8 bytes of a text; bytes are passed through. */
 export function toBytes(value: Bytes): Uint8Array {
-  return typeof value === "string" ? encoder.encode(value) : value;
+  return typeof value === "string" ? encodeText(value) : checkedBytes(value, "a name or value that is not a string");
+}
+
+function encodeText(value: string): Uint8Array {
+  if (typeof value === "string" && value.isWellFormed()) return encoder.encode(value);
+  return checked("client/bad-value", () => {
+    checkType(value, "a key or value for the codec text", "string");
+    throw new TypeError("a key or value has a lone surrogate, which UTF-8 cannot encode");
+  });
+}
+
+function checkedBytes(value: Uint8Array, name: string): Uint8Array {
+  if (!isBytes(value)) checked("client/bad-value", () => checkBytes(value, name));
+  return value;
 }
 
 /** UTF-8 text, both ways exact: bytes that are not UTF-8 are refused and never replaced. */
 export const text: Codec<string> = {
-  encode: (value) => encoder.encode(value),
+  encode: encodeText,
   decode: (bytes) => strictDecoder.decode(bytes),
 };
 
 /** Bytes as they are. Results are copies of their own. */
 export const bytes: Codec<Uint8Array> = {
-  encode: (value) => value,
+  encode: (value) => checkedBytes(value, "a key or value for the codec bytes"),
   decode: (value) => new Uint8Array(value),
 };
 
@@ -35,7 +51,12 @@ export const bytes: Codec<Uint8Array> = {
  */
 export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
   return {
-    encode: (value) => encoder.encode(JSON.stringify(value)),
+    encode(value) {
+      const encoded: string | undefined = JSON.stringify(value);
+      return encoder.encode(
+        encoded ?? checked("client/bad-value", () => invalidArgument("a value", "JSON data", value)),
+      );
+    },
     decode(value) {
       const parsed: unknown = JSON.parse(strictDecoder.decode(value));
       return check === undefined ? (parsed as T) : check(parsed);
@@ -48,7 +69,7 @@ export function prefixed<T>(start: Bytes, rest: Codec<T>): Codec<T> {
   const head = toBytes(start);
   return {
     encode(value) {
-      const tail = rest.encode(value);
+      const tail = checkedBytes(rest.encode(value), "the result of a codec");
       const whole = new Uint8Array(head.length + tail.length);
       whole.set(head);
       whole.set(tail, head.length);

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { checkPath } from "@quorate/common";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";
@@ -20,6 +21,7 @@ const sqliteMark = "SQLite format 3\0";
  * @throws DatadirError, MvccError, each with the path.
  */
 export function openDatabaseFile(path: string): DatabaseFile {
+  checkPath(path, "path");
   const { begin, sizeBytes } = lookInto(path);
   if (begin !== sqliteMark) {
     const bolt = new BoltFileDatabase(path);

@@ -1,4 +1,13 @@
-import { assert, type LeaseId, type LogIndex } from "@quorate/common";
+import {
+  assert,
+  checkArray,
+  checkBytes,
+  checkInteger,
+  checkNumber,
+  checkType,
+  type LeaseId,
+  type LogIndex,
+} from "@quorate/common";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
 import { checkpointIntervalMs } from "./checkpoint-interval.js";
 import { byId, deadlineOf, Lease, recordOf, secondsLeft } from "./lease.js";
@@ -55,6 +64,8 @@ export class Lessor {
   /** @param ports `observe` is told what happened, at once and in order; without it nothing is made up for it. */
   constructor(options: Partial<LessorOptions> = {}, ports: { observe?: (event: LeaseEvent) => void } = {}) {
     this.#options = { ...defaultLessorOptions, ...options };
+    for (const name of Object.keys(defaultLessorOptions) as (keyof LessorOptions)[])
+      checkNumber(this.#options[name], `options.${name}`);
     this.#observe = ports.observe;
     this.#time = new LeaseTime(options.gapMaxMs ?? Number.POSITIVE_INFINITY);
   }
@@ -69,6 +80,7 @@ export class Lessor {
   }
 
   has(id: LeaseId): boolean {
+    checkId(id);
     return this.#leases.has(id);
   }
 
@@ -77,6 +89,7 @@ export class Lessor {
    * there is none or it was granted later.
    */
   isStale(id: LeaseId, seen: LogIndex): boolean {
+    checkId(id);
     const lease = this.#leases.get(id);
     return lease === undefined || lease.grantedAt > seen;
   }
@@ -91,6 +104,10 @@ export class Lessor {
   grant(lease: { id: LeaseId; ttlSeconds: number; grantedAt: LogIndex }, nowMs: number): LeaseRecord {
     const { minTtlSeconds, maxTtlSeconds } = this.#options;
     const { id, ttlSeconds, grantedAt } = lease;
+    checkId(id);
+    checkNumber(ttlSeconds, "ttlSeconds", anyNumber);
+    checkInteger(grantedAt, "grantedAt");
+    checkTime(nowMs);
     assert(id !== 0n, "0 is never a lease");
     if (ttlSeconds > maxTtlSeconds) throw new LeaseError({ code: "lease/ttl-too-large", ttlSeconds, maxTtlSeconds });
     if (this.#leases.has(id)) throw new LeaseError({ code: "lease/exists", id });
@@ -109,6 +126,7 @@ export class Lessor {
    * @throws LeaseError "lease/not-found".
    */
   revoke(id: LeaseId, keyCount?: number): { keys: readonly Uint8Array[] } {
+    checkId(id);
     const lease = this.#mustFind(id);
     this.#leases.delete(id);
     this.#deadlines.remove(lease.expiry);
@@ -120,12 +138,16 @@ export class Lessor {
 
   /** Ties keys to a lease; those it has already stay. @throws LeaseError "lease/not-found". */
   attach(id: LeaseId, keys: readonly Uint8Array[]): void {
+    checkId(id);
+    checkKeys(keys);
     const lease = this.#mustFind(id);
     for (const key of keys) lease.keys = withKey(lease.keys, key);
   }
 
   /** Unties keys. A lease that is gone, or a key that is not attached, is not an error. */
   detach(id: LeaseId, keys: readonly Uint8Array[]): void {
+    checkId(id);
+    checkKeys(keys);
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
     for (const key of keys) lease.keys = withoutKey(lease.keys, key);
@@ -133,12 +155,15 @@ export class Lessor {
 
   /** The keys attached to a lease, in byte order; `undefined` when there is no such lease. */
   keysOf(id: LeaseId): readonly Uint8Array[] | undefined {
+    checkId(id);
     const lease = this.#leases.get(id);
     return lease === undefined ? undefined : sortedKeys(lease.keys);
   }
 
   /** Keeps a lease alive: a whole TTL from now. @throws LeaseError "lease/not-primary". */
   renew(id: LeaseId, nowMs: number): Renewal {
+    checkId(id);
+    checkTime(nowMs);
     if (!this.#isPrimary) throw new LeaseError({ code: "lease/not-primary" });
     const lease = this.#leases.get(id);
     if (lease === undefined) return { kind: "not-found" };
@@ -154,6 +179,8 @@ export class Lessor {
 
   /** @returns `undefined` when there is no such lease. @throws LeaseError "lease/not-primary": only the primary knows. */
   timeToLive(id: LeaseId, nowMs: number): TimeToLive | undefined {
+    checkId(id);
+    checkTime(nowMs);
     if (!this.#isPrimary) throw new LeaseError({ code: "lease/not-primary" });
     const lease = this.#leases.get(id);
     if (lease === undefined) return undefined;
@@ -166,6 +193,8 @@ export class Lessor {
 
   /** True while a lease is past its deadline and not revoked yet, which is when `renew` answers "pending". */
   isOverdue(id: LeaseId, nowMs: number): boolean {
+    checkId(id);
+    checkTime(nowMs);
     const lease = this.#leases.get(id);
     return lease !== undefined && lease.deadlineMs <= this.#time.at(nowMs);
   }
@@ -179,9 +208,14 @@ export class Lessor {
 
   /** Replaces the table by what was kept on disk or came with a snapshot, without keys (`attach` follows) and not primary. */
   restore(records: Iterable<LeaseRecord>): void {
+    const restored = [...records];
+    for (const { id, ttlSeconds } of restored) {
+      checkId(id);
+      checkNumber(ttlSeconds, "ttlSeconds", anyNumber);
+    }
     this.#leave();
     this.#leases.clear();
-    for (const record of records) this.#leases.set(record.id, new Lease(record));
+    for (const record of restored) this.#leases.set(record.id, new Lease(record));
   }
 
   /** What is to be kept on disk of every lease, ids ascending. */
@@ -195,6 +229,8 @@ export class Lessor {
    * whole TTL. Many leases are spread so that they do not all expire together.
    */
   promote(nowMs: number, extendMs: number): void {
+    checkTime(nowMs);
+    checkNumber(extendMs, "extendMs");
     this.#leave();
     this.#isPrimary = true;
     this.#nextLookMs = nowMs;
@@ -222,16 +258,19 @@ export class Lessor {
    * work, so that clients do not lose their leases to the server's outage.
    */
   suspend(nowMs: number): void {
+    checkTime(nowMs);
     this.#time.set(nowMs, { isSuspended: true });
   }
 
   /** Every lease continues with the time that it had left at `suspend`. */
   resume(nowMs: number): void {
+    checkTime(nowMs);
     this.#time.set(nowMs, { isSuspended: false });
   }
 
   /** True when an expiry or a checkpoint is due. It hands nothing out. */
   hasWork(nowMs: number): boolean {
+    checkTime(nowMs);
     const atMs = this.#time.at(nowMs);
     if (this.#time.isSuspended) return false;
     return [this.#deadlines.first(), this.#checkpoints.first()].some(
@@ -248,6 +287,7 @@ export class Lessor {
    * leave out with `isStale` what was revoked and granted anew in between. Both hold for checkpoints as well.
    */
   tick(nowMs: number): LeaseWork {
+    checkTime(nowMs);
     if (!this.#isPrimary || this.#time.isSuspended || nowMs < this.#nextLookMs) return noWork;
     this.#nextLookMs = nowMs + this.#options.lookIntervalMs;
     const atMs = this.#time.at(nowMs);
@@ -262,6 +302,7 @@ export class Lessor {
    * @param leasesMax with more leases, those are chosen that would get the most time back.
    */
   checkpointAll(nowMs: number, leasesMax: number = Number.POSITIVE_INFINITY): (readonly LeaseCheckpoint[])[] {
+    checkTime(nowMs);
     if (!this.#isPrimary) return [];
     const due = [...this.#leases.values()];
     if (due.length > leasesMax) {
@@ -282,6 +323,8 @@ export class Lessor {
    * @returns what to keep on disk; `undefined` when the lease is gone, which is not an error.
    */
   checkpoint(id: LeaseId, remainingTtlSeconds: number | undefined): LeaseRecord | undefined {
+    checkId(id);
+    if (remainingTtlSeconds !== undefined) checkNumber(remainingTtlSeconds, "remainingTtlSeconds", anyNumber);
     const lease = this.#leases.get(id);
     if (lease === undefined) return undefined;
     const isClear = remainingTtlSeconds === undefined || remainingTtlSeconds <= 0;
@@ -294,6 +337,7 @@ export class Lessor {
 
   /** The caller knows that every checkpoint of this lease that was handed out is applied or lost. */
   settleCheckpoints(id: LeaseId): void {
+    checkId(id);
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.checkpointsInFlight = 0;
   }
@@ -370,4 +414,20 @@ export class Lessor {
     if (lease === undefined) throw new LeaseError({ code: "lease/not-found", id });
     return lease;
   }
+}
+
+const anyNumber = Number.NEGATIVE_INFINITY;
+
+function checkId(id: LeaseId): void {
+  checkType(id, "a lease ID", "bigint");
+}
+
+/** A missing time would make deadlines NaN. */
+function checkTime(nowMs: number): void {
+  checkNumber(nowMs, "nowMs", anyNumber);
+}
+
+function checkKeys(keys: readonly Uint8Array[]): void {
+  checkArray(keys, "keys");
+  for (const key of keys) checkBytes(key, "a key");
 }

@@ -1,5 +1,5 @@
 import { anyNumberOfMessages, depthMaxDefault, Reader } from "./reader.js";
-import { Writer } from "./writer.js";
+import { notBytes, Writer } from "./writer.js";
 
 /** Reads and writes one type of message. */
 export interface MessageCodec<T> {
@@ -72,6 +72,7 @@ export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
       return writer.take();
     },
     decode(bytes, start = 0, end = bytes.length, messagesMax = anyNumberOfMessages, depth = depthMax) {
+      if (!ArrayBuffer.isView(bytes)) throw notBytes(bytes);
       const reader = idleReader ?? new Reader();
       idleReader = undefined;
       reader.start(bytes, start, end, depth);

@@ -90,6 +90,7 @@ export class Writer {
 
   /** Appends the length and the bytes. */
   bytes(value: Uint8Array): void {
+    if (!ArrayBuffer.isView(value)) throw notBytes(value);
     const length = value.length;
     this.reserve(length + 5);
     this.put32(length);
@@ -99,6 +100,7 @@ export class Writer {
 
   /** Appends the bytes alone: an encoded message, or part of one. */
   raw(value: Uint8Array): void {
+    if (!ArrayBuffer.isView(value)) throw notBytes(value);
     this.reserve(value.length);
     this.buffer.set(value, this.pos);
     this.pos += value.length;
@@ -161,6 +163,7 @@ export class Writer {
   }
 
   bytesField(tag: number, value: Uint8Array): void {
+    if (!ArrayBuffer.isView(value)) throw notBytes(value);
     const length = value.length;
     this.reserve(length + 10);
     this.putTag(tag);
@@ -263,4 +266,9 @@ export class Writer {
     this.from = 0;
     this.pos = length;
   }
+}
+
+/** A string would be copied as zeros. */
+export function notBytes(value: unknown): TypeError {
+  return new TypeError(`bytes must be a Uint8Array, but are of type ${typeof value}`);
 }

@@ -1,4 +1,4 @@
-import { assert, type LogIndex, type Term } from "@quorate/common";
+import { assert, checkArray, type LogIndex, type Term } from "@quorate/common";
 import type { Snapshot } from "./conf-change.js";
 import { type Entry, type EntryId, entryBytes } from "./entry.js";
 import { EntryWindow } from "./entry-window.js";
@@ -79,6 +79,7 @@ export class MemoryLog implements RaftLogSource {
 
   /** Adds entries. What was stored from the first one's index on is cut off; entries that are compacted already are skipped. */
   append(entries: readonly Entry[]): void {
+    checkArray(entries, "entries");
     const first = entries[0];
     if (first === undefined) return;
     const skip = Math.max(0, this.firstIndex - first.index);

@@ -1,7 +1,17 @@
-import { assert, assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import {
+  assert,
+  assertNever,
+  checkBytes,
+  checkInteger,
+  checkType,
+  type LogIndex,
+  type MemberId,
+  type Term,
+} from "@quorate/common";
 import { drawElectionTimeout, forgetLeader } from "./become.js";
 import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
+import { checkConfChange, checkMember, checkStart } from "./check-input.js";
 import { type ConfState, emptyConfState, isMember } from "./conf-change.js";
 import { startElection } from "./elect.js";
 import type { HardState } from "./entry.js";
@@ -38,6 +48,7 @@ export class RaftNode {
 
   /** @throws RaftError "raft/invalid-options"; AssertionError when what was recovered contradicts itself. */
   constructor(options: RaftOptions, ports: RaftPorts) {
+    checkStart(options, ports);
     const settings = settingsOf(options);
     const { start } = options;
     const confState = start.kind === "restart" ? restoreConfiguration(start.confState) : emptyConfState;
@@ -118,34 +129,43 @@ export class RaftNode {
   /**
    * Takes one input.
    * @returns the fault when the input is refused; the next Ready lists it too.
+   * @throws TypeError for a value of the wrong type; nothing has changed then.
    * @throws AssertionError, RaftError "raft/invalid-conf-change": broken invariants, after which the process must stop.
    */
   step(input: RaftInput): RaftFault | undefined {
     const raft = this.#raft;
     switch (input.kind) {
       case "propose":
+        checkBytes(input.data, "input.data");
         return proposeData(raft, input);
       case "propose-batch":
+        for (const { data } of input.proposals) checkBytes(data, "the data of a proposal");
         return proposeBatch(raft, input.proposals);
       case "persisted":
         receivePersisted(raft, input);
         return undefined;
       case "applied":
+        checkInteger(input.index, "input.index");
         noteApplied(raft, input.index);
         return undefined;
       case "message":
+        checkMember(input.from, "input.from");
+        checkType(input.message?.kind, "the kind of a decoded message", "string");
         return receiveMessage(raft, input.from, input.message);
       case "tick":
         tick(raft);
         return undefined;
       case "read-index":
+        checkBytes(input.context, "input.context");
         return requestRead(raft, input.context);
       case "confirm-reads":
         confirmStuckReads(raft);
         return undefined;
       case "propose-conf-change":
+        checkConfChange(input.change);
         return proposeConfChange(raft, input);
       case "conf-change-applied":
+        checkConfChange(input.change);
         applyConfChange(raft, input.change);
         return undefined;
       case "stalled":
@@ -156,17 +176,21 @@ export class RaftNode {
         startElection(raft, false);
         return undefined;
       case "transfer":
+        checkMember(input.to, "input.to");
         return requestTransfer(raft, input.to);
       case "forget-leader":
         forgetLeader(raft);
         return undefined;
       case "unreachable":
+        checkMember(input.peer, "input.peer");
         noteUnreachable(raft, input.peer);
         return undefined;
       case "entries-loaded":
+        checkMember(input.peer, "input.peer");
         noteEntriesLoaded(raft, input.peer);
         return undefined;
       case "snapshot-status":
+        checkMember(input.peer, "input.peer");
         noteSnapshotStatus(raft, input);
         return undefined;
       default:

@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from "@quorate/common";
+import { checkOneOf, checkType, invalidArgument, type LogFields, type Logger } from "@quorate/common";
 import { pino } from "pino";
 import { callerOf } from "./log-caller.js";
 import type { LineFacts } from "./journal-entry.js";
@@ -45,6 +45,10 @@ const realClock: WallClock = { wallMs: () => performance.timeOrigin + performanc
  * @throws LogOutputError when an output cannot be opened.
  */
 export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {}): AppLogger {
+  checkType(options, "options", "object");
+  checkOneOf(options.level, "options.level", logLevels);
+  if (typeof options.outputs !== "object")
+    invalidArgument("options.outputs", 'a list, such as ["stderr"]', options.outputs);
   const clock = ports.clock ?? realClock;
   const { outputs } = options;
   const output = "write" in outputs ? outputs : openLogOutputs(outputs, options.rotation, { ...ports, clock });

@@ -1,3 +1,5 @@
+import { checkNumber, checkType } from "@quorate/common";
+
 /** Every bound of a listener. Bytes, counts and milliseconds as the names say. */
 export interface Limits {
   /** Open streams of one HTTP/2 connection, work of cancelled calls that has not ended included. Beyond: REFUSED_STREAM. */
@@ -97,6 +99,7 @@ export const defaultLimits: Limits = {
 
 /** Fills in the defaults. Those for held bytes grow with `maxReceiveBytes`, so that a message of that size is never refused for memory. */
 export function resolveLimits(given: Partial<Limits> = {}): Limits {
+  checkLimits(given, defaultLimits);
   const { maxReceiveBytes, streamWindowBytes, initialWindowBytes } = { ...defaultLimits, ...given };
   return {
     ...defaultLimits,
@@ -105,4 +108,13 @@ export function resolveLimits(given: Partial<Limits> = {}): Limits {
     ...given,
     initialWindowBytes: Math.min(initialWindowBytes, streamWindowBytes),
   };
+}
+
+/** Requires a number for each given limit whose default is one. */
+export function checkLimits(given: object, defaults: object): void {
+  checkType(given, "limits", "object");
+  for (const [name, value] of Object.entries(given)) {
+    if (value === undefined || typeof Reflect.get(defaults, name) !== "number") continue;
+    checkNumber(value, `limits.${name}`, Number.NEGATIVE_INFINITY);
+  }
 }

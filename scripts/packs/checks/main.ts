@@ -7,7 +7,8 @@ import { checkCommonJs } from "./commonjs.ts";
 import { checkExamples } from "./examples.ts";
 import { checkReadmes } from "./readmes.ts";
 import { checkPnpmAdd } from "./side-by-side.ts";
-import { libraries, packPackages, product } from "../pack-packages.ts";
+import { startTlsFront } from "./tls-front.ts";
+import { directoryOf, libraries, packPackages, product } from "../pack-packages.ts";
 import { startMember } from "../../ci/member.mjs";
 
 const groups = { readmes: checkReadmes, "pnpm-add": checkPnpmAdd, examples: checkExamples, commonjs: checkCommonJs };
@@ -35,6 +36,9 @@ async function check(name: string, body: () => Promise<unknown>): Promise<void> 
 
 const member = await startMember();
 process.env.ENDPOINTS = member.endpoint;
+const certificates = join(directoryOf("client"), "test/fixtures");
+const tlsFront = await startTlsFront(certificates, member.port);
+Object.assign(process.env, { TLS_ENDPOINTS: tlsFront.endpoint, CERTS: certificates });
 const work = mkdtempSync(join(tmpdir(), "packs-"));
 try {
   await packPackages([...libraries, product], work);
@@ -42,6 +46,7 @@ try {
     if (wanted.length === 0 || wanted.includes(name)) await group({ work, check }).catch((error) => fail(name, error));
   }
 } finally {
+  tlsFront.close();
   await member.stop();
   rmSync(work, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 }

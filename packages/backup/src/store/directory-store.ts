@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, lchown, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { invalidArgument } from "@quorate/common";
 import { CallSlots } from "./call-slots.js";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { StoreError } from "./store-error.js";
@@ -94,6 +95,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async #put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+    if (typeof body !== "object") invalidArgument("body", "a Uint8Array or an async iterable", body);
     const path = join(this.#root, name);
     const call = this.#caller("write", path, signal);
     const folder = dirname(path);

@@ -2,6 +2,7 @@ import { createHash, subtle } from "node:crypto";
 import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
+import { invalidArgument } from "@quorate/common";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
 import { describeS3Failure } from "./s3-failure.js";
@@ -46,6 +47,7 @@ export class S3Store implements ObjectStore {
   }
 
   async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+    if (typeof body !== "object") invalidArgument("body", "a Uint8Array or an async iterable", body);
     const place = this.#place(name);
     const send = <T>(request: Request<T>): Promise<T> => this.#send("write", name, request, signal);
     const putWhole = async (Body: Uint8Array) => {

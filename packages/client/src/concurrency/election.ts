@@ -3,13 +3,13 @@ import { abortedError, ClientError } from "../client-error.js";
 import { type Bytes, toBytes } from "../codec.js";
 import type { Entry } from "../kv/entry.js";
 import { commitTxn } from "../kv/txn.js";
-import type { HeldLease } from "../lease/held-lease.js";
+import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { prefix } from "../span.js";
 import { type LinePorts, type Place, WaitingLine } from "./queue.js";
 import { Tenure } from "./tenure.js";
 
-/** One place in an election that was won. */
-export type Leadership = {
+/** One place in an election that was won. Disposing of it resigns. */
+export type Leadership = AsyncDisposable & {
   /**
    * Aborted when the lead is lost: with its lease, or because somebody has deleted its key. Who never asks for it gets an unhandled
    * rejection instead, unless the lease's own `signal` or `onLost` is used.
@@ -35,6 +35,7 @@ export class Election {
 
   /** Waits until this lease leads. @throws ClientError "client/aborted", "client/lease-lost", "client/lock-lost" */
   async campaign(lease: HeldLease, value: Bytes, options: Pick<CallOptions, "signal"> = {}): Promise<Leadership> {
+    checkHeld(lease);
     const signal = AbortSignal.any([lease.quietSignal, ...(options.signal === undefined ? [] : [options.signal])]);
     let place: Place | undefined;
     let since: bigint;
@@ -86,16 +87,18 @@ export class Election {
 
   #leadership(place: Place & { readonly since: bigint }, lease: HeldLease): Leadership {
     const tenure = new Tenure(this.#line, place, { lease, belongsTo: "caller" });
+    const resign = (): Promise<void> => {
+      tenure.end();
+      return this.#line.leave(place);
+    };
     return {
       get signal() {
         return tenure.signal;
       },
       revision: place.createRevision,
       proclaim: (value, options) => this.#proclaim(place, lease, value, options),
-      resign: () => {
-        tenure.end();
-        return this.#line.leave(place);
-      },
+      resign,
+      [Symbol.asyncDispose]: resign,
     };
   }
 

@@ -1,7 +1,7 @@
 import type { CallOptions } from "../call-options.js";
 import { abortedError, ClientError } from "../client-error.js";
 import { type Bytes, toBytes } from "../codec.js";
-import type { HeldLease } from "../lease/held-lease.js";
+import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { type LinePorts, type Place, WaitingLine } from "./queue.js";
 import { Tenure, type TenureLease } from "./tenure.js";
 
@@ -56,6 +56,7 @@ export class Lock implements AsyncDisposable {
 
 /** Waits for a lock. @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost" */
 export async function acquireLock(ports: LinePorts, name: Bytes, options: LockOptions): Promise<Lock> {
+  if (options.lease !== undefined) checkHeld(options.lease);
   const { signal, timeoutMs, ttlSeconds = 15 } = options;
   const late = new AbortController();
   const timer = timeoutMs === undefined ? undefined : ports.caller.ports.clock.after(timeoutMs, () => late.abort());

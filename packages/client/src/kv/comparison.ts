@@ -1,4 +1,6 @@
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@quorate/proto";
+import { checkOneOf } from "@quorate/common";
+import { checked, checkedBigInt } from "../checks.js";
 import { type Span, wireRange } from "../span.js";
 import type { Codecs } from "./entry.js";
 
@@ -70,6 +72,9 @@ export class Comparisons<K, V> {
     target: Compare_CompareTarget,
     targetUnion: NonNullable<Compare["targetUnion"]>,
   ): Comparison {
+    if (!Object.hasOwn(results, relation))
+      checked("client/bad-option", () => checkOneOf(relation, "relation", Object.keys(results)));
+    if (targetUnion.kind !== "value") checkedBigInt(targetUnion.value, targetUnion.kind);
     const range = wireRange(key, this.#codecs.key);
     return { compare: Compare.create({ ...range, target, result: results[relation], targetUnion }) };
   }

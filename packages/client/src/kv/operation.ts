@@ -10,6 +10,8 @@ import {
   type RequestOp,
   type ResponseOp,
 } from "@quorate/proto";
+import { checkOneOf } from "@quorate/common";
+import { checked, checkedBigInt } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
 import { type Codecs, type Entry, entryOf } from "./entry.js";
@@ -92,9 +94,15 @@ const sortTargets = {
 
 export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, codecs: Codecs<K, V>): RangeRequest {
   const { sort } = options;
+  if (sort !== undefined) {
+    checked("client/bad-option", () => {
+      checkOneOf(sort.by, "sort.by", Object.keys(sortTargets));
+      checkOneOf(sort.order, "sort.order", ["ascend", "descend"]);
+    });
+  }
   return RangeRequest.create({
     ...wireRange(target, codecs.key),
-    revision: options.revision ?? 0n,
+    revision: checkedBigInt(options.revision ?? 0n, "revision"),
     limit: BigInt(options.limit ?? 0),
     serializable: options.serializable ?? false,
     keysOnly: options.keysOnly ?? false,
@@ -127,7 +135,7 @@ export function touchRequest<K, V>(key: K, options: PutOptions, codecs: Codecs<K
 
 function putFields(options: PutOptions): Partial<PutRequest> {
   return {
-    lease: options.lease ?? 0n,
+    lease: checkedBigInt(options.lease ?? 0n, "lease (the id of a lease)"),
     ignoreLease: options.keepLease ?? false,
     prevKv: options.previous ?? false,
   };

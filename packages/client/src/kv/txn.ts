@@ -1,6 +1,8 @@
 import { type ResponseOp, TxnRequest, type TxnResponse } from "@quorate/proto";
+import { checkArray, checkType, invalidArgument } from "@quorate/common";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checked } from "../checks.js";
 import { rpcs } from "../rpc.js";
 import type { Comparison } from "./comparison.js";
 import { type Header, headerOf } from "./header.js";
@@ -31,6 +33,7 @@ export async function commitTxn<
   const Success extends readonly Operation<unknown>[] = [],
   const Failure extends readonly Operation<unknown>[] = [],
 >(caller: Caller, txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnResult<Success, Failure>> {
+  checkTxn(txn);
   const isRead = isReadOnly(txn);
   const answer = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);
   return resultOf(answer, txn);
@@ -41,6 +44,7 @@ export function nested<
   const Success extends readonly Operation<unknown>[] = [],
   const Failure extends readonly Operation<unknown>[] = [],
 >(txn: Txn<Success, Failure>): Operation<TxnResult<Success, Failure>> {
+  checkTxn(txn);
   return {
     isRead: isReadOnly(txn),
     request: { request: { kind: "requestTxn", value: requestOf(txn) } },
@@ -52,6 +56,26 @@ export function nested<
 }
 
 type AnyTxn = Txn<readonly Operation<unknown>[], readonly Operation<unknown>[]>;
+
+/** A misnamed list would be ignored, and a transaction without its conditions always succeeds. */
+function checkTxn(txn: AnyTxn): void {
+  checked("client/bad-option", () => {
+    checkType(txn, "a transaction", "object");
+    for (const [name, list] of Object.entries(txn)) {
+      if (name !== "if" && name !== "success" && name !== "failure") {
+        if (Array.isArray(list))
+          throw new TypeError(`a transaction has "if", "success" and "failure", but no "${name}"`);
+      } else if (list !== undefined) {
+        checkArray(list, name);
+        const [field, source] = name === "if" ? ["compare", "compare"] : ["request", "op"];
+        for (const one of list) {
+          if (Object(one)[field] === undefined)
+            invalidArgument(`an item of "${name}"`, `from a keyspace's ${source}`, one);
+        }
+      }
+    }
+  });
+}
 
 function isReadOnly(txn: AnyTxn): boolean {
   return [...(txn.success ?? []), ...(txn.failure ?? [])].every((operation) => operation.isRead);

@@ -1,3 +1,5 @@
+import { invalidArgument } from "@quorate/common";
+import { checked } from "../checks.js";
 import type { CallOptions } from "../call-options.js";
 import type { ClientError } from "../client-error.js";
 
@@ -85,4 +87,10 @@ export class HeldLease implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
+}
+
+/** Locks and elections need a lease that is being renewed, not an ID or the result of `grant`. */
+export function checkHeld(lease: HeldLease): void {
+  if (lease?.quietSignal !== undefined) return;
+  checked("client/bad-option", () => invalidArgument("lease", "the result of leases.hold", lease));
 }

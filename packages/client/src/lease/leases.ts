@@ -39,8 +39,12 @@ export type HoldOptions = GrantOptions & {
 
 /** A time that no number of 64 bits holds is sent as one that members refuse by name, and not as a short one. */
 function wholeSeconds(ttlSeconds: number): bigint {
-  if (Number.isNaN(ttlSeconds)) {
-    throw new ClientError({ code: "client/bad-option", message: "ttlSeconds has to be a number of seconds, not NaN" });
+  if (typeof ttlSeconds !== "number" || Number.isNaN(ttlSeconds)) {
+    const found = typeof ttlSeconds === "number" ? "NaN" : `of type ${typeof ttlSeconds}`;
+    throw new ClientError({
+      code: "client/bad-option",
+      message: `ttlSeconds has to be a number of seconds, not ${found}`,
+    });
   }
   const { MAX_SAFE_INTEGER: max } = Number;
   return BigInt(Math.ceil(Math.min(max, Math.max(-max, ttlSeconds))));
@@ -69,7 +73,7 @@ export class Leases {
   /** A lease that is renewed until it is released. @throws ClientError */
   async hold(options: HoldOptions): Promise<HeldLease> {
     const sentMs = this.#caller.ports.clock.nowMs();
-    const granted = await this.grant(options.ttlSeconds, options);
+    const granted = await this.grant(options?.ttlSeconds, options);
     return this.#keep(granted, sentMs, options);
   }
 

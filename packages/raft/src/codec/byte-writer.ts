@@ -1,4 +1,4 @@
-import { assert } from "@quorate/common";
+import { assert, checkBytes } from "@quorate/common";
 
 const initialBytes = 256;
 
@@ -47,6 +47,7 @@ export class ByteWriter {
 
   /** The bytes as they are. */
   raw(value: Uint8Array): void {
+    checkBytes(value, "the data to encode");
     this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;

@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { checkBytes, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import type { ConfState, Snapshot, SnapshotMetadata } from "../conf-change.js";
 import type { Entry, EntryKind, HardState } from "../entry.js";
 import { ByteReader } from "./byte-reader.js";
@@ -9,6 +9,7 @@ import { entryKinds, formatVersion } from "./format.js";
 
 /** One entry by itself, as a log stores it, in a buffer of its own: what is left after the head is the data. */
 export function encodeEntry(entry: Entry): Uint8Array {
+  checkBytes(entry.data, "entry.data");
   const bytes = new Uint8Array(encodedEntryBytes(entry));
   putEntry(bytes, 0, entry);
   return bytes;

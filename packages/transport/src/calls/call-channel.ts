@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock } from "@quorate/common";
+import { checkBytes, checkNumber, checkType, type Clock, invalidArgument } from "@quorate/common";
 import { Code } from "../grpc/status.js";
 import { answerWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";
@@ -28,7 +28,7 @@ export type CallChannelOptions = Readonly<{
 
 /** Makes calls to one server, at a fraction of the cost of a general client. */
 export interface CallChannel {
-  /** A call with one request and one answer. Never rejects: failures are outcomes. */
+  /** A call with one request and one answer. Failures are outcomes; it rejects only for an argument of the wrong type. */
   call(request: CallRequest): Promise<CallOutcome>;
   /** A call in which both sides send as many messages as they like. What is written before there is a connection waits. */
   stream(request: StreamRequest, events: CallStreamEvents): CallStream;
@@ -37,7 +37,17 @@ export interface CallChannel {
 
 /** Makes a channel. It connects with the first call, and again when a connection has ended. */
 export function createCallChannel(options: CallChannelOptions, ports: { clock: Clock }): CallChannel {
+  checkType(options?.connect, "options.connect", "function");
+  checkType(options.authority, "options.authority", "string");
+  checkNumber(options.connectTimeoutMs, "options.connectTimeoutMs", Number.NEGATIVE_INFINITY);
+  checkNumber(options.answerBytesMax, "options.answerBytesMax");
+  checkType(ports?.clock, "ports.clock", "object");
   return new Channel(options, ports.clock);
+}
+
+function checkRequest(request: StreamRequest): void {
+  checkType(request?.path, "request.path", "string");
+  if (typeof request.metadata?.get !== "function") invalidArgument("request.metadata", "a Map", request.metadata);
 }
 
 class Channel implements CallChannel {
@@ -56,6 +66,8 @@ class Channel implements CallChannel {
   }
 
   async call(request: CallRequest): Promise<CallOutcome> {
+    checkRequest(request);
+    checkBytes(request.message, "request.message");
     const unsent = (status: number, message: string): CallOutcome => {
       return { kind: "failed", failure: { status, message, wasSent: false } };
     };
@@ -84,6 +96,7 @@ class Channel implements CallChannel {
   }
 
   stream(request: StreamRequest, events: CallStreamEvents): CallStream {
+    checkRequest(request);
     const stream = new RunningStream(events, { messageBytesMax: this.#options.answerBytesMax });
     const open = this.#open();
     if (open === undefined) void this.#begin(stream, request);

@@ -1,3 +1,4 @@
+import { checkBytes } from "@quorate/common";
 import type { HeaderField } from "../hpack/header-field.js";
 import { Code, type Status } from "../grpc/status.js";
 import { refusalIn, statusOf } from "./answer-status.js";
@@ -85,6 +86,7 @@ export class RunningStream implements OpenCall, CallStream {
   }
 
   write(message: Uint8Array, taken?: () => void): void {
+    checkBytes(message, "message");
     if (this.#isOver) return;
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, message.length);

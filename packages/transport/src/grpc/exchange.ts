@@ -1,12 +1,12 @@
 import type { Span } from "@opentelemetry/api";
-import { assert } from "@quorate/common";
+import { assert, checkInteger, checkType } from "@quorate/common";
 import type { PeerInfo } from "../http2/engine.js";
 import type { RequestHead } from "../http2/request-head.js";
 import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
 import type { WheelEntry } from "../wheel.js";
 import type { CallKind, ServerStreamHandler, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from "./call.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
-import { lengthOf, writeAnswer, writeMessage, writePrefix } from "./message-writer.js";
+import { checkParts, lengthOf, writeAnswer, writeMessage, writePrefix } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
 import type { HandledRoute } from "./registry.js";
 import { Code, type Status } from "./status.js";
@@ -305,6 +305,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   replyParts(parts: readonly Uint8Array[], trailers?: Metadata): void {
+    checkParts(parts);
     if (this.isOver) return this.settle(Code.OK);
     this.settle(Code.OK, parts);
     this.countSent(parts);
@@ -320,6 +321,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   sendParts(parts: readonly Uint8Array[]): boolean {
+    checkParts(parts);
     if (this.isOver) return true;
     if (!this.stream.isHeadSent) this.sendHead();
     this.countSent(parts);
@@ -327,6 +329,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    checkParts(parts);
     if (this.isOver) return true;
     const { stream, route } = this;
     const length = lengthOf(parts);
@@ -359,6 +362,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   fail(status: Status, trailers?: Metadata): void {
+    checkInteger(status?.code, "status.code", 0);
+    checkType(status.message, "status.message", "string");
     if (this.isOver) return this.settle(status.code);
     this.settle(status.code);
     this.sendStatus(status, trailers);

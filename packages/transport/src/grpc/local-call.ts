@@ -11,7 +11,7 @@ import type {
   UnaryHandler,
 } from "./call.js";
 import { handlerFailure } from "./handler-failure.js";
-import { lengthOf } from "./message-writer.js";
+import { checkParts, lengthOf } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
 import type { GrpcServices, HandledRoute } from "./registry.js";
 import { Code, type Status } from "./status.js";
@@ -305,6 +305,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   }
 
   replyParts(parts: readonly Uint8Array[]): void {
+    checkParts(parts);
     if (this.#isOver) return;
     this.#count(parts);
     this.#replies.message(parts);
@@ -316,12 +317,14 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   }
 
   sendParts(parts: readonly Uint8Array[]): boolean {
+    checkParts(parts);
     if (this.#isOver) return true;
     this.#count(parts);
     return this.#replies.message(parts);
   }
 
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
+    checkParts(parts);
     if (this.#isOver) return true;
     if (restBytes === 0) this.route.sent++;
     this.route.sentBytes += lengthOf(parts);

@@ -1,3 +1,4 @@
+import { checkArray, checkBytes } from "@quorate/common";
 import { Flag, FrameType, frameHeaderBytes } from "../http2/protocol.js";
 import type { Stream } from "../http2/stream.js";
 
@@ -8,6 +9,12 @@ export function lengthOf(parts: readonly Uint8Array[]): number {
   let length = 0;
   for (let i = 0; i < parts.length; i++) length += (parts[i] as Uint8Array).length;
   return length;
+}
+
+/** Refuses a message that is not bytes, before any of it is written. A string would be sent as zeros. */
+export function checkParts(parts: readonly Uint8Array[]): void {
+  checkArray(parts, "the parts of a message");
+  for (let i = 0; i < parts.length; i++) checkBytes(parts[i], "a message");
 }
 
 /** Whether a message of `length` bytes can leave now as one DATA frame. */

@@ -1,3 +1,4 @@
+import { checkType } from "@quorate/common";
 import type { CallKind, Interceptor, ServerStreamHandler, StreamHandler, UnaryHandler } from "./call.js";
 import { Code, type Status } from "./status.js";
 
@@ -56,6 +57,7 @@ export class GrpcServices {
    * added.
    */
   intercept(run: Interceptor): void {
+    checkType(run, "an interceptor", "function");
     this.interceptors.push(run);
   }
 
@@ -92,6 +94,7 @@ export class GrpcServices {
   }
 
   private add(path: string, kind: CallKind, handler: HandledRoute["handler"]): void {
+    checkType(handler, "handler", "function");
     const [, service, method] = /^\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
     if (service === undefined || method === undefined) throw new TypeError(`not a gRPC method: ${path}`);
     if (this.routes.has(path)) throw new TypeError(`already there: ${path}`);

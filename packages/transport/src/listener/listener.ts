@@ -1,6 +1,17 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { type Clock, type Logger, type Meter, type Random, type Tracer, tcpKeepAliveMs } from "@quorate/common";
+import {
+  checkInteger,
+  checkNumber,
+  checkType,
+  type Clock,
+  invalidArgument,
+  type Logger,
+  type Meter,
+  type Random,
+  tcpKeepAliveMs,
+  type Tracer,
+} from "@quorate/common";
 import { readBare } from "../bare-socket.js";
 import type { HandledListener } from "../grpc/call.js";
 import { GrpcApplication } from "../grpc/grpc-application.js";
@@ -93,6 +104,13 @@ type Link = { readonly connection: Connection; readonly reader: FrameReader };
 
 /** Makes a server. Nothing is bound before `listen`. */
 export function createListener(options: ListenerOptions, ports: ListenerPorts): Listener {
+  checkType(ports, "ports (such as systemPorts())", "object");
+  checkType(options, "options", "object");
+  const { services, http, tls } = options;
+  if (services !== undefined && typeof services?.find !== "function")
+    invalidArgument("options.services", "a GrpcServices", services);
+  if (http !== undefined) checkType(http, "options.http", "function");
+  if (tls !== undefined) checkType(tls?.context, "options.tls.context", "function");
   return new PortListener(options, ports);
 }
 
@@ -178,6 +196,12 @@ class PortListener implements Listener {
   }
 
   async listen(address: ListenAddress): Promise<{ port: number }> {
+    if (this.isStopping) throw new Error("the listener has been stopped; create a new one");
+    checkType(address, "address", "object");
+    if (!("path" in address)) {
+      checkType(address.host, "address.host", "string");
+      checkInteger(address.port, "address.port", 0);
+    }
     const options = { noDelay: true, allowHalfOpen: false, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
     const server = createServer(options, (socket) => this.take(socket));
     const port = await listenOn(server, address);
@@ -315,7 +339,9 @@ class PortListener implements Listener {
     return true;
   }
 
-  async stop({ graceMs }: { readonly graceMs: number }): Promise<void> {
+  async stop(options: { readonly graceMs: number }): Promise<void> {
+    const graceMs = options?.graceMs;
+    checkNumber(graceMs, "options.graceMs", Number.NEGATIVE_INFINITY);
     this.isStopping = true;
     const closed = this.servers.map((server) => new Promise<void>((resolve) => server.close(() => resolve())));
     for (const socket of this.beginners) socket.destroy();

@@ -1,4 +1,7 @@
 import {
+  checkArray,
+  checkBytes,
+  checkType,
   type Clock,
   type ClusterId,
   type Logger,
@@ -15,7 +18,8 @@ import {
 } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { GrpcServices } from "../grpc/registry.js";
-import { lengthOf } from "../grpc/message-writer.js";
+import { checkLimits } from "../limits.js";
+import { checkParts, lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
 import { peerMethods } from "./lane-stream.js";
@@ -63,6 +67,12 @@ export interface GrpcPeerNetwork extends PeerNetwork {
 
 /** Connects a member to its peers. It speaks to nobody before `setPeers`. */
 export function createPeerNetwork(options: PeerNetworkOptions, ports: PeerNetworkPorts): GrpcPeerNetwork {
+  checkType(options?.self, "options.self", "bigint");
+  checkType(options.cluster, "options.cluster", "bigint");
+  checkType(options.version?.server, "options.version.server", "string");
+  checkType(options.version.minCluster, "options.version.minCluster", "string");
+  checkLimits(options.limits ?? {}, defaultPeerLimits);
+  checkType(ports, "ports (such as systemPorts())", "object");
   return new Network(options, ports);
 }
 
@@ -101,6 +111,11 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
+    checkArray(peers, "peers");
+    for (const { member, urls } of peers) {
+      checkType(member, "the member of a peer", "bigint");
+      checkArray(urls, "the urls of a peer");
+    }
     if (this.isStopped) return;
     const others = peers.filter(({ member }) => member !== this.identity.self);
     const wanted = new Set(others.map((peer) => peer.member));
@@ -123,6 +138,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   send(to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency = "ordered"): boolean {
+    checkType(to, "to", "bigint");
+    checkParts(parts);
     const length = lengthOf(parts);
     if (this.isStopped || length > this.limits.messageBytesMax) return false;
     const link = this.links.get(to);
@@ -165,6 +182,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   readonly serve: LinkHost["serve"] = (path, call) => this.service.serveReverse(path, call);
 
   ask(to: MemberId, question: Uint8Array, { timeoutMs }: { timeoutMs: number }): Promise<Uint8Array> {
+    checkType(to, "to", "bigint");
+    checkBytes(question, "question");
     const link = this.links.get(to);
     const client = link?.isUp === true ? undefined : this.service.reverseChannel(to);
     if (client !== undefined) {
@@ -176,6 +195,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   receive(receiver: PeerReceiver): void {
+    checkType(receiver, "receiver", "object");
     this.current = receiver;
   }
 

@@ -1,2 +1,3 @@
 export { AuthSpans } from "@quorate/auth";
 export { isGrantable } from "@quorate/auth";
+export { prefixRange } from "@quorate/auth";

@@ -1,0 +1,47 @@
+// In JavaScript, because a compiler would refuse these calls.
+import { expect, it } from "vitest";
+import { createClient, json, prefix, text } from "../src/index.js";
+import { buildClient } from "./build.js";
+import { FakeMember } from "./fake/fake-member.js";
+
+async function expectRefusals(code, calls) {
+  for (const [message, call] of Object.entries(calls)) {
+    const refusal = { name: "ClientError", code, mayHaveRun: false, message: expect.stringContaining(message) };
+    await expect(async () => call(), message).rejects.toMatchObject(refusal);
+  }
+}
+
+it("refuses wrong arguments before it sends anything", async () => {
+  await using member = await FakeMember.start();
+  await using client = buildClient(member);
+  const { op, compare } = client.text;
+  await expectRefusals("client/bad-value", {
+    "must be a string, but is an object": () => client.text.put("a", { b: 1 }),
+    "must be a string, but is undefined": () => client.text.delete(prefix(undefined)),
+    "lone surrogate": () => client.text.put("a", "\ud800"),
+    "must be a Uint8Array, but is a string": () => client.bytes.put(Buffer.from("a"), "text"),
+    "must be JSON data": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
+  });
+  const endpoints = member.url;
+  await expectRefusals("client/bad-option", {
+    "the id of a lease": () => client.text.put("a", "1", { lease: { id: 1n } }),
+    "revision must be a bigint": () => client.text.get("a", { revision: 2 }),
+    "sort.order must be one of": () => client.text.read("a", { sort: { by: "key", order: "asc" } }),
+    "timeoutMs has to be a number": () => client.text.get("a", { timeoutMs: "5s" }),
+    "relation must be one of": () => compare.version("a", ">=", 1n),
+    'but no "compare"': () => client.txn({ compare: [compare.missing("a")], success: [op.put("a", "1")] }),
+    "but is an instance of Promise": () => client.txn({ success: [Promise.resolve()] }),
+    "ttlSeconds has to be a number": () => client.leases.hold({ ttl: 10 }),
+    "the result of leases.hold, but is a bigint": () => client.election("a").campaign(1n, "me"),
+    "the result of leases.hold, but is an object": () => client.lock("a", { lease: { id: 1n } }),
+    "codecs.key.encode must be a function": () => client.keyspace({ value: text }),
+    "options must be an object": () => createClient(endpoints),
+    "endpoints must be an array": () => createClient({ hosts: endpoints }),
+    "credentials.user must be a string": () =>
+      createClient({ endpoints, credentials: { username: "a", password: "b" } }),
+    "tls must be an object": () => createClient({ endpoints, tls: true }),
+  });
+  expect(member.calls).toEqual([]);
+  client.close();
+  await expectRefusals("client/closed", { closed: () => client.text.get("a") });
+});

@@ -10,11 +10,14 @@ const restPercentMax = 300;
 /** No single rest is longer, however long its slice took. */
 const restMsMax = 1000;
 /** A sync is slow above this, and above so many times the usual one. */
-const slowSyncMsMin = 5;
+const slowSyncMsMin = 10;
 const slowSyncFactor = 3;
-/** The rest doubles at most this often, and halves after the second time without a slow sync. */
-const slowDownEveryMs = 100;
-const speedUpAfterMs = 250;
+/**
+ * The rest doubles when slow syncs add up to `slowMsMax` within a window, and halves after a window in which they
+ * have not. Single slow syncs have other causes, such as a busy CPU.
+ */
+const windowMs = 250;
+const slowMsMax = 50;
 /** Syncs count as disturbed for so long after a slice. */
 const workingMs = 1000;
 
@@ -30,7 +33,7 @@ export class Pacing {
   /** Moving average of the syncs beside which no background work ran. */
   #usualSyncMs = 0;
   #workedAtMs = Number.NEGATIVE_INFINITY;
-  #slowedAtMs = Number.NEGATIVE_INFINITY;
+  #window = { fromMs: Number.NEGATIVE_INFINITY, slowMs: 0 };
   #speedUp: Timer | undefined;
 
   constructor(ports: { clock: Clock }) {
@@ -45,9 +48,11 @@ export class Pacing {
       this.#usualSyncMs += (syncMs - this.#usualSyncMs) / 16;
       return;
     }
-    const isSlow = syncMs > Math.max(slowSyncMsMin, slowSyncFactor * this.#usualSyncMs);
-    if (!isSlow || nowMs - this.#slowedAtMs < slowDownEveryMs) return;
-    this.#slowedAtMs = nowMs;
+    if (syncMs <= Math.max(slowSyncMsMin, slowSyncFactor * this.#usualSyncMs)) return;
+    if (nowMs - this.#window.fromMs > windowMs) this.#window = { fromMs: nowMs, slowMs: 0 };
+    this.#window.slowMs += syncMs;
+    if (this.#window.slowMs < slowMsMax) return;
+    this.#window = { fromMs: nowMs, slowMs: 0 };
     this.#setRest(Math.min(Math.max(2 * Atomics.load(this.#shared, restAt), restPercentMin), restPercentMax));
   }
 
@@ -70,7 +75,7 @@ export class Pacing {
     const kept = percent < restPercentMin ? 0 : percent;
     Atomics.store(this.#shared, restAt, kept);
     this.#speedUp?.cancel();
-    this.#speedUp = kept === 0 ? undefined : this.#clock.after(speedUpAfterMs, () => this.#setRest(kept >>> 1));
+    this.#speedUp = kept === 0 ? undefined : this.#clock.after(windowMs, () => this.#setRest(kept >>> 1));
   }
 }
 

@@ -38,6 +38,8 @@ describe("Pacing", () => {
   it("rests while syncs are slow, leaves the work a quarter of the time, and recovers", () => {
     const { pacing, sync } = build();
     sync(30, 1);
+    expect(pacing.restMs(10)).toBe(0);
+    sync(30, 1);
     expect(pacing.restMs(10)).toBe(2.5);
     sync(30, 100);
     expect([pacing.restMs(10), restAfter(pacing.memory, 10), pacing.restMs(60_000)]).toEqual([30, 30, 1000]);

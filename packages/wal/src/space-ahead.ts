@@ -17,7 +17,7 @@ const pageBytes = 4096;
 const entryBatchBytesMin = 96;
 
 /** Above this average size of a batch, zeros would double much writing to save little of each sync. */
-const filledBatchBytesMax = 32 * 1024;
+const filledBatchBytesMax = 16 * 1024;
 
 /** The name of a segment that is not yet one. */
 export const nextSegmentFile = "next.tmp";

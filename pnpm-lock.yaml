@@ -724,6 +724,9 @@ importers:
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport
+      '@quorate/wal':
+        specifier: workspace:*
+        version: link:../../packages/wal
 
 packages:
 

@@ -98,6 +98,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
           description: "The member reserves some descriptors and rejects new clients before they run out. Raise LimitNOFILE= in its unit, or find the client that opens too many connections."
+      - alert: QuorateCorruptionNotRepaired
+        expr: quorate_corruption_detected == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has corrupt data that is not repaired yet."
+          description: "Run quoratectl diagnose. A large repair takes time; without a healthy member, restore a backup."
+      - alert: QuorateMemberRepaired
+        expr: time() - quorate_repair_timestamp_seconds < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has repaired corrupt data within the last day."
+          description: "Check its disk and memory (see dmesg). A member that needs more than three repairs in a week stops."
       - alert: QuorateBackupBehind
         expr: quorate_backup_lag_seconds > quorate_backup_max_lag_seconds
         for: 5m

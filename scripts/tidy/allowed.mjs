@@ -109,7 +109,7 @@ export const floors = {
     "listen",
     "member",
     "features",
-    ["features/backup", "features/diagnosis", "features/maintenance", "features/migration"],
+    ["features/backup", "features/diagnosis", "features/maintenance", "features/integrity", "features/migration"],
     "front/concurrency",
     "front",
     "failure",

@@ -24,6 +24,7 @@ import { moveLeader } from "./commands/move-leader.js";
 import { options } from "./commands/options.js";
 import { put } from "./commands/put.js";
 import { role } from "./commands/role/role.js";
+import { scrub } from "./commands/scrub.js";
 import { snapshot } from "./commands/snapshot.js";
 import { trace } from "./commands/trace.js";
 import { txn } from "./commands/txn.js";
@@ -75,6 +76,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       log,
       diff,
       restore,
+      scrub,
       options,
       helpCommand(() => root),
     ],

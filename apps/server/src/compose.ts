@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import type { Clock, ClusterId, MemberId, Random, Timer } from "@quorate/common";
+import { type Clock, type ClusterId, type MemberId, type Random, silentMeter, type Timer } from "@quorate/common";
 import { Passwords } from "@quorate/auth";
 import type { MemberState } from "@quorate/state-machine";
 import { createMeter } from "@quorate/telemetry";
@@ -45,10 +45,12 @@ import { type OpenListener, openListeners, tlsOptionsOf } from "./listen/open-li
 import { peerTlsOf } from "./listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
 import type { MemberPorts, MemberSettings } from "./member/member-options.js";
+import { PeerRepair } from "./member/peer-repair.js";
 import { type Member, startMember } from "./member/member.js";
 import { openTokens } from "./member/open-tokens.js";
 import { exemplarsOf } from "./metrics/call-metrics.js";
 import { collectBackup } from "./metrics/collect-backup.js";
+import { collectIntegrity } from "./metrics/collect-integrity.js";
 import { collectMember } from "./metrics/collect-member.js";
 import { collectClientLoad, sumOfLoads } from "./metrics/collect-traffic.js";
 import { collectLoad } from "./metrics/collect-load.js";
@@ -62,6 +64,7 @@ import type { Turn } from "./ports/turn.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import type { Enrolled } from "./process/join-steps.js";
 import type { Prepared } from "./process/prepare-start.js";
+import { serveRepair } from "./process/serve-repair.js";
 import { watchForEtcd } from "./process/watch-for-etcd.js";
 
 import { FrontThreads } from "./threads/front-threads.js";
@@ -125,6 +128,7 @@ class ServingMember implements RunningMember {
   readonly #closing = new AbortController();
   #prepared: Prepared | undefined;
   #member: Member | undefined;
+  #repair: PeerRepair | undefined;
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
   #guard: MemoryGuard | undefined;
@@ -180,6 +184,7 @@ class ServingMember implements RunningMember {
       this.#clients.flush();
       this.#threads.flush();
     };
+    collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
     const tracer = this.#context.tracing?.tracer("@quorate/server");
     const memberPorts: MemberPorts = {
       ...this.#ports,
@@ -190,6 +195,10 @@ class ServingMember implements RunningMember {
       verboseTracer: config.tracing?.isVerbose === true ? tracer : undefined,
       tracerOf: this.#context.tracing?.tracer,
       fatal: this.#context.crash,
+      restart: (cause) => {
+        flush();
+        this.#context.restart(cause);
+      },
       tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       createBackup,
@@ -212,11 +221,7 @@ class ServingMember implements RunningMember {
           flush();
         }, after),
     };
-    const open = (replacement?: Enrolled): Promise<Member> =>
-      startMember(
-        memberSettings(config, { ...prepared, ...replacement }, this.#ports.process.heapBytesMax?.()),
-        memberPorts,
-      );
+    const open = (replacement?: Enrolled) => this.#startMember({ ...prepared, ...replacement }, memberPorts);
     const member = await (prepared.join?.openOrReplace(open) ?? open());
     if ("kind" in member) return member;
     this.#member = member;
@@ -251,6 +256,40 @@ class ServingMember implements RunningMember {
       .catch(this.#context.crash);
     this.#awaitQuorum(member);
     return undefined;
+  }
+
+  /** Starts the member, after a repair from another one if it needs that. */
+  async #startMember(prepared: Prepared, ports: MemberPorts): Promise<Member | StartFailure> {
+    const settings = memberSettings(this.#context.config, prepared, this.#ports.process.heapBytesMax?.());
+    const measureFreeBytes = () => prepared.room.look().then(() => prepared.room.freeBytes());
+    for (;;) {
+      try {
+        return await startMember(settings, ports);
+      } catch (error) {
+        const repair = PeerRepair.after(error, settings, { ...ports, measureFreeBytes });
+        if (repair === undefined) throw error;
+        this.#repair = repair;
+        await this.#stopClients({ graceMs: 0 });
+        await Promise.all(this.#others.splice(0).map(({ listener }) => listener.stop({ graceMs: 0 })));
+        const failure = await serveRepair(repair, this.#context, {
+          ...this.#ports,
+          room: this.#rooms.clients,
+          connect: (onRemoved) =>
+            (this.#ports.createNetwork ?? createPeerNetwork)(
+              { ...this.#networkOptions(repair.identity), onRemoved },
+              { ...ports, meter: silentMeter },
+            ),
+          peerOptions: (plan, http) => this.#peerOptions(plan, http),
+          metricsOptions: (plan, http) => this.#metricsOptions(plan, http),
+        });
+        const ended = failure ?? (await this.#openPorts());
+        if (ended !== undefined) return ended;
+      }
+    }
+  }
+
+  fail(error: Error): void {
+    (this.#member?.fail ?? this.#context.crash)(error);
   }
 
   #watchMemory(member: Member): void {
@@ -335,9 +374,9 @@ class ServingMember implements RunningMember {
     return withAdvice(failure, `${compare}. If they agree, ${replaceMember(this.#context.config)}.`);
   }
 
-  #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState): GrpcPeerNetwork {
-    const { config, logger, metrics } = this.#context;
-    const options = {
+  #networkOptions(self: Readonly<{ member: MemberId; cluster: ClusterId }>) {
+    const { config, logger } = this.#context;
+    return {
       self: self.member,
       cluster: self.cluster,
       version: { server: serverVersion, minCluster: minClusterVersion },
@@ -349,6 +388,11 @@ class ServingMember implements RunningMember {
       isRemoved: (member: MemberId) => this.#member?.state.membership.isGone(member) === true,
       onRemoved: () => this.#member?.core.cluster.wasRemoved(),
     };
+  }
+
+  #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState): GrpcPeerNetwork {
+    const { config, logger, metrics } = this.#context;
+    const options = this.#networkOptions(self);
     const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
     const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
     if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
@@ -555,5 +599,6 @@ function memberSettings(
     bootstrap,
     auth: config.auth,
     maintenance,
+    integrity: config.integrity,
   };
 }

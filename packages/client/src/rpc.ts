@@ -102,6 +102,12 @@ export const rpcs = {
   ]),
   backupStatus: rpc("quoratepb.Insight/BackupStatus", "read", () => [proto.BackupRequest, proto.BackupResponse]),
   backupNow: rpc("quoratepb.Insight/BackupNow", "read", () => [proto.BackupRequest, proto.BackupResponse]),
+  integrityStatus: rpc("quoratepb.Insight/IntegrityStatus", "read", () => [
+    proto.IntegrityRequest,
+    proto.IntegrityResponse,
+  ]),
+  scrub: rpc("quoratepb.Insight/Scrub", "read", () => [proto.IntegrityRequest, proto.IntegrityResponse]),
+  repair: rpc("quoratepb.Insight/Repair", "write", () => [proto.RepairRequest, proto.IntegrityResponse]),
   healthCheck: rpc("grpc.health.v1.Health/Check", "read", () => [proto.HealthCheckRequest, proto.HealthCheckResponse]),
   authenticate: rpc("etcdserverpb.Auth/Authenticate", "read", () => [
     proto.AuthenticateRequest,

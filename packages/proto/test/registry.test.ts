@@ -115,6 +115,9 @@ describe("services", () => {
       "/quorate/v1/diagnosis",
       "/quorate/v1/backup/status",
       "/quorate/v1/backup/now",
+      "/quorate/v1/integrity/status",
+      "/quorate/v1/integrity/scrub",
+      "/quorate/v1/integrity/repair",
     ]);
   });
 

@@ -121,6 +121,7 @@ export const publicErrors = {
   "server/client-version": { status: Code.InvalidArgument, message: "etcdserver: invalid client api version" },
   "server/watch-canceled": { status: Code.Canceled, message: "etcdserver: watch canceled" },
   "server/unknown-trace": { status: Code.NotFound, message: "quorate: no member remembers this request" },
+  "server/repair-refused": { status: Code.FailedPrecondition, message: "quorate: cannot repair member" },
   "server/no-backup": {
     status: Code.FailedPrecondition,
     message: "quorate: continuous backup is off: the member was started without --backup-url",
@@ -229,7 +230,11 @@ export const publicErrors = {
   "mvcc/cannot-open": inner("mvcc: cannot open database"),
   "mvcc/foreign-file": inner("mvcc: foreign file"),
   "mvcc/newer-format": inner("mvcc: newer format"),
-  "mvcc/corrupt": inner("mvcc: corrupt database"),
+  "mvcc/corrupt": {
+    status: Code.Unavailable,
+    message:
+      'quorate: the database of this member is corrupt; try another member, or restore a backup with "quorateutl snapshot restore" if none is intact',
+  },
   "mvcc/bad-record": inner("mvcc: bad record"),
   "mvcc/io": inner("mvcc: input/output error"),
   "mvcc/no-space": inner("mvcc: no space left on device"),
@@ -255,6 +260,8 @@ export function publicError(fault: Fault): PublicError {
   const error = publicErrors[fault.code];
   const hasReason =
     fault.code === "server/response-lost" ||
+    fault.code === "server/repair-refused" ||
+    fault.code === "mvcc/corrupt" ||
     fault.code === "server/migrating" ||
     fault.code === "server/migration-not-ready";
   return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;

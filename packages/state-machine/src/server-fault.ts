@@ -42,6 +42,7 @@ export type ServerFault =
   | { code: "server/unknown-trace" }
   | { code: "server/no-backup" }
   | { code: "server/no-uploader" }
+  | { code: "server/repair-refused"; reason: string }
   | { code: "server/malformed-request"; reason: string }
   | { code: "server/member-not-found" }
   /** It was in the cluster once. */

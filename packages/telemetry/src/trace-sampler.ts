@@ -52,11 +52,11 @@ export class TraceSampler implements Sampler {
 
   shouldSample(...span: Parameters<Sampler["shouldSample"]>): SamplingResult {
     const [context, , name, kind, , links] = span;
-    // Elections are rare, and needed when no request gets through.
-    const isKeptElection = name === "raft.election" && (this.#isParentBased || this.#ratio > 0);
+    // Elections and repairs are rare, and needed when no request gets through.
+    const isRare = (name === "raft.election" || name === "core.repair") && (this.#isParentBased || this.#ratio > 0);
     // A renewal is a trace of its own, but follows the decision about the stream that it links to.
     const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));
-    if (isKeptElection || isKeptRenewal || context.getValue(chosenKey) === true) return always.shouldSample();
+    if (isRare || isKeptRenewal || context.getValue(chosenKey) === true) return always.shouldSample();
     return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);
   }
 

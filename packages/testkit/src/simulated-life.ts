@@ -16,6 +16,8 @@ export const trueClock: ClockFaults = { rate: 1, wallSkewMs: 0 };
  */
 export class SimulatedLife {
   readonly clock: Clock;
+  /** Takes what the process throws. Returns false for an error that is to end the run. */
+  onUncaught: (error: unknown) => boolean = () => false;
   readonly #base: Clock;
   #faults: ClockFaults;
   #waiting: (() => void)[] | undefined;
@@ -50,8 +52,12 @@ export class SimulatedLife {
   /** Runs it in the process: now, at its waking, or never. */
   enter(run: () => void): void {
     if (this.#isOver) return;
-    if (this.#waiting === undefined) run();
-    else this.#waiting.push(run);
+    try {
+      if (this.#waiting === undefined) run();
+      else this.#waiting.push(run);
+    } catch (error) {
+      if (!this.onUncaught(error)) throw error;
+    }
   }
 
   /** Stands still from now on, as under SIGSTOP: the world goes on. */

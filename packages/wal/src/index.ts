@@ -1,3 +1,4 @@
+export { checkSegments } from "./check-segments.js";
 export { type DirectoryLock, type LockOptions, lockDirectory } from "./directory-lock.js";
 export { type ScannedBatch, scanEntries, type ScanPlace } from "./entry-scanner.js";
 export type { LockFile } from "./file-lock.js";

@@ -21,6 +21,7 @@ export class InlineWal implements Wal {
   #isBusy = false;
   #isScheduled = false;
   #releaseUpTo: LogIndex | undefined;
+  #isRetiring = false;
   #closing: (() => void) | undefined;
   #isClosed = false;
   #hasFailed = false;
@@ -54,6 +55,12 @@ export class InlineWal implements Wal {
     if (!this.#isOpen()) return;
     if (this.#log.isDiskFull) return this.#log.release(upTo); // It may free the space that is waited for.
     this.#releaseUpTo = upTo;
+    this.#schedule();
+  }
+
+  retireSegments(): void {
+    if (!this.#isOpen()) return;
+    this.#isRetiring = true;
     this.#schedule();
   }
 
@@ -115,6 +122,14 @@ export class InlineWal implements Wal {
       const upTo = this.#releaseUpTo;
       this.#releaseUpTo = undefined;
       this.#log.release(upTo);
+    }
+    if (this.#isRetiring) {
+      this.#isRetiring = false;
+      this.#isBusy = true;
+      return this.#log.retire(() => {
+        this.#isBusy = false;
+        this.#schedule();
+      });
     }
     if (this.#fillingAppends === 0) {
       this.#finishClosing();

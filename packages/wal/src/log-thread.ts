@@ -27,6 +27,7 @@ class LogThread {
   #retry: (() => void) | undefined;
   #isOver = false;
   #isClosing = false;
+  #isRetiring = false;
   #releaseUpTo: LogIndex | undefined;
 
   constructor(data: LogThreadData) {
@@ -79,7 +80,10 @@ class LogThread {
         continue;
       }
       this.#batches.freeReplacedMemory();
-      if (this.#writeNext(log, receive)) {
+      if (this.#isRetiring) {
+        this.#isRetiring = false;
+        log.retire(() => {});
+      } else if (this.#writeNext(log, receive)) {
         hasSpaceToPrepare = true;
         patienceMs = quietMs;
         if (!log.isDiskFull && log.isSpaceShort) log.prepareSpace();
@@ -113,6 +117,7 @@ class LogThread {
       if (message === undefined) return;
       if (message.kind === "memory") this.#batches.setMemory(message);
       else if (message.kind === "release") this.#releaseUpTo = message.upTo;
+      else if (message.kind === "retire") this.#isRetiring = true;
       else this.#isClosing = true;
     }
   }

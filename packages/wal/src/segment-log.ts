@@ -69,6 +69,8 @@ export class SegmentLog {
   /** Of the last snapshot whose record is durable: without it the entries it covers would be missed. */
   #coveredUpTo: number;
   #releasedUpTo = 0;
+  /** Segments up to this one do not count as worth keeping. */
+  #retiredSequence = -1;
   #hasFailed = false;
   #isDiskFull = false;
   /** What the name of the last segment led to when it was opened. */
@@ -178,11 +180,18 @@ export class SegmentLog {
     this.#purge();
   }
 
+  /** @see Wal.retireSegments. `ready` runs when the next batch may be written. */
+  retire(ready: () => void): void {
+    this.#retiredSequence = this.#last().sequence;
+    this.#cut(ready);
+  }
+
   #purge(): void {
     const upTo = Math.min(this.#releasedUpTo, this.#coveredUpTo);
     if (this.#hasFailed) return;
-    while (this.#segments.length > Math.max(1, this.#options.segmentsKept)) {
+    while (this.#segments.length > 1) {
       const [oldest, second] = this.#segments as [Segment, Segment];
+      if (this.#segments.length <= this.#options.segmentsKept && oldest.sequence > this.#retiredSequence) return;
       if (second.firstIndex > upTo + 1) return;
       const path = this.#path(segmentName(oldest.sequence, oldest.firstIndex));
       try {

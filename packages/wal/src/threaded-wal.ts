@@ -12,7 +12,7 @@ import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
 
 /** What the owner tells the log thread. */
-export type ToLogThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "close" };
+export type ToLogThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "retire" } | { kind: "close" };
 
 /** What the log thread tells its owner, beside reports of batches. */
 export type FromLogThread =
@@ -115,6 +115,12 @@ export class ThreadedWal implements Wal {
     if (!this.#isOpen() || upTo <= this.#releasedUpTo) return;
     this.#releasedUpTo = upTo;
     this.#send({ kind: "release", upTo });
+    this.#batches.wake();
+  }
+
+  retireSegments(): void {
+    if (!this.#isOpen()) return;
+    this.#send({ kind: "retire" });
     this.#batches.wake();
   }
 

@@ -126,6 +126,8 @@ export interface Wal {
    * recorded snapshot covers.
    */
   release(upTo: LogIndex): void;
+  /** Begins a new segment. The present ones go as soon as they are released, whatever `segmentsKept` says: one of them is corrupt. */
+  retireSegments(): void;
   /** Waits for everything appended, syncs it and lets go of the files. What waits for free space is dropped unacknowledged. */
   close(): Promise<void>;
   stats(): WalStats;

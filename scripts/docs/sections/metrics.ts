@@ -1,5 +1,6 @@
 import { collectBackup } from "../../../apps/server/dist/metrics/collect-backup.js";
 import { collectBuild } from "../../../apps/server/dist/metrics/collect-build.js";
+import { collectIntegrity } from "../../../apps/server/dist/metrics/collect-integrity.js";
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
@@ -57,6 +58,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectBuild(metrics);
   collectLoad(metrics, unused);
   collectBackup(metrics, unused);
+  collectIntegrity(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });

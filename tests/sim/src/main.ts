@@ -46,7 +46,7 @@ async function main(): Promise<number> {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
   }
-  const options = { hasMembershipChanges: values["no-members"] !== true };
+  const options = { hasMembershipChanges: values["no-members"] !== true, hasCorruption: isPlanted === undefined };
   if (values.seed !== undefined || values.plan !== undefined) {
     const plan =
       values.plan === undefined
@@ -68,7 +68,7 @@ async function main(): Promise<number> {
 }
 
 async function searchOn(
-  options: { hasMembershipChanges: boolean },
+  options: { hasMembershipChanges: boolean; hasCorruption: boolean },
   runPlan: (plan: Plan) => Promise<RunResult>,
 ): Promise<RunResult | undefined> {
   const { search } = await import("./search.js");

@@ -4,13 +4,17 @@ import { roomCount } from "./room-work.js";
 import type { ClientAction, Plan, Setting, Step, WorldAction } from "./plan.js";
 
 /** What a search may switch off. */
-export type PlanOptions = Readonly<{ faultsMs?: number | undefined; hasMembershipChanges?: boolean | undefined }>;
+export type PlanOptions = Readonly<{
+  faultsMs?: number | undefined;
+  hasMembershipChanges?: boolean | undefined;
+  hasCorruption?: boolean | undefined;
+}>;
 
 const keyCount = 8;
 const leaseCount = 6;
 
 /** Bad disks and refused connections are drawn apart from these. */
-type FaultKind = Exclude<WorldAction["kind"], "bad-disk" | "reject" | "kill-leader" | "close-port">;
+type FaultKind = Exclude<WorldAction["kind"], "bad-disk" | "reject" | "kill-leader" | "close-port" | "corrupt">;
 
 /** Chances of what happens in one run, drawn for each run anew: a run with few kinds of trouble finds other bugs than one with all. */
 type Mood = Readonly<{
@@ -90,11 +94,15 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
   if (!isHunt && disks !== "alone") steps.push(...makeRefusalSteps(seed, faultsMs));
   if (!isHunt) steps.push(...makeClosedPort(seed, faultsMs));
+  const isCorrupted = options.hasCorruption === true && disks !== "alone" && setting.members > 1;
+  const corruptions = isCorrupted ? makeCorruptions(seed, faultsMs) : [];
+  steps.push(...corruptions);
   steps.sort((a, b) => a.atMs - b.atMs);
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
     ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009 } : {}),
+    ...(corruptions.length > 0 ? { hasCorruption: true } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };
   return { seed, setting: { ...setting, ...extras }, faultsMs, steps };
@@ -154,6 +162,22 @@ function makeClosedPort(seed: number, faultsMs: number): Step[] {
   const member = random.chance(0.7) ? "leader" : random.integer(0, 59);
   const action: WorldAction = { kind: "close-port", member, forMs: random.pick([2000, faultsMs, faultsMs]) };
   return [{ atMs: random.integer(0, Math.floor(faultsMs / 5)), who: "world", action }];
+}
+
+/** In half of the runs that allow it, files get corrupted. */
+function makeCorruptions(seed: number, faultsMs: number): Step[] {
+  const random = new SimulatedRandom(seed + 9_000_011);
+  return Array.from({ length: random.chance(0.5) ? random.integer(1, 6) : 0 }, (): Step => {
+    const target = random.pick(["value", "value", "value", "page", "file", "wal", "wal"] as const);
+    const action: WorldAction = {
+      kind: "corrupt",
+      member: random.chance(0.4) ? "leader" : random.integer(0, 59),
+      target,
+      seed: random.integer(1, 1_000_000),
+      downMs: target === "file" || random.chance(0.5) ? random.pick([0, 200, 2000]) : undefined,
+    };
+    return { atMs: random.integer(1000, faultsMs), who: "world", action };
+  });
 }
 
 function makeRevocations(random: SimulatedRandom, faultsMs: number): Step[] {

@@ -1,23 +1,31 @@
 import type { MemberId } from "@quorate/common";
 import { BadDisks } from "./bad-disks.js";
+import { Corruptions } from "./corruptions.js";
 import { LeaderHunt } from "./leader-hunt.js";
 import type { WorldAction } from "./plan.js";
+import { RestartForRepair } from "./sim-member.js";
 import type { SimWorld } from "./sim-world.js";
 
 /** Does to the members what the plan says, and in the end undoes it. */
 export class Nemesis {
   readonly #world: SimWorld;
   readonly disks: BadDisks;
+  readonly corruptions: Corruptions;
   readonly #downMs = new Map<MemberId, number>();
   #hunt: LeaderHunt | undefined;
   /** Members with a broken disk, and what comes after that. */
   readonly #failing = new Map<MemberId, Extract<WorldAction, { kind: "disk-error" }>>();
   #isOver = false;
   #cuts = 0;
-  counts = { crashes: 0, pauses: 0, partitions: 0 };
+  counts = { crashes: 0, pauses: 0, partitions: 0, repairs: 0 };
 
-  constructor(world: SimWorld) {
+  /** @param addLearner asks that member for a new learner. */
+  constructor(world: SimWorld, addLearner: (at: MemberId) => void) {
     this.#world = world;
+    this.corruptions = new Corruptions(world, {
+      kill: (member, downMs) => this.#crash(member, "process", downMs),
+      addLearner: (at) => (this.#isOver ? undefined : addLearner(at)),
+    });
     this.disks = new BadDisks(world);
     world.onDark = (member) => {
       this.counts.crashes += 1;
@@ -25,6 +33,12 @@ export class Nemesis {
       this.#startLater(member, this.#downMs.get(member) ?? 0);
     };
     world.onFatal = (member, error) => {
+      if (error instanceof RestartForRepair && this.corruptions.has(member)) {
+        this.counts.repairs += 1;
+        this.#world.note(`${member} restarts for a repair`);
+        this.#startLater(member, 200);
+        return true;
+      }
       if (!this.#failing.has(member)) return false;
       this.counts.crashes += 1;
       this.#world.note(`${member} ends because of its disk: ${error.message}`);
@@ -108,6 +122,8 @@ export class Nemesis {
       }
       case "bad-disk":
         return this.disks.run(action);
+      case "corrupt":
+        return this.corruptions.run(action);
       case "clock-jump":
         return cluster.machine(this.#world.pick(action.member)).life?.jumpWall(action.byMs);
       case "note-database":
@@ -189,6 +205,7 @@ export class Nemesis {
       this.#world.note(`${member} starts`);
       this.#world.start(member).catch((error: unknown) => {
         if (machine.disk.isFull && isNoSpace(error)) return this.#startLater(member, 500);
+        if (this.corruptions.replaces(member, error)) return;
         if (!this.#failing.has(member)) throw error;
         this.#world.note(`${member} does not come up because of its disk`);
         this.#repair(member);

@@ -61,6 +61,17 @@ export type WorldAction = Readonly<
       fault: "stalled" | "full";
       forMs: number;
     }
+  /**
+   * Flips a bit of a stored value or of the WAL, overwrites a page of the database, or deletes its file.
+   * With `downMs` the member is killed first; otherwise it keeps running.
+   */
+  | {
+      kind: "corrupt";
+      member: number | "leader";
+      target: "value" | "page" | "file" | "wal";
+      seed: number;
+      downMs?: number | undefined;
+    }
   | { kind: "clock-jump"; member: number; byMs: number }
   | { kind: "note-database"; member: number }
   /** Whoever leads, for a time, is struck soon after it begins to lead. */
@@ -105,6 +116,8 @@ export type Setting = Readonly<{
   headBytesMax?: number | undefined;
   /** Only disks fail in this run, or one peer port is closed, so a healthy quorum has to serve throughout. */
   checksProgress?: boolean | undefined;
+  /** Files get corrupted in this run, and members scrub and repair them. */
+  hasCorruption?: boolean | undefined;
 }>;
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */

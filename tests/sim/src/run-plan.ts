@@ -27,6 +27,10 @@ export type RunCounts = Readonly<{
   pauses: number;
   partitions: number;
   badDisks: number;
+  /** Corrupted files, restarts for a repair, and members that were replaced because of their WAL. */
+  corruptions: number;
+  repairs: number;
+  replacements: number;
   snapshots: number;
   expirations: number;
   /** What guests were told, and how often they were sent away. */
@@ -81,7 +85,7 @@ class Run {
     this.#work = new ClientWork(world, this.#log, this.#leases);
     this.#rooms = new RoomWork(world, this.#work);
     this.#mixed = new MixedWork(world, this.#log);
-    this.#nemesis = new Nemesis(world);
+    this.#nemesis = new Nemesis(world, (at) => this.#work.run(at, { kind: "add-member", isLearner: true }));
     this.#watchers = Array.from({ length: setting.watchers }, (_, at) => {
       const range = at === 0 ? { key: "a", end: "z" } : { key: keyName(at), end: keyName(at + 3) };
       return new WatchClient({ world, log: this.#log, range });
@@ -150,13 +154,17 @@ class Run {
     const { cluster } = this.#world;
     this.#world.note("the troubles are over");
     await this.#nemesis.end();
-    const limitMs = this.#world.nowMs() + convergenceMs;
+    let limitMs = this.#world.nowMs() + convergenceMs;
     const within = async (what: string, isSo: () => boolean): Promise<void> => {
       while (!isSo()) {
         await this.#advance(20);
         if (this.#world.nowMs() > limitMs) throw new SimFailure("converges", `${what}; ${this.#describe()}`);
       }
     };
+    if (this.#plan.setting.hasCorruption === true) {
+      await within("not all members pass their scrubs", this.#untilScrubbed());
+      limitMs = this.#world.nowMs() + convergenceMs;
+    }
     await within("no leader", () => this.#world.leader() !== undefined);
     await this.#dismissStrangers(within);
     for (const member of cluster.members) {
@@ -197,6 +205,19 @@ class Run {
     await within("no leader that has applied what is committed", hasNews);
     const { membership } = world.cluster.get(world.leader() as MemberId).member.state;
     for (const member of world.cluster.members) if (membership.get(member) === undefined) world.dismiss(member);
+  }
+
+  /** Waits until each member has begun and passed a scrub. Its time then has had three values, since one scrub may be running now. */
+  #untilScrubbed(): () => boolean {
+    const { cluster } = this.#world;
+    const times = new Map<MemberId, Set<bigint>>();
+    return () => {
+      for (const id of cluster.running) {
+        const { scrubTimeUs } = cluster.get(id).member.core.integrity.condition();
+        times.set(id, (times.get(id) ?? new Set<bigint>()).add(scrubTimeUs));
+      }
+      return cluster.members.every((id) => cluster.find(id) !== undefined && (times.get(id)?.size ?? 0) >= 3);
+    };
   }
 
   #isLearner(member: MemberId): boolean {
@@ -265,6 +286,7 @@ class Run {
       fragments: this.#watchers.reduce((sum, { fragments }) => sum + fragments, 0),
       elections: truth.elections,
       ...this.#nemesis.counts,
+      ...this.#nemesis.corruptions.counts,
       badDisks: this.#nemesis.disks.count,
       snapshots: cluster.network.counts.snapshots,
       expirations: this.#leases.expirations,

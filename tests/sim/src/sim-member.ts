@@ -28,6 +28,9 @@ export type MemberWitness = Readonly<{
   turnedAway: (member: MemberId) => void;
 }>;
 
+/** How a process ends that starts itself again. */
+export class RestartForRepair extends Error {}
+
 /** The process of one member, as the simulation handles it. */
 export class SimMember implements SimulatedProcess {
   readonly member: Member;
@@ -77,6 +80,7 @@ export class SimMember implements SimulatedProcess {
           unsentBytes: () => [...calls].reduce((sum, { queuedBytes }) => sum + queuedBytes, 0),
           allocated: () => {},
         },
+        restart: (cause) => world.fatal(new RestartForRepair(`restart for a repair: ${cause.message}`)),
         passwords: plainPasswords,
         logger: silentLogger,
         meter: silentMeter,
@@ -165,6 +169,8 @@ export function memberOptions(
     catchUpEntries: setting.catchUpEntries,
     messageBytesMax: setting.messageBytesMax,
     headBytesMax: setting.headBytesMax,
+    integrity:
+      setting.hasCorruption === true ? { scrubIntervalMs: 4000, isAutoRepairOn: true, repairsMax: 100 } : undefined,
   };
 }
 

@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import { isDamage } from "@quorate/mvcc";
 import { calmNetwork, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
 import type { MemberOptions, MemberRecord } from "@quorate/server";
 import type { Status } from "@quorate/transport";
@@ -60,6 +61,7 @@ export class SimWorld {
       seed: options.seed,
       network: this.goodNetwork,
       createMember: (world) => {
+        this.#catchDamage(world.member);
         const known = this.#joiners.get(world.member);
         const options = memberOptions(this.setting, world.member, this.#founders);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
@@ -230,6 +232,17 @@ export class SimWorld {
         this.#open.get(at)?.delete(lose);
         this.cluster.enter(at, () => call.cancel());
       },
+    };
+  }
+
+  /** As the daemon's handler of uncaught exceptions, but only for corruption: any other exception fails the run. */
+  #catchDamage(member: MemberId): void {
+    const { life } = this.cluster.machine(member);
+    if (life === undefined) return;
+    life.onUncaught = (error) => {
+      const process = isDamage(error) ? this.cluster.find(member) : undefined;
+      process?.member.fail(error as Error);
+      return process !== undefined;
     };
   }
 

@@ -87,6 +87,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       downgradeCheckMs: settings["downgrade-check-time"],
       leavesSlowDisk: settings["move-leader-from-slow-disk"],
     },
+    integrity: { scrubIntervalMs: settings["scrub-interval"], isAutoRepairOn: settings["auto-repair"] },
     backup: backupSettings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,

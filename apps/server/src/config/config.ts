@@ -1,5 +1,6 @@
 import type {
   Limits,
+  IntegrityOptions,
   MaintenanceOptions,
   RaftOptions,
   ReconfigOptions,
@@ -164,6 +165,7 @@ export type Config = Readonly<{
   }>;
   tracing: (TracingOptions & Readonly<{ isVerbose: boolean }>) | undefined;
   maintenance: MaintenanceOptions;
+  integrity: IntegrityOptions;
   backup: BackupSettings | undefined;
   /** Compare the data with that of the other members before clients are served. */
   checksDataAtStart: boolean;

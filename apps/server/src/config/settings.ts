@@ -298,6 +298,8 @@ const monitoring = {
 
 const tuning = {
   "corrupt-check-time": duration(0, "Duration of time between cluster corruption check passes."),
+  "scrub-interval": duration(24 * 60 * minute, "Interval between checks of the whole database and WAL (0 to disable)."),
+  "auto-repair": flag(true, "Repair a corrupt or missing database from another member."),
   "compact-hash-check-time": duration(minute, "Interval at which the leader checks the followers' compaction hashes."),
   "compaction-batch-limit": integer(0, "int", "Sets the maximum revisions deleted in each compaction batch."),
   "compaction-sleep-interval": duration(

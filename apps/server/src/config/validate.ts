@@ -140,6 +140,12 @@ const rules: readonly Rule[] = [
     const ms = settings["corrupt-check-time"];
     return ms >= 0 ? undefined : `--corrupt-check-time must be >=0 (set to ${formatGoDuration(ms)})`;
   },
+  (settings) => {
+    const ms = settings["scrub-interval"];
+    return ms === 0 || ms >= 1000
+      ? undefined
+      : `--scrub-interval must be 0 or at least 1s (set to ${formatGoDuration(ms)})`;
+  },
   checkTlsVersions,
   (settings) => {
     const ms = settings["metrics-export-interval"];

@@ -82,6 +82,11 @@ export class MemberCore implements CoreLink {
     };
   }
 
+  /** Makes all applied entries durable in the database, and lets the WAL delete them. */
+  checkpointLog(): Promise<void> {
+    return this.#logParts.logCompaction.drain();
+  }
+
   /** Begins to tick. */
   start(): void {
     this.#isTicking = true;

@@ -9,51 +9,72 @@ const threadFile = new URL(
   import.meta.url,
 );
 
-/** One run of a member: a worker thread from its start to its end. Ending the thread closes all that it has opened. */
+/**
+ * One run of a member: a worker thread from its start to its end. Ending the thread closes all that it has opened.
+ * A repair replaces the thread within the run.
+ */
 export class MemberRun {
+  readonly #serving = Promise.withResolvers<bigint>();
+  readonly #ended = Promise.withResolvers<MemberError | undefined>();
   /** Resolves with the member's ID when it serves clients. Rejects, once the thread is gone, when it never does. */
-  readonly serving: Promise<bigint>;
+  readonly serving: Promise<bigint> = this.#serving.promise;
   /** Resolves when the thread is gone, with the failure unless the end was asked for. */
-  readonly ended: Promise<MemberError | undefined>;
-  readonly #worker: Worker;
+  readonly ended: Promise<MemberError | undefined> = this.#ended.promise;
+  readonly #name: string;
+  readonly #startTimer: ReturnType<typeof setTimeout>;
   readonly #waitingForView: ((view: RaftView | undefined) => void)[] = [];
+  #data: ThreadData;
+  #worker: Worker;
   #failure: ThreadFailure | undefined;
   #hasServed = false;
   #isEnding = false;
   #isGone = false;
 
   constructor(name: string, data: ThreadData, startTimeoutMs: number) {
+    this.#name = name;
+    this.#data = data;
+    this.#worker = this.#startThread();
+    const reason = `not ready after ${startTimeoutMs} ms. Check that no other member uses its data directory and that a quorum is running, or raise startTimeoutMs.`;
+    this.#startTimer = setTimeout(() => this.#terminate({ reason }), Math.min(startTimeoutMs, 2 ** 31 - 1));
+  }
+
+  #startThread(): Worker {
     // The application's preloaded modules and its coverage collection stay out of the thread.
     const { NODE_OPTIONS: _options, NODE_V8_COVERAGE: _coverage, ...env } = process.env;
     const execArgv = ["--disable-warning=ExperimentalWarning"];
     leaveDeletedDirectory();
-    this.#worker = new Worker(threadFile, { workerData: data, name: `quorate ${name}`, env, execArgv });
-    const serving = Promise.withResolvers<bigint>();
-    const ended = Promise.withResolvers<MemberError | undefined>();
-    this.serving = serving.promise;
-    this.ended = ended.promise;
-    const reason = `not ready after ${startTimeoutMs} ms. Check that no other member uses its data directory and that a quorum is running, or raise startTimeoutMs.`;
-    const timer = setTimeout(() => this.#terminate({ reason }), Math.min(startTimeoutMs, 2 ** 31 - 1));
-    this.#worker.on("message", (message: FromThread) => {
+    const worker = new Worker(threadFile, { workerData: this.#data, name: `quorate ${this.#name}`, env, execArgv });
+    let isRestarting = false;
+    worker.on("message", (message: FromThread) => {
       if (message.kind === "view") this.#waitingForView.shift()?.(message.view);
       else if (message.kind === "ended") this.#terminate(message.failure);
-      else if (!this.#isEnding) {
-        clearTimeout(timer);
+      else if (message.kind === "restart") {
+        isRestarting = true;
+        void worker.terminate();
+      } else if (!this.#isEnding) {
+        clearTimeout(this.#startTimer);
         this.#hasServed = true;
-        serving.resolve(message.id);
+        this.#data = { ...this.#data, rootPassword: undefined };
+        this.#serving.resolve(message.id);
       }
     });
-    this.#worker.on("error", (error: Error) => this.#terminate({ reason: error.message, stack: error.stack }));
-    this.#worker.on("exit", (code) => {
-      clearTimeout(timer);
-      if (!this.#isEnding) this.#failure = { reason: `its thread ended with code ${code}` };
-      this.#isEnding = true;
-      this.#isGone = true;
+    worker.on("error", (error: Error) => this.#terminate({ reason: error.message, stack: error.stack }));
+    worker.on("exit", (code) => {
       for (const resolve of this.#waitingForView.splice(0)) resolve(undefined);
-      const error = this.#errorOf(name);
-      if (!this.#hasServed) serving.reject(error);
-      ended.resolve(error);
+      if (isRestarting && !this.#isEnding) this.#worker = this.#startThread();
+      else this.#exited(code);
     });
+    return worker;
+  }
+
+  #exited(code: number): void {
+    clearTimeout(this.#startTimer);
+    if (!this.#isEnding) this.#failure = { reason: `its thread ended with code ${code}` };
+    this.#isEnding = true;
+    this.#isGone = true;
+    const error = this.#errorOf(this.#name);
+    if (!this.#hasServed) this.#serving.reject(error);
+    this.#ended.resolve(error);
   }
 
   get isRunning(): boolean {
@@ -76,6 +97,7 @@ export class MemberRun {
   /** @returns undefined from a member that does not serve. */
   ask(message: Exclude<ToThread, { kind: "stop" }>): Promise<RaftView | undefined> {
     if (this.#isGone) return Promise.resolve(undefined);
+    if (message.kind === "partition") this.#data = { ...this.#data, unreachable: message.unreachable };
     this.#worker.postMessage(message);
     return new Promise((resolve) => this.#waitingForView.push(resolve));
   }

@@ -25,9 +25,13 @@ function tell(message: FromThread): void {
   host.postMessage(message);
 }
 
-/** Blocks until the application's thread terminates this one: after a failed sync nothing may be acknowledged. */
 function end(cause: ThreadFailure | undefined): never {
-  tell({ kind: "ended", failure: cause });
+  halt({ kind: "ended", failure: cause });
+}
+
+/** Blocks until the application's thread terminates this one: after a failed sync nothing may be acknowledged. */
+function halt(last: FromThread): never {
+  tell(last);
   for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
@@ -72,6 +76,10 @@ function threadWorld(argv: readonly string[]): ProcessWorld {
     writeOut: () => {},
     writeError: () => {},
     exit: () => end(failure),
+    restart: (beforeEnd) => {
+      beforeEnd();
+      halt({ kind: "restart" });
+    },
     // The only end without a failure or a signal is the removal from the cluster.
     end: () => end(failure ?? removed),
   };

@@ -17,10 +17,12 @@ export type ToThread =
   | Readonly<{ kind: "view" }>
   | Readonly<{ kind: "partition"; unreachable: readonly string[] }>;
 
-/** From the member's thread. After `ended` it runs no more code, and waits to be terminated. */
+/** From the member's thread. After `ended` or `restart` it runs no more code, and waits to be terminated. */
 export type FromThread =
   | Readonly<{ kind: "serving"; id: bigint }>
   | Readonly<{ kind: "view"; view: RaftView | undefined }>
+  /** The member has to be repaired, which a new thread does. */
+  | Readonly<{ kind: "restart" }>
   | Readonly<{ kind: "ended"; failure: ThreadFailure | undefined }>;
 
 export type ThreadFailure = Readonly<{ reason: string; stack?: string | undefined; isRemoved?: boolean }>;

@@ -2,6 +2,7 @@ import type { Feature } from "../core/contract/feature.js";
 import type { Rpc } from "../core/contract/rpc.js";
 import { backupRpcs } from "./backup/rpcs.js";
 import { diagnosisRpcs } from "./diagnosis/rpcs.js";
+import { integrityRpcs } from "./integrity/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
 
@@ -10,6 +11,7 @@ const declared = {
   diagnosis: diagnosisRpcs,
   backup: backupRpcs,
   migration: migrationRpcs,
+  integrity: integrityRpcs,
 };
 
 /** The features that a member must open, so that every declared RPC has a handler. */

@@ -5,6 +5,7 @@ import { type BackupParts, openBackupFeature } from "./backup/feature.js";
 import { openDiagnosis } from "./diagnosis/feature.js";
 import type { RequestTraces } from "./diagnosis/request-traces.js";
 import type { OpenedFeatures } from "./feature-rpcs.js";
+import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/feature.js";
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
@@ -20,6 +21,8 @@ export type FeatureAccess = Readonly<{
   traces: RequestTraces;
   /** Undefined without `--backup-url`. */
   backup: MemberBackup | undefined;
+  /** Scrubs, and the response to corruption. */
+  integrity: Integrity;
 }>;
 
 type Given = Readonly<{
@@ -27,7 +30,8 @@ type Given = Readonly<{
   /** Present for a member that is migrating from etcd. */
   openMigration: OpenMigration | undefined;
   createBackup: BackupParts["create"];
-}>;
+}> &
+  IntegrityParts;
 
 /** Creates the features of a member. They do not import each other: what one needs of another is passed here. */
 export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features: Features; access: FeatureAccess }> {
@@ -35,11 +39,12 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const migration = new Migration(kernel, given.openMigration);
   const diagnosis = openDiagnosis(kernel);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
-  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration };
+  const integrity = openIntegrity(kernel, given);
+  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity };
   const { origins, corruptionCheck } = maintenance;
   const { changes, traces } = diagnosis;
   return {
     features: { all: Object.values(opened), origins, logGuard: migration, changes },
-    access: { corruptionCheck, migration, traces, backup: backup.backup },
+    access: { corruptionCheck, migration, traces, backup: backup.backup, integrity },
   };
 }

@@ -29,7 +29,7 @@ async function findTrouble(
   const isSerializable = query.get("serializable") === "true";
   const alarm = member.alarms().find((name) => !excluded.includes(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
-  if (!isSerializable && !member.hasLeader()) return "RAFT NO LEADER";
+  if (!isSerializable && !member.hasLeader()) return member.repair?.() ?? "RAFT NO LEADER";
   const error = isSerializable ? await member.serializableRead(signal) : await member.linearizableRead(signal);
   return error === undefined ? undefined : `RANGE ERROR:${error}`;
 }

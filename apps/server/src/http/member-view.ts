@@ -11,6 +11,8 @@ export interface MemberView {
   linearizableRead(signal: AbortSignal): Promise<string | undefined>;
   /** Names of the kinds of alarms that are active, each once: "NOSPACE", "CORRUPT", "UNKNOWN". */
   alarms(): readonly string[];
+  /** Says what the repair is doing. Present only while the member is being repaired. */
+  repair?(): string;
   hasLeader(): boolean;
   /** Where clients reach the members of the cluster, this one included. */
   clientUrls(): readonly string[];

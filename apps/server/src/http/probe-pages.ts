@@ -7,7 +7,7 @@ type CheckName = "data_corruption" | "serializable_read" | "linearizable_read" |
 type Check = (member: MemberView, signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 
 const checks: Readonly<Record<CheckName, Check>> = {
-  data_corruption: (member) => (member.alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : undefined),
+  data_corruption: (member) => (member.alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : member.repair?.()),
   serializable_read: (member, signal) => member.serializableRead(signal),
   linearizable_read: (member, signal) => member.linearizableRead(signal),
   non_learner: (member) => (member.isLearner() ? "not supported for learner" : undefined),

@@ -3,6 +3,7 @@ import type { Logger } from "@quorate/common";
 import type { LogMark } from "@quorate/datadir";
 import { inspectDatabase, MvccError, replaceDatabase } from "@quorate/mvcc";
 import { purgeReceived, receivedPath } from "../core/snapshot/received-file.js";
+import { removeDamageNote } from "../features/integrity/damage-note.js";
 
 /**
  * Finishes, before the database is opened, what a crash has interrupted: the log has the record of
@@ -19,6 +20,7 @@ export function adoptReceived(databasePath: string, mark: LogMark | undefined, p
         "snapshot-index": mark.index,
       });
       ports.logger.info("Recovering from snapshot backend", { "snapshot-index": mark.index }); // etcd's line, which tools wait for
+      removeDamageNote(databasePath);
       replaceDatabase({ path: databasePath, by: path });
     }
   }

@@ -1,34 +1,62 @@
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import type { Logger } from "@quorate/common";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { checkDatabase, isDamage, MvccError } from "@quorate/mvcc";
+import { readDamageNote, removeDamageNote, writeDamageNote } from "../features/integrity/damage-note.js";
+import { reasonOfDamage } from "../features/integrity/damage-response.js";
+import { IntegrityFile, integrityPath } from "../features/integrity/integrity-file.js";
+import type { MemberPorts, MemberSettings } from "./member-options.js";
+import { RecoverError } from "./recover-error.js";
+
+type Ports = Pick<MemberPorts, "clock" | "logger">;
+
+const companions = ["", "-wal", "-shm"];
+/** A member that needs more automatic repairs within this time stops. The time spans several daily scrubs. */
+const repairWindowDays = 7;
+const repairsMaxDefault = 3;
 
 /** Where a damaged database stays when another is built in its place, for whoever wants to look into it. */
-const damagedPath = (databasePath: string): string => `${databasePath}.damaged`;
-/** Says that the running member has met damage in its database. Such damage may lie where a start does not read. */
-const suspectPath = (databasePath: string): string => `${databasePath}.suspect`;
+export const damagedPath = (databasePath: string): string => `${databasePath}.damaged`;
 
 /** To be told what a running member dies of: the next start looks at the whole database if that was damage. */
 export function noteDamage(databasePath: string, error: Error): void {
-  if (!isDamage(error)) return;
-  try {
-    writeFileSync(suspectPath(databasePath), `${error.message}\n`, { mode: 0o600 });
-  } catch {
-    // The disk may be what is broken. The next start meets the damage as this one did.
-  }
+  // If the disk does not take the note, the next start meets the damage as this one did.
+  if (isDamage(error)) writeDamageNote(databasePath, { reason: reasonOfDamage(error) });
 }
 
 /**
  * Reads all of a database in which damage was met before. What only the memory or a transfer had wrong is forgotten.
+ * A member that has restarted to get a copy from its peers does not spend that time.
  * @throws MvccError "mvcc/corrupt" when the file is damaged.
  */
-export function checkSuspect(databasePath: string, ports: { logger: Logger }): void {
-  const note = suspectPath(databasePath);
-  if (!existsSync(note)) return;
-  const reason = readFileSync(note, "utf8").trim();
-  ports.logger.warn("checking the database, in which damage was met", { path: databasePath, reason });
-  checkDatabase(databasePath);
-  rmSync(note, { force: true });
-  ports.logger.info("the database is sound", { path: databasePath });
+export async function checkSuspect(settings: MemberSettings, ports: Ports): Promise<void> {
+  const path = settings.databasePath;
+  const note = readDamageNote(path);
+  if (note === undefined) return;
+  if (!existsSync(path)) return removeDamageNote(path);
+  const { reason, peers } = note;
+  const wantsCopy = note.isRequested === true || settings.integrity?.isAutoRepairOn === true;
+  if (wantsCopy && (peers?.length ?? 0) > 0 && settings.bootstrap.forcesNewCluster !== true) {
+    throw new MvccError({ code: "mvcc/corrupt", path, reason });
+  }
+  ports.logger.warn("checking the database, in which damage was met", { path, reason });
+  checkDatabase(path);
+  if (peers !== undefined) {
+    // Otherwise a fault that the check cannot find would restart the member for ever.
+    checkRepairLimit(settings, reason, ports);
+    await new IntegrityFile(settings, ports).addRepair({ reason });
+  }
+  removeDamageNote(path);
+  ports.logger.info("the database is sound", { path });
+}
+
+/** @throws RecoverError when the member has repaired itself too often. */
+export function checkRepairLimit(settings: MemberSettings, reason: string, ports: Ports): void {
+  if (settings.integrity?.isAutoRepairOn !== true) return;
+  const sinceMs = ports.clock.wallMs() - repairWindowDays * 24 * 3_600_000;
+  const { repairs } = new IntegrityFile(settings, ports).contents;
+  const count = repairs.filter(({ atMs, isRequested }) => atMs > sinceMs && isRequested !== true).length;
+  if (count < (settings.integrity.repairsMax ?? repairsMaxDefault)) return;
+  const history = integrityPath(settings.databasePath);
+  throw new RecoverError({ code: "recover/repeated-repairs", repairs: count, days: repairWindowDays, history, reason });
 }
 
 /** True when a database that exists cannot be used because of what is in it. */
@@ -37,16 +65,18 @@ export function isUnusable(error: unknown): error is Error {
 }
 
 /** Takes a damaged database out of the way. It is kept until the next one is. */
-export function setAside(databasePath: string, cause: Error, ports: { logger: Logger }): void {
-  const to = damagedPath(databasePath);
-  for (const companion of ["", "-wal", "-shm"]) {
-    rmSync(to + companion, { force: true });
-    if (existsSync(databasePath + companion)) renameSync(databasePath + companion, to + companion);
+export function setAside(databasePath: string): void {
+  if (existsSync(databasePath)) {
+    const to = damagedPath(databasePath);
+    removeDatabase(to);
+    for (const companion of companions) {
+      if (existsSync(databasePath + companion)) renameSync(databasePath + companion, to + companion);
+    }
   }
-  rmSync(suspectPath(databasePath), { force: true });
-  ports.logger.warn("the database is damaged and was set aside; the log has everything that was in it", {
-    path: databasePath,
-    "set-aside": to,
-    error: cause.message,
-  });
+  removeDamageNote(databasePath);
+}
+
+/** Deletes a database file with SQLite's files beside it. */
+export function removeDatabase(path: string): void {
+  for (const companion of companions) rmSync(path + companion, { force: true });
 }

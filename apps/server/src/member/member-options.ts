@@ -15,6 +15,7 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
 import type { CreateBackup } from "../features/backup/backup-port.js";
+import type { Restart } from "../features/integrity/damage-response.js";
 import type {
   CallerOptions,
   CoreObserver,
@@ -47,10 +48,6 @@ export type MemberSettings = CoreOptions &
     frontThreads?: number | undefined;
     /** Absent: certificates name nobody. */
     auth?: CallerOptions | undefined;
-    bootstrap: Readonly<{
-      /** Goes on alone with the data of a cluster that is lost: all other members are removed. */
-      forcesNewCluster?: boolean | undefined;
-    }>;
   }>;
 
 /** Asked before a forced start removes the other members. False: the member starts as usual. */
@@ -99,6 +96,8 @@ export type MemberPorts = Readonly<{
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Sends what is queued for members and clients now, and not at the end of this turn of the event loop. */
   flush?: (() => void) | undefined;
+  /** Absent: corruption that the member cannot live with ends it, and only its next start repairs it. */
+  restart?: Restart | undefined;
   /** A promise cannot be kept any more: the process has to end, now. */
   fatal: (error: Error) => void;
 }>;

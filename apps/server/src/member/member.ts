@@ -1,7 +1,7 @@
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import { type ClusterId, type MemberId, Pacing } from "@quorate/common";
 import { LeaseSpans, Lessor } from "@quorate/lease";
-import { isDamage, WatchHub } from "@quorate/mvcc";
+import { isDamage, MvccError, WatchHub } from "@quorate/mvcc";
 import { loadState, type MemberState } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
 import { RealDisk } from "@quorate/wal";
@@ -14,6 +14,7 @@ import { MemberCore } from "../core/member-core.js";
 import type { Watch } from "../core/watch/watch-streams.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { RequestIds } from "../core/wire/request-ids.js";
+import type { DamageResponse } from "../features/integrity/damage-response.js";
 import { type FeatureAccess, openFeatures } from "../features/open-features.js";
 import { Front } from "../front/front.js";
 import type { Readiness } from "../front/health-service.js";
@@ -59,6 +60,8 @@ export type Member = Readonly<{
    * takes no longer than a request may.
    */
   handOver(): Promise<void>;
+  /** Takes an error that nobody has caught. Corruption may lead to a repair; anything else is fatal. */
+  fail(error: Error): void;
   /** Answers what waits, writes down what a restart should not forget, and closes all files. */
   stop(): Promise<void>;
 }>;
@@ -68,12 +71,14 @@ export type Member = Readonly<{
  * @throws WalError, MvccError, RecoverError.
  */
 export async function startMember(settings: MemberSettings, given: MemberPorts): Promise<Member> {
+  let damage: DamageResponse | undefined;
   const fatal = (error: Error): void => {
+    if (damage?.failed(error) === true) return;
     noteDamage(settings.databasePath, error);
     given.fatal(error);
   };
   const pacing = new Pacing(given);
-  const ports = { ...given, fatal, pacing };
+  const ports = { ...given, fatal, pacing, damaged: (error: Error) => damage?.found(error) };
   loadMigration(settings.databasePath); // a member that has stopped itself opens no file
   const { recovered, state } = await recoverState(settings, ports);
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
@@ -103,10 +108,17 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk, pacing },
     settings,
     { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
-    (message) => router.receive(message),
+    (message) => router.receive(screenDamage(message, state, ports)),
   );
-  const { features, access } = openFeatures(kernel, { origin: recovered.origin, openMigration, createBackup: backup });
+  const { features, access } = openFeatures(kernel, {
+    origin: recovered.origin,
+    openMigration,
+    createBackup: backup,
+    restart: ports.restart,
+    checkpointLog: (): Promise<void> => core.checkpointLog(),
+  });
   const core = Object.assign(new MemberCore(kernel, features), access);
+  damage = access.integrity.damage;
   const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
   router.join(0, (message) => front.receive(message));
   const clients = new FrontServices(front, ports);
@@ -126,6 +138,7 @@ export async function startMember(settings: MemberSettings, given: MemberPorts):
     register: (services) => clients.register(services),
     endStreams: () => clients.endStreams(),
     handOver: () => core.handOver(),
+    fail: fatal,
     stop: async () => {
       await core.stop();
       front.stop();
@@ -154,6 +167,15 @@ async function recoverState(
   }
   const recovered = await recoverMember(settings, ports);
   return { recovered, state: stateOf(settings, recovered, ports) };
+}
+
+/** Reports a request that has met corruption. Its error names keys only while all clients may read all keys. */
+function screenDamage(message: FromCore, state: MemberState, ports: { damaged(error: Error): void }): FromCore {
+  if (message.kind !== "fail" || message.fault.code !== "mvcc/corrupt") return message;
+  ports.damaged(new MvccError(message.fault));
+  return state.auth.isEnabled
+    ? { ...message, fault: { ...message.fault, reason: "its log has the details" } }
+    : message;
 }
 
 function minLeaseTtlSeconds({ raft }: MemberSettings): number {

@@ -1,6 +1,7 @@
 import type { CoreOptions, Limits, RaftOptions, ReconfigOptions, StoreOptions } from "../core/contract/core-options.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { type Member, startMember } from "./member.js";
+import { PeerRepair } from "./peer-repair.js";
 
 /**
  * All a member needs to know, in one flat object for programs that embed one. Paths are absolute;
@@ -17,7 +18,6 @@ export type MemberOptions = Omit<CoreOptions, "raft" | "store" | "limits" | "boo
     tickMs: number;
     segmentsKept: number;
     isReconfigStrict: boolean;
-    forcesNewCluster?: boolean | undefined;
   }>;
 
 /** The same settings in the groups in which the parts of a member take them. */
@@ -33,9 +33,18 @@ export function settingsOf(options: MemberOptions): MemberSettings {
 }
 
 /**
- * Opens a member's log and database, and starts it.
+ * Opens a member's log and database, and starts it. With a `network`, it may first wait for a repair.
  * @throws WalError, MvccError, RecoverError.
  */
-export function openMember(options: MemberOptions, ports: MemberPorts): Promise<Member> {
-  return startMember(settingsOf(options), ports);
+export async function openMember(options: MemberOptions, ports: MemberPorts): Promise<Member> {
+  const settings = settingsOf(options);
+  for (;;) {
+    try {
+      return await startMember(settings, ports);
+    } catch (error) {
+      const repair = ports.network && PeerRepair.after(error, settings, ports);
+      if (ports.network === undefined || repair === undefined) throw error;
+      await repair.run(ports.network);
+    }
+  }
 }

@@ -13,6 +13,8 @@ export type RecoverFault =
   | { code: "recover/log-of-other-database"; applied: number; appliedTerm: number; logTerm: number }
   /** The database is damaged, and the log does not begin early enough to build it again. */
   | { code: "recover/database-damaged"; path: string; reason: string }
+  /** The member needs another repair after so many within `days`, which the file `history` lists. */
+  | { code: "recover/repeated-repairs"; repairs: number; days: number; history: string; reason: string }
   /** The log was made for another member than the settings found, and has nothing in it yet. */
   | { code: "recover/not-a-founder"; member: MemberId }
   /** A new cluster cannot be forced from a member that was removed, or has not finished joining. */

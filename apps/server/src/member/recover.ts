@@ -15,13 +15,17 @@ import {
   type Snapshot,
 } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
-import { openWal, type Recovered, type Wal } from "@quorate/wal";
+import type { Recovered, Wal } from "@quorate/wal";
+import { readDamageNote } from "../features/integrity/damage-note.js";
+import { reasonOfDamage } from "../features/integrity/damage-response.js";
+import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import type { OriginRecord } from "../features/maintenance/origin-check.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { adoptReceived } from "./adopt-received.js";
-import { checkSuspect, isUnusable, setAside } from "./damaged-database.js";
+import { checkRepairLimit, checkSuspect, damagedPath, isUnusable, setAside } from "./damaged-database.js";
+import { openLog, uncommittedBytesMax } from "./open-log.js";
 import { forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
@@ -42,18 +46,8 @@ export type RecoveredMember = Readonly<{
   expelled: readonly MemberId[];
 }>;
 
-/**
- * Upper bound of a log record's size relative to its entry. The log asserts its limit of pending
- * bytes, so that limit must be this much above raft's, which refuses entries instead.
- */
-const recordFactor = 4;
-
 /** Checksums make small records larger. Converting them must not raise the NOSPACE alarm. */
 const conversionQuotaShare = 0.9;
-
-function uncommittedBytesMax(settings: MemberSettings): number {
-  return settings.raft.uncommittedBytesMax ?? 268_435_456;
-}
 
 /**
  * Opens log and database and brings the consensus core to where it was. Entries the database has
@@ -61,54 +55,62 @@ function uncommittedBytesMax(settings: MemberSettings): number {
  * @throws WalError, MvccError, RecoverError; what was opened is closed again.
  */
 export async function recoverMember(settings: MemberSettings, ports: MemberPorts): Promise<RecoveredMember> {
-  const { databasePath } = settings;
+  const { databasePath: path } = settings;
   try {
-    return await openMember(settings, ports);
+    // Without a database all that is there is the log: while that is whole nothing is lost.
+    return await openMember(settings, ports, { isWhole: !existsSync(path) });
   } catch (error) {
-    if (!isUnusable(error)) throw error;
+    const isBehind = error instanceof RecoverError && error.fault.code === "recover/database-behind-log";
+    if (!isBehind && !isUnusable(error)) throw error;
     const { wal, recovered } = await openLog(settings, ports, { isWhole: true });
     await wal.close();
     // A log without entries proves nothing: it may have been made just now, beside a file that has
     // another owner, or in the place of one that was lost.
     if (recovered.entries.length === 0 && recovered.snapshot === undefined) throw error;
-    if (recovered.snapshot !== undefined) {
-      const reason = error.message;
-      throw new RecoverError({ code: "recover/database-damaged", path: databasePath, reason }, { cause: error });
-    }
-    setAside(databasePath, error, ports);
+    if (isBehind && recovered.snapshot !== undefined) throw error;
+    // A database that is only behind a whole log, as after an interrupted rebuild, catches up from it.
+    if (!isBehind)
+      await discardDatabase(settings, { cause: error, isLogWhole: recovered.snapshot === undefined }, ports);
   }
-  return openMember(settings, ports);
+  return openMember(settings, ports, { isWhole: true });
 }
 
-function openLog(settings: MemberSettings, ports: MemberPorts, { isWhole }: { isWhole: boolean }) {
-  const { member, cluster } = settings.identity;
-  return openWal(
-    {
-      directory: settings.walDirectory,
-      metadata: Metadata.encode({ NodeID: member, ClusterID: cluster }),
-      segmentsKept: settings.raft.logFilesKept,
-      segmentBytesMax: settings.raft.segmentBytesMax ?? settings.memory?.segmentBytes,
-      pendingBytesMax: uncommittedBytesMax(settings) * recordFactor,
-      thread: settings.hasLogThread,
-      lock: false,
-      unsafeNoSync: settings.store.unsafeNoSync,
-      isWhole,
-    },
-    { ...ports, tracer: layerTracer(ports, "wal") },
-  );
+/** Sets a damaged database aside, so that the log rebuilds it. @throws RecoverError when the log cannot or should not. */
+async function discardDatabase(
+  settings: MemberSettings,
+  { cause, isLogWhole }: Readonly<{ cause: Error; isLogWhole: boolean }>,
+  ports: MemberPorts,
+): Promise<void> {
+  const [path, reason] = [settings.databasePath, reasonOfDamage(cause)];
+  // Data that differs from that of the other members could come out of the same log again.
+  if (!isLogWhole || readDamageNote(path)?.isRequested === true) {
+    throw new RecoverError({ code: "recover/database-damaged", path, reason }, { cause });
+  }
+  checkRepairLimit(settings, reason, ports);
+  ports.tracer?.startSpan("core.repair", { root: true, attributes: { "repair.requested": false } }).end();
+  setAside(path);
+  ports.logger.warn("the database is damaged and was set aside; the log has everything that was in it", {
+    path,
+    "set-aside": damagedPath(path),
+    error: cause.message,
+  });
+  await new IntegrityFile(settings, ports).addRepair({ reason });
 }
 
-async function openMember(settings: MemberSettings, ports: MemberPorts): Promise<RecoveredMember> {
+async function openMember(
+  settings: MemberSettings,
+  ports: MemberPorts,
+  { isWhole }: { isWhole: boolean },
+): Promise<RecoveredMember> {
   const isDatabaseMissing = !existsSync(settings.databasePath);
-  // Without a database all that is there is the log: while that is whole nothing is lost.
-  const { wal, recovered } = await openLog(settings, ports, { isWhole: isDatabaseMissing });
+  const { wal, recovered } = await openLog(settings, ports, { isWhole });
   if (isDatabaseMissing && !recovered.isNew && recovered.snapshot === undefined) {
     ports.logger.warn("the database is built again from the log", { path: settings.databasePath });
   }
   try {
     const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
     adoptReceived(settings.databasePath, mark, ports);
-    checkSuspect(settings.databasePath, ports);
+    await checkSuspect(settings, ports);
     const origin = loadOrigin(settings.databasePath, recovered, mark);
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
     const mvcc = openMvcc(

@@ -57,6 +57,8 @@ export type ProcessWorld = ConfigInput &
     exit: (code: number) => void;
     /** Ends the process at once, whatever its threads do. */
     end: (code: number) => void;
+    /** Starts the member again from nothing but its settings and its files. Returns, without a call of `beforeEnd`, only if it cannot. */
+    restart?: ((beforeEnd: () => void) => void) | undefined;
   }>;
 
 /** What a member is started with. */
@@ -71,6 +73,8 @@ export type StartContext = Readonly<{
   prepare: (starter?: Starter) => Promise<Prepared | StartFailure>;
   /** Ends the process: a promise cannot be kept any more. */
   crash: (error: Error) => void;
+  /** Starts the member again at once. If that fails, or the member is stopping, it ends with `cause`. */
+  restart: (cause: Error) => void;
 }>;
 
 /** A member whose log and database are open. */
@@ -81,6 +85,8 @@ export interface RunningMember {
   readonly ended: Promise<StartFailure | undefined>;
   /** Lets what runs finish, then closes everything. */
   stop(): Promise<void>;
+  /** Takes an error that nobody has caught. Absent: it ends the process. */
+  fail?(error: Error): void;
 }
 
 /** Starts a member. What it throws is told as a failed bootstrap. */
@@ -104,7 +110,11 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
   if (logger === undefined) return;
   writeLines(logger, result.lines);
   logger.info("Running: ", { args: withoutSecrets(world.argv) });
-  world.onUncaught((error) => crash(world, { logger, config }, error));
+  let running: RunningMember | undefined;
+  let isOver = (): boolean => false;
+  world.onUncaught((error) =>
+    running?.fail === undefined ? crash(world, { logger, config }, error) : running.fail(error),
+  );
   const directory = identifyDataDirectory(config.dataDir);
   if (directory.kind === "failure") return fail(world, logger, directory);
   writeLines(logger, directory.lines);
@@ -120,6 +130,10 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
     life: new LifeLog(config, { runtime: world.runtime, logger }),
     prepare: (starter) => prepareStart(config, { ...world, logger, starter, peerTls: peerTlsOf(config, { logger }) }),
     crash: (error) => crash(world, { logger, config }, error),
+    restart: (cause) => {
+      if (!isOver()) world.restart?.(() => logger.close());
+      crash(world, { logger, config }, cause);
+    },
   };
   const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
   const member = await startSafely(start, context, world);
@@ -128,7 +142,8 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
     return fail(world, logger, member);
   }
-  const isOver = supervise(world, context, member);
+  running = member;
+  isOver = supervise(world, context, member);
   isServing = () => world.defersLog === true && !isOver();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
   if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });

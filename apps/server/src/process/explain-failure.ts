@@ -109,6 +109,10 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
     cause: `the database ${path} is corrupt, and the log in ${log} no longer has the entries to rebuild it`,
     advice: replaceOrRestore(config),
   }),
+  "recover/repeated-repairs": ({ repairs, days, history }, { data, config }) => ({
+    cause: `member ${config.name} has repaired itself ${repairs} times within ${days} days and is corrupt again, so the disk of ${data} is probably failing`,
+    advice: `Check the disk and the memory (see dmesg), and move the data directory to a healthy disk. Then delete ${history} and start the member again: it repairs itself.`,
+  }),
   "recover/not-a-founder": ({ member }, { log, config }) => ({
     cause: `the empty log in ${log} is left from an unfinished start as member ${member.toString(16)}, which is not in --initial-cluster`,
     advice: `If this member was added to a running cluster, start it with --initial-cluster-state=existing. Otherwise ${emptyDirectories(config)} and start it again.`,
@@ -170,7 +174,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "mvcc/newer-format": ({ path, format, supported }) => newerRelease(path, format, supported),
   "mvcc/corrupt": ({ path }, { config }) => ({
     cause: `the database ${path} is corrupt`,
-    advice: `Check the disk (see dmesg) and start the member again: it rebuilds the database if the log has every entry. ${replaceOrRestore(config, "that fails")}`,
+    advice: `Check the disk (see dmesg) and start the member again: it rebuilds the database if the log has every entry, or with --auto-repair copies it from another member. ${replaceOrRestore(config, "that fails")}`,
   }),
   "mvcc/io": ({ path, reason }) => ({
     cause: `reading or writing ${path} failed`,

@@ -18,7 +18,7 @@ export type JoinSteps = Readonly<{
   /** Gets a new ID for a member without a log. It waits as long as the cluster cannot give one. */
   enroll(): Promise<Enrolled | StartFailure>;
   /** Opens the member, or a new one in its place if its log is damaged beyond repair. */
-  openOrReplace(open: (replacement?: Enrolled) => Promise<Member>): Promise<Member | StartFailure>;
+  openOrReplace(open: (replacement?: Enrolled) => Promise<Member | StartFailure>): Promise<Member | StartFailure>;
   /** Has a member promoted that is still joining. Call it when the member has caught up. */
   finish(member: Member, signal: AbortSignal): Promise<void>;
 }>;

@@ -12,6 +12,7 @@ import { askPeer } from "./ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
 import { defaultHostOf } from "./default-host.js";
 import { endAtOnce } from "./end-at-once.js";
+import { restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
 import { availableMemoryBytes } from "../ports/available-memory.js";
 
@@ -44,6 +45,7 @@ export function realProcess(): ProcessWorld {
       output.close();
     },
     exit: (code) => process.exit(code),
+    restart: restartProcess,
     end: endAtOnce,
   };
 }

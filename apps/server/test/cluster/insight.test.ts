@@ -259,7 +259,16 @@ describe("while authorization is on", () => {
     expect(await harness.ask(leader, "KV/Put", { key: "hidden-key", value: "hidden-value" }, alice)).toEqual(refused);
     await harness.must(leader, "KV/Put", { key: "hidden-key", value: "hidden-value" }, root);
     const answers: string[] = [];
-    for (const method of ["Traces", "Trace", "Diagnose", "BackupStatus", "BackupNow"]) {
+    for (const method of [
+      "Traces",
+      "Trace",
+      "Diagnose",
+      "BackupStatus",
+      "BackupNow",
+      "IntegrityStatus",
+      "Scrub",
+      "Repair",
+    ]) {
       const asked = (user: CallOptions) => harness.ask(leader, `Insight/${method}`, { id: "unknown" }, user);
       expect(await asked({})).toEqual({ error: { code: 3, message: "etcdserver: user name is empty" } });
       expect(await asked(alice)).toEqual(refused);

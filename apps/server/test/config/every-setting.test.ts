@@ -153,6 +153,8 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "distributed-tracing-sampling-rate": ["23", tracing],
   "distributed-tracing-verbose": ["true", tracing],
   "corrupt-check-time": "1h",
+  "scrub-interval": "1h",
+  "auto-repair": "false",
   "compact-hash-check-time": "24s",
   "compaction-batch-limit": "25",
   "compaction-sleep-interval": "26ms",

@@ -1,10 +1,22 @@
 import { existsSync, readdirSync } from "node:fs";
+import { rpcs } from "@quorate/client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { startCluster } from "../../src/embed/index.js";
 import { scratchDirectory } from "../process/scratch.js";
 import { clientOf, stopped } from "./support.js";
 
 describe("an embedded cluster", () => {
+  it("repairs a member in a new thread, within the same run", async () => {
+    const cluster = stopped(await startCluster({ size: 2 }));
+    const member = await cluster.leader();
+    const client = clientOf(member);
+    await client.text.put("a", "1");
+    await client.call(rpcs.repair, { memberId: member.id });
+    const repairs = async () => (await client.call(rpcs.integrityStatus, {})).members[0]?.integrity?.repairs;
+    await vi.waitFor(async () => expect(await repairs()).toBe(1n), { timeout: 30_000 });
+    expect([(await client.text.get("a"))?.value, member.isRunning]).toEqual(["1", true]);
+  });
+
   it("elects new leaders after isolate and kill, and catches up after heal and restart", async () => {
     const cluster = stopped(await startCluster({ size: 3 }));
     const first = await cluster.leader();

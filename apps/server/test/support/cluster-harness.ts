@@ -46,6 +46,7 @@ export type ServerProcess = SimulatedProcess & {
   readonly clock: Clock;
 };
 
+const restartForRepair = new Error("the member restarts itself");
 const urlsOf = (member: MemberId, port: number): string[] => [`http://10.0.0.${member}:${port}`];
 const founder = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: urlsOf(id, 2380) });
 
@@ -55,6 +56,7 @@ export class ClusterHarness {
   readonly founders: readonly MemberId[];
   /** The network of each member's latest process, for tests that intercept its calls. */
   readonly networks = new Map<MemberId, PeerNetwork>();
+  readonly startFailures = new Map<MemberId, unknown>();
   readonly #given: ClusterHarnessOptions;
   /** Members that came later, and who was there when they did. */
   readonly #joiners = new Map<MemberId, readonly MemberRecord[]>();
@@ -65,7 +67,11 @@ export class ClusterHarness {
     this.cluster = new SimulatedCluster({
       seed: given.seed ?? 1,
       network: given.network,
-      onFatal: given.onFatal,
+      onFatal: (member, error) => {
+        if (error !== restartForRepair) return given.onFatal?.(member, error) ?? false;
+        this.cluster.clock.after(200, () => this.launch(member));
+        return true;
+      },
       createMember: (world) => this.#open(world),
     });
     for (const member of this.founders) this.cluster.add(member).disk.makeDirectory("/wal");
@@ -82,6 +88,11 @@ export class ClusterHarness {
   async start(...members: readonly MemberId[]): Promise<void> {
     await this.cluster.finished(Promise.all(members.map((member) => this.cluster.start(member))));
     await this.cluster.finished(Promise.all(members.map((member) => this.member(member).ready)));
+  }
+
+  /** Starts a member without waiting. If that fails, `startFailures` says why. */
+  launch(member: MemberId): void {
+    this.cluster.start(member).catch((error: unknown) => this.startFailures.set(member, error));
   }
 
   /** Adds a member to the cluster, through the one named, and starts it. @returns its id when it serves. */
@@ -197,6 +208,7 @@ export class ClusterHarness {
       },
       {
         ...world,
+        restart: () => world.fatal(restartForRepair),
         passwords: plainPasswords,
         logger: logger?.(id) ?? silentLogger,
         meter: silentMeter,

@@ -117,7 +117,8 @@ export function applyCompaction(state: MemberState, request: CompactionRequest, 
     txn.compact(requested);
   } catch (error) {
     txn.abort();
-    if (error instanceof MvccError) return refuse(error.fault);
+    // Corruption is this member's alone, so it must not decide the outcome of an entry.
+    if (error instanceof MvccError && error.fault.code !== "mvcc/corrupt") return refuse(error.fault);
     throw error;
   }
   const committed = txn.commit();

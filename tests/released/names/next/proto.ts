@@ -15,3 +15,9 @@ export {
   BackupResponse,
 } from "@quorate/proto";
 export { tooManyMessages } from "@quorate/proto";
+export {
+  IntegrityCondition,
+  IntegrityRequest,
+  IntegrityResponse,
+  RepairRequest,
+} from "@quorate/proto";

@@ -10,3 +10,4 @@ export {
   type LogRecord,
   openLog,
 } from "@quorate/wal";
+export { checkSegments } from "@quorate/wal";

@@ -112,6 +112,7 @@ export class Applier {
     this.#queue = new ApplyQueue(
       {
         apply: (entry) => this.#apply(entry),
+        damaged: ports.fatal,
         hasRoom: () => !mvcc.isHeadFull(),
         onRoom: (run) => mvcc.onHeadDrained(run),
         applied: (entry) => {

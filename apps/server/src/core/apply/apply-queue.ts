@@ -1,4 +1,5 @@
 import type { Clock, WaitingSteps } from "@quorate/common";
+import { isDamage } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 
@@ -19,6 +20,8 @@ export interface ApplyTarget {
   onRoom(run: () => void): void;
   /** All entries up to this one have been applied. Called once for a run of entries. */
   applied(entry: Entry): void;
+  /** An entry has met a corrupt record, and may be half applied. Nothing is applied afterwards. */
+  damaged(error: Error): void;
 }
 
 /**
@@ -79,7 +82,18 @@ export class ApplyQueue {
     steps.return();
   }
 
+  /** Raft has to keep running after corruption, so that a leader can hand over. */
   #work(): void {
+    try {
+      this.#applySlice();
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.#isStopped = true;
+      this.#target.damaged(error as Error);
+    }
+  }
+
+  #applySlice(): void {
     this.#isWaiting = false;
     if (this.#isStopped) return;
     const start = this.#clock.monotonicMs();

@@ -26,6 +26,15 @@ export type MaintenanceOptions = Readonly<{
   leavesSlowDisk?: boolean | undefined;
 }>;
 
+/** How a member looks for corruption, and what it does about it. */
+export type IntegrityOptions = Readonly<{
+  /** 0: scrubs run only on request. */
+  scrubIntervalMs: number;
+  isAutoRepairOn: boolean;
+  /** Automatic repairs within a week, after which the member stops instead; 3 when absent. */
+  repairsMax?: number | undefined;
+}>;
+
 /**
  * Settings of consensus and of its log. Times are in milliseconds, and one heartbeat is one tick.
  */
@@ -175,6 +184,8 @@ export type ReconfigOptions = Readonly<{
   strictReconfigCheck: boolean;
   /** Learners that the cluster may have when this member adds one. */
   learnersMax: number;
+  /** Goes on alone with the data of a cluster that is lost: all other members are removed. */
+  forcesNewCluster?: boolean | undefined;
 }>;
 
 /** How clients say who they are, besides tokens. */
@@ -204,6 +215,8 @@ export type CoreOptions = Readonly<{
   bootstrap: ReconfigOptions;
   /** Absent: the leader does nothing by itself. */
   maintenance?: MaintenanceOptions | undefined;
+  /** Absent: no scheduled scrubs and no automatic repair. */
+  integrity?: IntegrityOptions | undefined;
 }>;
 
 /** Extra bytes a gRPC message may have beyond the largest entry. */
@@ -240,6 +253,8 @@ export type CorePorts = Readonly<{
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   observe: CoreObserver;
+  /** A read or a copy has found the database corrupt, and has failed without other effects. */
+  damaged?: ((error: Error) => void) | undefined;
   fatal: (error: Error) => void;
 }>;
 

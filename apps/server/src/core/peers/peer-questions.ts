@@ -18,6 +18,9 @@ export const PeerQuestion = {
   largeEntries: 14,
   etcdFacts: 15,
   dataFormat: 16,
+  repairOffer: 17,
+  repairCopy: 18,
+  repairRequest: 19,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

@@ -1,5 +1,6 @@
 import type { Clock, Revision, Timer } from "@quorate/common";
-import { MvccError } from "@quorate/mvcc";
+import { MvccError, isDamage } from "@quorate/mvcc";
+import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import { CostlyPlaces } from "./costly-places.js";
@@ -45,7 +46,7 @@ const placeIdleMsMax = 250;
 /** A client that takes nothing for this long loses its response, if that delays a compaction. */
 const stalledMsMax = 30_000;
 
-type PacerPorts = Readonly<{ clock: Clock; turn: Turn; fatal: (error: Error) => void }>;
+type PacerPorts = Readonly<{ clock: Clock; turn: Turn }> & Pick<CorePorts, "fatal" | "damaged">;
 
 /** Runs the steps of all large responses in turn, so that each delays other work by one step at most. */
 export class Pacer {
@@ -79,6 +80,7 @@ export class Pacer {
     try {
       job.step();
     } catch (error) {
+      if (isDamage(error)) this.#ports.damaged?.(error as Error);
       if (error instanceof MvccError) job.abort(error.fault);
       else this.#ports.fatal(error instanceof Error ? error : new Error(String(error)));
     }

@@ -11,7 +11,7 @@ import {
   formatGoBytes,
   formatGoDuration,
 } from "@quorate/common";
-import type { Backup, Mvcc } from "@quorate/mvcc";
+import { type Backup, isDamage, type Mvcc } from "@quorate/mvcc";
 import { type ConfState, type Envelope, isMember } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
 import type { Inbox } from "../contract/inbox.js";
@@ -69,6 +69,7 @@ export class SnapshotSender {
   readonly #random: Random;
   readonly #logger: Logger;
   readonly #network: Pick<PeerNetwork, "sendSnapshot"> | undefined;
+  readonly #damaged: ((error: Error) => void) | undefined;
   readonly #stopping = new AbortController();
   /** Copies that are being sent, or were a moment ago. */
   readonly #pinned = new Set<Copy>();
@@ -82,8 +83,10 @@ export class SnapshotSender {
       random: Random;
       logger: Logger;
       network?: Pick<PeerNetwork, "sendSnapshot"> | undefined;
+      damaged?: ((error: Error) => void) | undefined;
     },
   ) {
+    this.#damaged = ports.damaged;
     this.#parts = parts;
     this.#clock = ports.clock;
     this.#random = ports.random;
@@ -110,6 +113,7 @@ export class SnapshotSender {
       (error: unknown) => {
         this.#end(to, copy, { isMade: false, isDelivered: false });
         if (this.#stopping.signal.aborted) return;
+        if (isDamage(error)) this.#damaged?.(error as Error);
         // The disk is full, or a snapshot replaces this member's own database: a later attempt may
         // succeed. If the store cannot go on at all, it ends the process itself.
         this.#logger.warn("failed to create snapshot", {

@@ -11,6 +11,8 @@ export type BackupSource = Readonly<{
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */
   catchUp(): Promise<boolean>;
+  /** A copy has found the database corrupt. */
+  damaged?: ((error: Error) => void) | undefined;
   /** Calls `MemberBackup.answer` at another member. Undefined: it is silent, or has no backup. */
   ask(member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined>;
 }>;

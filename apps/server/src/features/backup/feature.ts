@@ -30,7 +30,15 @@ export function openBackupFeature(
     );
     return found?.answer;
   };
-  const backup = create?.({ state, log, departures, leadership, catchUp: () => witness.catchUp(), ask });
+  const backup = create?.({
+    state,
+    log,
+    departures,
+    leadership,
+    catchUp: () => witness.catchUp(),
+    ask,
+    damaged: kernel.ports.damaged,
+  });
   if (backup !== undefined) {
     questions.register(PeerQuestion.backup, async (question) => backup.answer(question));
     conditions.include(() => ({ backup: backup.condition() }));

@@ -1,3 +1,4 @@
+import { isDamage } from "@quorate/mvcc";
 import { ArchiveWriter, hasObject, type RecordedHash, restoredFromKey } from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
 import type { EntryBatch } from "./applied-log.js";
@@ -254,6 +255,10 @@ export class Uploader {
     let timer = ports.clock.after(10_000, stayAlive);
     const { hash, copy } = await this.#hash()
       .then(async (hash) => ({ hash, copy: await source.state.mvcc.backup(signal) }))
+      .catch((error: Error) => {
+        if (isDamage(error)) source.damaged?.(error);
+        throw error;
+      })
       .finally(() => timer.cancel());
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for await (const chunk of copy.chunks(chunkBytes)) {

@@ -19,6 +19,13 @@ export async function diagnose(
   const slowRequests = "fault" in told ? [] : told.answer.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
   const alarms = state.alarms.list(AlarmType.NONE);
   const hasLeader = leadership.leader !== undefined;
-  const findings = findTroubles({ members, hasLeader, alarms, heartbeatMs: options.raft.heartbeatMs, slowRequests });
+  const findings = findTroubles({
+    members,
+    hasLeader,
+    alarms,
+    heartbeatMs: options.raft.heartbeatMs,
+    slowRequests,
+    nowMs: ports.clock.wallMs(),
+  });
   return { answer: DiagnoseResponse.create({ findings, members: [...members] }) };
 }

@@ -11,6 +11,7 @@ import { findBetterLeader, slowSyncUs } from "../../core/condition/better-leader
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent, isAway } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
+import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage, isRoundTripCpuBound, isSyncCpuBound } from "./find-cpu-shortage.js";
 import { finding } from "./finding.js";
 
@@ -23,6 +24,8 @@ export type Evidence = Readonly<{
   heartbeatMs: number;
   /** Slow requests of the last minutes, the slowest first. */
   slowRequests: readonly TraceSummary[];
+  /** Wall-clock time. */
+  nowMs: number;
 }>;
 
 /** One sync this long is worth a word, whatever the others do. */
@@ -36,14 +39,16 @@ const pendingEventsMax = 1000;
 
 /** What is wrong in a cluster, the worst first. It only judges what it is given. */
 export function findTroubles(evidence: Evidence): Finding[] {
-  const { members } = evidence;
+  // A member that is being repaired has no figures of its own to judge.
+  const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");
   const findings = [
-    ...findLeaderless(members, evidence.hasLeader),
-    ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, members)),
-    ...findSilent(members),
+    ...findCorruption(evidence.members, evidence.nowMs),
+    ...findLeaderless(evidence.members, evidence.hasLeader),
+    ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, evidence.members)),
+    ...findSilent(evidence.members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
     ...findCpuShortage(members, evidence.heartbeatMs),
-    ...findLinks(evidence),
+    ...findLinks({ ...evidence, members }),
     ...findBackupTroubles(members),
     ...findSlowLeader(members),
     ...findSlowRequests(evidence.slowRequests),
@@ -68,7 +73,7 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   const advice =
     memberID === 0n
       ? "Stop writing, take a snapshot of each member, and compare them before one is restored."
-      : `Remove member ${name}, delete its data, and add it again: it receives a consistent copy. If the alarm remains, run: alarm disarm.`;
+      : `Run: member repair ${memberID.toString(16)}. It gives member ${name} a consistent copy and disarms the alarm.`;
   const sentence = `${who}: the CORRUPT alarm blocks all writes.`;
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }

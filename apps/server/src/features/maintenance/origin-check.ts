@@ -7,7 +7,15 @@ import type { Progress } from "../../core/contract/progress.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
 import { compareData } from "./compare-data.js";
-import { decodeClaim, describeClaim, encodeClaim, generationOf, isConflict, type OriginClaim } from "./origin-claim.js";
+import {
+  claimOf,
+  decodeClaim,
+  describeClaim,
+  encodeClaim,
+  generationOf,
+  isConflict,
+  type OriginClaim,
+} from "./origin-claim.js";
 
 /** The origin of this member's data as the start found it, and how it is stored. */
 export type OriginRecord = Readonly<{ found: DataOrigin | undefined; save(origin: DataOrigin): void }>;
@@ -111,12 +119,8 @@ export class OriginCheck implements OriginJudge {
 
   #own(): OriginClaim {
     const { state, log } = this.#parts;
-    const origin = this.#origin;
-    if (origin === undefined) {
-      return { kind: state.mvcc.applied.index === 0 && log.at(1 as LogIndex) === undefined ? "empty" : "log" };
-    }
-    const { snapshot, generation, isMixed, unverified } = origin;
-    return { kind: snapshot ? "restored" : "imported", snapshot, generation, isMixed, isNew: unverified === undefined };
+    const isEmpty = this.#origin === undefined && state.mvcc.applied.index === 0 && log.at(1 as LogIndex) === undefined;
+    return isEmpty ? { kind: "empty" } : claimOf(this.#origin);
   }
 
   /** A joining member gets its data from the members that call it, and with it their origin. */

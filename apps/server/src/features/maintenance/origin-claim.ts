@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { LogIndex } from "@quorate/common";
-import type { Fingerprint } from "@quorate/datadir";
+import type { DataOrigin, Fingerprint } from "@quorate/datadir";
 import type { MemoryLog } from "@quorate/raft";
 
 /** What a member states about its data in every call to a peer. */
@@ -18,6 +18,13 @@ export type OriginClaim = Readonly<{
 const kinds: readonly unknown[] = ["empty", "log", "imported", "restored"];
 
 const isHex = (value: unknown): value is string => typeof value === "string" && /^[0-9a-f]{1,64}$/.test(value);
+
+/** The claim of a member that has data. */
+export function claimOf(origin: DataOrigin | undefined): OriginClaim {
+  if (origin === undefined) return { kind: "log" };
+  const { snapshot, generation, isMixed, unverified } = origin;
+  return { kind: snapshot ? "restored" : "imported", snapshot, generation, isMixed, isNew: unverified === undefined };
+}
 
 export const encodeClaim = (claim: OriginClaim): string => JSON.stringify(claim);
 

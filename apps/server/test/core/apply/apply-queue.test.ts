@@ -21,6 +21,7 @@ function buildQueue(options: { costMs?: number } = {}) {
   const world = { room: Number.POSITIVE_INFINITY };
   const queue = new ApplyQueue(
     {
+      damaged: () => {},
       apply: (entry) => {
         applied.push(entry.index);
         world.room--;

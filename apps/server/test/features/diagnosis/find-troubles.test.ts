@@ -14,7 +14,7 @@ function buildEvidence(changes: Partial<Record<string, Partial<MemberCondition>>
     const good = { memberId, memberName, leader: at === 0, syncs: 100n, syncMedianUs: 900n, syncMaxUs: 9000n, peers };
     return MemberCondition.create({ ...good, quotaBytes: 2_147_483_648n, ...changes[memberName] });
   });
-  return { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], ...more };
+  return { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], nowMs: 0, ...more };
 }
 
 const sentencesOf = (evidence: Evidence): string[] => findTroubles(evidence).map(({ sentence }) => sentence);

@@ -1,0 +1,79 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { ClientError, rpcs } from "@quorate/client";
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, IntegrityResponse } from "@quorate/proto";
+import { CommandFailure } from "../../command-failure.js";
+import { errorText } from "../../connection/go-error.js";
+import type { Session } from "../../connection/session.js";
+import { ExitCode } from "../../exit-codes.js";
+import { defineCommand } from "../../frame/command.js";
+import { messageJson } from "../../output/json.js";
+import { Progress } from "../../output/progress.js";
+import { harmless } from "../../output/terminal-text.js";
+import type { World } from "../../world.js";
+import { readMemberId } from "./remove.js";
+
+const pollMs = 200;
+/** The command gives up when it has heard nothing of the repair for so long. */
+const silenceMs = 60_000;
+
+export const memberRepair = defineCommand({
+  name: "repair",
+  usage: "<memberID>",
+  short: "Replaces the database of a member by a copy from another member",
+  long: `Replaces the database of a running member by a verified copy from another member, waits until it is back,
+and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unavailable meanwhile.`,
+  async run(context) {
+    const { timeoutMs, world } = context;
+    const memberId = readMemberId(context.args);
+    const session = await context.connect();
+    const before = await session.call(rpcs.repair, { memberId }, { timeoutMs });
+    const repairs = integrityOf(before, memberId)?.repairs ?? 0n;
+    const progress = new Progress(world);
+    const after = await awaitRepair(session, { memberId, repairs }, { world, progress }).finally(() => progress.end());
+    const source = integrityOf(after, memberId)?.repairSource ?? 0n;
+    if (source === 0n)
+      throw new CommandFailure(ExitCode.Error, "no other member has provided a copy; see the member's log");
+    const { alarms } = await session.call(rpcs.alarmList, { action: AlarmAction.GET });
+    for (const { memberID, alarm } of alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT)) {
+      // Without a majority the alarm names no member. Two members are equal now; more may still differ.
+      if (memberID === memberId || (memberID === 0n && after.members.length === 2)) {
+        await session.call(rpcs.alarm, { action: AlarmAction.DEACTIVATE, memberID, alarm }, { retryWrites: "always" });
+      } else if (memberID === 0n) {
+        context.warn('A CORRUPT alarm remains. If "endpoint hashkv --cluster" shows equal hashes, run "alarm disarm".');
+      }
+    }
+    return {
+      simple: (page) => page.line(`Member ${memberId.toString(16)} repaired from member ${source.toString(16)}`),
+      json: () => messageJson(IntegrityResponse.name, after),
+      protobuf: () => IntegrityResponse.encode(after),
+    };
+  },
+});
+
+function integrityOf({ members }: IntegrityResponse, id: bigint) {
+  return members.find(({ memberId }) => memberId === id)?.integrity;
+}
+
+async function awaitRepair(
+  session: Session,
+  { memberId, repairs }: Readonly<{ memberId: bigint; repairs: bigint }>,
+  { world: { clock }, progress }: Readonly<{ world: World; progress: Progress }>,
+): Promise<IntegrityResponse> {
+  for (let heardMs = clock.nowMs(); clock.nowMs() - heardMs < silenceMs; await delay(pollMs)) {
+    let state: string;
+    try {
+      const answer = await session.client.call(rpcs.integrityStatus, {}, { timeoutMs: 3000 });
+      const now = integrityOf(answer, memberId);
+      if (now !== undefined && now.repairs > repairs && now.repairState === "") return answer;
+      state = now?.repairState ?? "";
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      // The only endpoint may be the member itself, which reports its progress in the error.
+      state = /repairing its database: (.*)/.exec(`${error.message}\n${errorText(error)}`)?.[1] ?? "";
+    }
+    if (state === "") continue;
+    heardMs = clock.nowMs();
+    progress.show(() => `repairing member ${memberId.toString(16)}: ${harmless(state)}`);
+  }
+  throw new CommandFailure(ExitCode.Error, "the member has not returned from its repair; see its log");
+}

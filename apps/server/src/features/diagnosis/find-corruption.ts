@@ -1,0 +1,37 @@
+import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { duration } from "./explain-request.js";
+import { finding } from "./finding.js";
+
+/** A repair is mentioned for as long as it counts against the limit of repairs. */
+const mentionedMs = 7 * 24 * 3_600_000;
+const checkDisk = "Check its disk and memory (see dmesg).";
+const restore = 'If no other member has intact data, restore a backup with "quorateutl snapshot restore".';
+
+/** Reports corruption, and repairs that are under way or recent. */
+export function findCorruption(members: readonly MemberCondition[], nowMs: number): Finding[] {
+  return members.flatMap(({ integrity, memberId, memberName: member }) => {
+    if (integrity === undefined) return [];
+    const { corruption, walCorruption, repairState, repairs, repairReason } = integrity;
+    const found = (severity: number, kind: string, sentence: string, advice: string): Finding[] => [
+      finding({ severity, kind, sentence, advice, about: [memberId] }, { member, repairs }),
+    ];
+    if (repairState !== "") {
+      const sentence = `Member ${member} is repairing its database, and neither serves nor votes: ${repairState}.`;
+      const cause = corruption === "" ? "" : ` Cause: ${corruption}.`;
+      return found(Severity.CRITICAL, "repairing", sentence + cause, `It returns by itself. ${restore}`);
+    }
+    if (corruption !== "") {
+      const repair = members.length > 1 ? `Run: member repair ${memberId.toString(16)}. ` : "";
+      const sentence = `The database of member ${member} is corrupt: ${corruption}.`;
+      return found(Severity.CRITICAL, "corrupt-database", sentence, `${repair}${restore}`);
+    }
+    if (walCorruption !== "") {
+      const sentence = `Member ${member} may be unable to start again, because ${walCorruption}.`;
+      return found(Severity.CRITICAL, "corrupt-wal", sentence, `${checkDisk} If this persists, replace the member.`);
+    }
+    const agoMs = nowMs - Number(integrity.repairTimeUs) / 1000;
+    if (repairs === 0n || integrity.repairRequested || agoMs > mentionedMs) return [];
+    const sentence = `Member ${member} repaired itself ${duration(Math.max(0, agoMs))} ago. Cause: ${repairReason}.`;
+    return found(Severity.WARNING, "repaired", sentence, checkDisk);
+  });
+}

@@ -1,0 +1,93 @@
+import { assert, formatGoBytes, type MemberId } from "@quorate/common";
+import { isDamage } from "@quorate/mvcc";
+import { AlarmType } from "@quorate/proto";
+import { loadConfState } from "@quorate/state-machine";
+import type { KernelView } from "../../core/kernel.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import type { DamageResponse } from "./damage-response.js";
+import { decodeCopyRequest, encodeCopyHeader, whyNot } from "./repair-protocol.js";
+
+type Kernel = KernelView<"state" | "raft" | "questions">;
+
+const pieceBytes = 512_000;
+const empty = new Uint8Array(0);
+
+/**
+ * Sends a verified copy of the database to a member that repairs itself. This needs neither leadership
+ * nor a quorum, because the database holds only committed entries.
+ */
+export class CopySource {
+  readonly #kernel: Kernel;
+  readonly #damage: DamageResponse;
+  readonly #stopping = new AbortController();
+  /** At most one for each member. A failure is kept until that member has heard of it. */
+  readonly #transfers = new Map<MemberId, { failure?: string }>();
+
+  constructor(kernel: Kernel, damage: DamageResponse) {
+    this.#kernel = kernel;
+    this.#damage = damage;
+    kernel.questions.register(PeerQuestion.repairOffer, async (_, from) => this.#offer(from));
+    kernel.questions.register(PeerQuestion.repairCopy, async (body, from) => this.#copy(from, decodeCopyRequest(body)));
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  /** @throws why this member is no source. */
+  #offer(to: MemberId): Uint8Array {
+    const { member, membership, alarms, compatibility } = this.#kernel.state;
+    if (this.#damage.corruption !== undefined) throw new Error("its database is corrupt");
+    if (compatibility.isMigrating) throw new Error("its migration from etcd is not finished");
+    if (membership.get(to) === undefined) throw new Error("it does not know this member");
+    const isAccused = alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === member);
+    if (isAccused) throw new Error("the CORRUPT alarm names it");
+    return empty;
+  }
+
+  #copy(to: MemberId, indexMin: number): Uint8Array {
+    const known = this.#transfers.get(to);
+    if (known?.failure !== undefined) {
+      this.#transfers.delete(to);
+      throw new Error(known.failure);
+    }
+    if (known !== undefined) return empty;
+    this.#offer(to);
+    const { index } = this.#kernel.state.mvcc.applied;
+    if (index < indexMin) throw new Error(`it has applied entry ${index}, and entry ${indexMin} is needed`);
+    const transfer: { failure?: string } = {};
+    this.#transfers.set(to, transfer);
+    this.#send(to).then(
+      () => this.#transfers.delete(to),
+      (error: Error) => {
+        transfer.failure = whyNot(error);
+        if (this.#stopping.signal.aborted) return;
+        const fields = { "remote-peer-id": to.toString(16), error: transfer.failure };
+        this.#kernel.ports.logger.warn("failed to send a copy of the database for a repair", fields);
+        if (isDamage(error)) this.#damage.found(error);
+      },
+    );
+    return empty;
+  }
+
+  async #send(to: MemberId): Promise<void> {
+    const { state, raft, ports } = this.#kernel;
+    const { network, random, logger } = ports;
+    assert(network !== undefined, "a member that is asked has a network");
+    const copy = await state.mvcc.backup(this.#stopping.signal);
+    const { applied, sizeBytes } = copy;
+    const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: empty };
+    const token = random.integer(0, 2 ** 47);
+    const header = encodeCopyHeader({ token, message: { kind: "snapshot", term: raft.term, snapshot } });
+    logger.info("sending a copy of the database for a repair", {
+      "remote-peer-id": to.toString(16),
+      "snapshot-index": applied.index,
+      size: formatGoBytes(sizeBytes),
+    });
+    const chunks = (fromByte: number) => copy.chunks(pieceBytes, fromByte);
+    const isDelivered = await new Promise((done) =>
+      network.sendSnapshot(to, { header, sizeBytes, chunks, close: () => copy.close() }, done),
+    );
+    if (!isDelivered) throw new Error("the transfer of its copy failed");
+  }
+}

@@ -1,0 +1,89 @@
+import type { MemberId } from "@quorate/common";
+import { IntegrityCondition, IntegrityResponse } from "@quorate/proto";
+import type { Feature } from "../../core/contract/feature.js";
+import { responding, routesOf, type Told } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { encodeQuestion, PeerQuestion } from "../../core/peers/peer-questions.js";
+import { CopySource } from "./copy-source.js";
+import { DamageResponse, type Restart } from "./damage-response.js";
+import { IntegrityFile } from "./integrity-file.js";
+import { whyNot } from "./repair-protocol.js";
+import { integrityRpcs } from "./rpcs.js";
+import { Scrubber } from "./scrubber.js";
+
+type Kernel = KernelView<
+  | "state"
+  | "raft"
+  | "wal"
+  | "walDirectory"
+  | "disk"
+  | "pacing"
+  | "requests"
+  | "headers"
+  | "leadership"
+  | "conditions"
+  | "questions"
+  | "others"
+>;
+
+export type IntegrityParts = Readonly<{ restart: Restart | undefined; checkpointLog(): Promise<void> }>;
+
+/** What the rest of the daemon uses of this feature. */
+export type Integrity = Readonly<{ damage: DamageResponse; condition(): IntegrityCondition }>;
+
+const empty = new Uint8Array(0);
+/** The member that is to be repaired asks the others first, which takes up to a second. */
+const requestMs = 3000;
+
+/** Scrubs, the response to corruption, and copies for members that repair themselves. */
+export function openIntegrity(
+  kernel: Kernel,
+  { restart, checkpointLog }: IntegrityParts,
+): Feature<keyof typeof integrityRpcs> & Integrity {
+  const { state, conditions, questions, others, options, ports } = kernel;
+  const file = new IntegrityFile(options, ports);
+  const damage = new DamageResponse(kernel, restart);
+  const scrubber = new Scrubber(kernel, { file, damage, checkpointLog });
+  const source = new CopySource(kernel, damage);
+  const condition = (): IntegrityCondition =>
+    IntegrityCondition.create({
+      ...file.condition(),
+      ...scrubber.condition(),
+      corruption: damage.corruption ?? "",
+      repairState: damage.isRestarting ? "restarting" : "",
+    });
+  conditions.include(() => ({ integrity: condition() }));
+  questions.register(PeerQuestion.repairRequest, () => damage.request().then(() => empty));
+
+  const status = async () => ({ answer: { members: [...(await conditions.all())] } });
+  const repair = async (member: MemberId): Promise<Told<Partial<IntegrityResponse>>> => {
+    if (state.membership.get(member) === undefined) return { fault: { code: "server/member-not-found" } };
+    const before = await status();
+    try {
+      if (member === state.member) await damage.request();
+      else
+        await ports.network?.ask(member, encodeQuestion(PeerQuestion.repairRequest, empty), { timeoutMs: requestMs });
+      return before;
+    } catch (error) {
+      return { fault: { code: "server/repair-refused", reason: `${others.nameOf(member)}: ${whyNot(error)}` } };
+    }
+  };
+  return {
+    damage,
+    condition,
+    routes: routesOf(integrityRpcs, {
+      status: responding(kernel, IntegrityResponse, status),
+      scrub: responding(kernel, IntegrityResponse, async () => {
+        const before = conditions.own();
+        scrubber.run();
+        return { answer: { members: [before] } };
+      }),
+      repair: responding(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
+    }),
+    start: () => scrubber.start(),
+    stop() {
+      scrubber.stop();
+      source.stop();
+    },
+  };
+}

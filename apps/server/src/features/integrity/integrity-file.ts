@@ -1,0 +1,101 @@
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { rename, writeFile } from "node:fs/promises";
+import type { Clock, Logger } from "@quorate/common";
+import type { IntegrityCondition } from "@quorate/proto";
+import { microseconds } from "../../core/tracing/microseconds.js";
+
+/** One completed repair. */
+export type Repair = Readonly<{
+  atMs: number;
+  reason: string;
+  /** The member whose database was copied, in hexadecimal. Absent when the member's own files were enough. */
+  source?: string | undefined;
+  isRequested?: boolean | undefined;
+}>;
+
+type Contents = Readonly<{
+  /** The next scrub is due one interval after this time. */
+  scheduledFromMs?: number | undefined;
+  scrubbedAtMs?: number | undefined;
+  repairCount: number;
+  /** The latest repairs, oldest first. */
+  repairs: readonly Repair[];
+}>;
+
+const repairsKept = 16;
+
+export const integrityPath = (databasePath: string): string => `${databasePath}.integrity`;
+
+/**
+ * The scrub schedule and the repair history of a member. They describe its disk, so they are kept
+ * beside the database and survive its replacement. Losing them endangers no data.
+ */
+export class IntegrityFile {
+  readonly #path: string;
+  readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
+  readonly #writesAside: boolean;
+  #contents: Contents;
+  #saving = Promise.resolve();
+
+  constructor(options: { databasePath: string; hasStoreThread: boolean }, ports: { clock: Clock; logger: Logger }) {
+    this.#path = integrityPath(options.databasePath);
+    this.#ports = ports;
+    this.#writesAside = options.hasStoreThread;
+    this.#contents = read(this.#path);
+  }
+
+  get contents(): Contents {
+    return this.#contents;
+  }
+
+  condition(): Partial<IntegrityCondition> {
+    const { scrubbedAtMs = 0, repairCount, repairs } = this.#contents;
+    const last = repairs.at(-1);
+    return {
+      scrubTimeUs: microseconds(scrubbedAtMs),
+      repairs: BigInt(repairCount),
+      repairTimeUs: microseconds(last?.atMs ?? 0),
+      repairReason: last?.reason ?? "",
+      repairSource: BigInt(`0x${last?.source ?? 0}`),
+      repairRequested: last?.isRequested === true,
+    };
+  }
+
+  addRepair(repair: Omit<Repair, "atMs">): Promise<void> {
+    const { repairCount, repairs } = this.#contents;
+    const added = { ...repair, atMs: this.#ports.clock.wallMs() };
+    return this.update({ repairCount: repairCount + 1, repairs: [...repairs, added].slice(-repairsKept) });
+  }
+
+  /** Takes effect at once. Never rejects. */
+  update(change: Partial<Contents>): Promise<void> {
+    this.#contents = { ...this.#contents, ...change };
+    this.#saving = this.#saving
+      .then(() => this.#save())
+      .catch((error: unknown) =>
+        this.#ports.logger.warn("failed to record a scrub or repair", { path: this.#path, error: String(error) }),
+      );
+    return this.#saving;
+  }
+
+  async #save(): Promise<void> {
+    const [temporary, text] = [`${this.#path}.tmp`, `${JSON.stringify(this.#contents)}\n`];
+    await (this.#writesAside ? writeFile : writeFileSync)(temporary, text, { mode: 0o600, flush: true });
+    await (this.#writesAside ? rename : renameSync)(temporary, this.#path);
+  }
+}
+
+/** The file lies on a disk that corrupts data, so whatever is not as it was written counts as absent. */
+function read(path: string): Contents {
+  try {
+    const found = JSON.parse(readFileSync(path, "utf8")) as Contents;
+    const { scheduledFromMs = 0, scrubbedAtMs = 0, repairCount, repairs } = found;
+    const times = [scheduledFromMs, scrubbedAtMs, ...repairs.map(({ atMs }) => atMs)];
+    const isValid = ({ reason, source = "0" }: Repair): boolean =>
+      typeof reason === "string" && /^[\da-f]+$/.test(source);
+    if (Number.isSafeInteger(repairCount) && times.every(Number.isFinite) && repairs.every(isValid)) return found;
+  } catch {
+    // Missing, or no JSON.
+  }
+  return { repairCount: 0, repairs: [] };
+}

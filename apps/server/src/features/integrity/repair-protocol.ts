@@ -1,0 +1,37 @@
+// What members exchange during a repair. The member that needs a copy repeats `PeerQuestion.repairCopy`
+// until the copy has arrived on a snapshot stream, or the source refuses.
+import { PeerError } from "@quorate/common";
+import { unknownQuestion } from "../../core/peers/peer-questions.js";
+import {
+  decodeSnapshotHeader,
+  encodeSnapshotHeader,
+  type SnapshotHeader,
+} from "../../core/snapshot/snapshot-header.js";
+
+/** Distinguishes a copy from a Raft snapshot, so that a running member never takes its sender for the leader. */
+const copyMark = 0x80;
+
+/** The term of the header's message is the sender's current term. */
+export function encodeCopyHeader(header: SnapshotHeader): Uint8Array {
+  return Buffer.concat([Uint8Array.of(copyMark), encodeSnapshotHeader(header)]);
+}
+
+export function decodeCopyHeader(bytes: Uint8Array): SnapshotHeader | undefined {
+  return bytes[0] === copyMark ? decodeSnapshotHeader(new Uint8Array(bytes.subarray(1))) : undefined;
+}
+
+/** @param indexMin the copy must include this entry. */
+export const encodeCopyRequest = (indexMin: number): Uint8Array => Buffer.from(String(indexMin));
+
+export function decodeCopyRequest(bytes: Uint8Array): number {
+  const indexMin = Number(Buffer.from(bytes).toString());
+  if (!Number.isSafeInteger(indexMin)) throw new Error("malformed request for a copy");
+  return indexMin;
+}
+
+/** Why a member does not take part in a repair, as the end of a sentence about that member. */
+export function whyNot(error: unknown): string {
+  if (!(error instanceof PeerError)) return error instanceof Error ? error.message : String(error);
+  if (error.fault.code !== "peer/refused") return "it is unreachable";
+  return error.fault.reason === unknownQuestion ? "its release does not support repairs" : error.fault.reason;
+}

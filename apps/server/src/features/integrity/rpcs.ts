@@ -1,0 +1,8 @@
+import { IntegrityRequest, RepairRequest } from "@quorate/proto";
+import type { Rpcs } from "../../core/contract/rpc.js";
+
+export const integrityRpcs = {
+  status: { path: "/quoratepb.Insight/IntegrityStatus", request: IntegrityRequest, permission: "admin" },
+  scrub: { path: "/quoratepb.Insight/Scrub", request: IntegrityRequest, permission: "admin" },
+  repair: { path: "/quoratepb.Insight/Repair", request: RepairRequest, permission: "admin" },
+} as const satisfies Rpcs;

@@ -1,0 +1,150 @@
+import { formatGoDuration, type Timer } from "@quorate/common";
+import { isDamage } from "@quorate/mvcc";
+import type { IntegrityCondition } from "@quorate/proto";
+import { WalError } from "@quorate/wal";
+import type { KernelView } from "../../core/kernel.js";
+import { type DamageResponse, reasonOfDamage } from "./damage-response.js";
+import type { IntegrityFile } from "./integrity-file.js";
+import { checkWal } from "./wal-scrub.js";
+
+type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
+type Parts = Readonly<{
+  file: IntegrityFile;
+  damage: DamageResponse;
+  /** Makes all applied entries durable in the database, and lets the WAL delete them. */
+  checkpointLog(): Promise<void>;
+}>;
+
+/** How often the schedule is looked at. An overdue scrub begins this long after a start. */
+const lookMs = 60_000;
+/** A corrupt WAL segment is needed until its entries are applied. That is awaited so often, for a second each time. */
+const retireAttempts = 60;
+
+/** Verifies the retained WAL and the whole database, on a schedule and on request. */
+export class Scrubber {
+  readonly #kernel: Kernel;
+  readonly #parts: Parts;
+  readonly #intervalMs: number;
+  readonly #stopping = new AbortController();
+  #timer: Timer | undefined;
+  /** Undefined while no scrub runs. */
+  #progress: number | undefined;
+  #result = { records: 0, uncheckedRecords: 0 };
+  #error = "";
+  #walCorruption: string | undefined;
+  /** After a failure the schedule on disk stays overdue, so that the next start repeats the scrub. This run waits. */
+  #retryAtMs = 0;
+
+  constructor(kernel: Kernel, parts: Parts) {
+    this.#kernel = kernel;
+    this.#parts = parts;
+    this.#intervalMs = kernel.options.integrity?.scrubIntervalMs ?? 0;
+  }
+
+  start(): void {
+    if (this.#intervalMs === 0) return;
+    this.#timer = this.#kernel.ports.clock.after(Math.min(lookMs, this.#intervalMs), () => {
+      if (this.#isDue()) this.run();
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#stopping.abort();
+  }
+
+  /** Starts a scrub, unless one is running. */
+  run(): void {
+    if (this.#progress !== undefined) return;
+    this.#progress = 0;
+    this.#error = "";
+    void this.#scrub().finally(() => {
+      this.#progress = undefined;
+    });
+  }
+
+  condition(): Partial<IntegrityCondition> {
+    return {
+      scrubbing: this.#progress !== undefined,
+      scrubPercent: BigInt(Math.floor(100 * (this.#progress ?? 0))),
+      scrubError: this.#error,
+      scrubbedRecords: BigInt(this.#result.records),
+      uncheckedRecords: BigInt(this.#result.uncheckedRecords),
+      walCorruption: this.#walCorruption ?? "",
+    };
+  }
+
+  #isDue(): boolean {
+    const { clock, random } = this.#kernel.ports;
+    const { file } = this.#parts;
+    const [nowMs, { scheduledFromMs }] = [clock.wallMs(), file.contents];
+    if (scheduledFromMs !== undefined && scheduledFromMs <= nowMs) {
+      return nowMs - scheduledFromMs >= this.#intervalMs && clock.monotonicMs() >= this.#retryAtMs;
+    }
+    // The first start, or the clock was set back. Members that start together should not scrub together.
+    void file.update({ scheduledFromMs: nowMs - random.integer(0, Math.floor(this.#intervalMs / 2)) });
+    return false;
+  }
+
+  async #scrub(): Promise<void> {
+    const { clock, logger, tracer } = this.#kernel.ports;
+    const { signal } = this.#stopping;
+    const span = tracer?.startSpan("core.scrub", { root: true });
+    const [startMs, beganAtMs] = [clock.monotonicMs(), clock.wallMs()];
+    logger.info("starting scrub");
+    try {
+      await this.#scrubWal();
+      const onProgress = (fraction: number): void => {
+        this.#progress = fraction;
+      };
+      this.#result = await this.#kernel.state.mvcc.scrub({ signal, onProgress });
+      if (this.#walCorruption !== undefined) throw new Error(this.#walCorruption);
+      const { records, uncheckedRecords } = this.#result;
+      span?.setAttribute("scrub.records", records);
+      const took = formatGoDuration(clock.monotonicMs() - startMs);
+      logger.info("finished scrub", { records, "records-without-checksum": uncheckedRecords, took });
+      await this.#parts.file.update({ scheduledFromMs: beganAtMs, scrubbedAtMs: clock.wallMs() });
+    } catch (error) {
+      if (signal.aborted) return;
+      this.#error = reasonOfDamage(error as Error);
+      span?.setAttribute("error.type", isDamage(error) ? "mvcc/corrupt" : "scrub/failed");
+      // A snapshot that replaces the database also ends a scrub.
+      const isFinding = isDamage(error) || this.#walCorruption !== undefined;
+      this.#retryAtMs = clock.monotonicMs() + (isFinding ? this.#intervalMs : this.#intervalMs / 24);
+      if (isDamage(error)) this.#parts.damage.found(error as Error);
+      else logger.warn("scrub failed", { error: this.#error });
+    } finally {
+      span?.end();
+    }
+  }
+
+  async #scrubWal(): Promise<void> {
+    const { options, ports } = this.#kernel;
+    try {
+      await checkWal(this.#kernel, this.#stopping.signal);
+      this.#walCorruption = undefined;
+    } catch (error) {
+      if (!(error instanceof WalError && "file" in error.fault)) throw error;
+      const reason = `the WAL is corrupt: ${error.message}`;
+      this.#walCorruption = reason;
+      ports.logger.error("the WAL is corrupt", { path: error.fault.file, error: error.message });
+      if (options.integrity?.isAutoRepairOn !== true || !(await this.#retire(error.fault.file))) return;
+      this.#walCorruption = undefined;
+      ports.logger.warn("repaired the WAL: the database has all entries of the corrupt segment, which was deleted");
+      await this.#parts.file.addRepair({ reason });
+    }
+  }
+
+  /** A running member has its term, vote and unapplied entries in memory, so it can outgrow a corrupt segment. */
+  async #retire(segment: string): Promise<boolean> {
+    const { wal, disk, ports } = this.#kernel;
+    wal.retireSegments();
+    for (let attempt = 0; attempt < retireAttempts && disk.exists(segment); attempt++) {
+      await this.#parts.checkpointLog();
+      await new Promise<void>((resolve) => ports.clock.after(1000, resolve));
+      this.#stopping.signal.throwIfAborted();
+    }
+    return !disk.exists(segment);
+  }
+}

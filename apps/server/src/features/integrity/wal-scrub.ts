@@ -1,0 +1,32 @@
+import { checkSegments } from "@quorate/wal";
+import type { KernelView } from "../../core/kernel.js";
+
+/** Bytes that are verified without a pause. */
+const sliceBytes = 1_048_576;
+
+/**
+ * Verifies the retained WAL of a running member.
+ * @returns whether it has every entry, so that it could rebuild the database.
+ * @throws WalError, the disk's errors, and the signal's reason.
+ */
+export async function checkWal(
+  { walDirectory, disk, pacing, ports }: KernelView<"walDirectory" | "disk" | "pacing">,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const batches = checkSegments(walDirectory, { disk });
+  try {
+    for (;;) {
+      const startMs = ports.clock.monotonicMs();
+      for (let bytes = 0; bytes < sliceBytes; ) {
+        const batch = batches.next();
+        if (batch.done === true) return batch.value;
+        bytes += batch.value;
+      }
+      await pacing.rest(ports.clock.monotonicMs() - startMs);
+      await new Promise<void>((resolve) => ports.clock.after(0, resolve));
+      signal?.throwIfAborted();
+    }
+  } finally {
+    batches.return(false);
+  }
+}

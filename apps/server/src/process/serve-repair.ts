@@ -1,0 +1,136 @@
+import { type Clock, type MemberId, type Random, silentMeter } from "@quorate/common";
+import { services as apiServices } from "@quorate/proto";
+import {
+  Code,
+  type ConnectionRoom,
+  type GrpcPeerNetwork,
+  GrpcServices,
+  type HttpHandler,
+  type ListenerOptions,
+  type Status,
+} from "@quorate/transport";
+import type { Config, ListenerPlan } from "../config/config.js";
+import { serverVersion } from "../config/usage.js";
+import { addMember, emptyDirectories } from "../failure/advice.js";
+import { bootstrapFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { HealthService } from "../front/health-service.js";
+import { refusalOf } from "../gateway/refusals.js";
+import type { ProcessView } from "../http/debug-pages.js";
+import { createClientHandler, createMetricsHandler } from "../http/http-handler.js";
+import type { MemberView } from "../http/member-view.js";
+import { createPeerHandler } from "../http/peer-pages.js";
+import type { Wait } from "../http/profiles.js";
+import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
+import type { PeerRepair } from "../member/peer-repair.js";
+import { realConsoleFiles } from "../ports/console-files.js";
+import type { StartContext } from "./daemon.js";
+
+type RepairWorld = Readonly<{
+  clock: Clock;
+  random: Random;
+  wait: Wait;
+  process: ProcessView;
+  /** For connections of clients. */
+  room: ConnectionRoom;
+  connect(onRemoved: (by: MemberId) => void): GrpcPeerNetwork;
+  peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
+  metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
+}>;
+
+/**
+ * Runs a repair on the member's ports, and closes them again. Meanwhile every client call fails with
+ * `Unavailable`, readiness probes fail, and liveness probes succeed.
+ * @returns why the member cannot continue.
+ */
+export async function serveRepair(
+  repair: PeerRepair,
+  { config, logger, metrics }: StartContext,
+  world: RepairWorld,
+): Promise<StartFailure | undefined> {
+  const message = (): string => `quorate: the member is repairing its database: ${repair.state}`;
+  const unavailable = (): Status => ({ code: Code.Unavailable, message: message() });
+  const health = { member: repairView(message), metrics, logger };
+  const pages = createClientHandler(config.http, {
+    ...world,
+    ...health,
+    strayCalls: () => {
+      const { status, body } = refusalOf(unavailable());
+      return new Response(body, { status, headers: { "content-type": "application/json" } });
+    },
+    console: { files: realConsoleFiles, clientUrls: () => [] },
+  });
+  const removed = Promise.withResolvers<StartFailure>();
+  const network = world.connect(() => removed.resolve(removal(config)));
+  const [peerServices, clientServices] = [new GrpcServices(), refusingServices(unavailable)];
+  network.register(peerServices);
+  const clientOptions = (plan: ListenerPlan): ListenerOptions => ({
+    ...(plan.takesTls && config.tls !== undefined ? { tls: tlsOptionsOf(config.tls, plan, { logger }) } : {}),
+    services: clientServices,
+    http: pages,
+    accepts: plan.accepts,
+    room: world.room,
+  });
+  const [peerPages, metricsPages] = [createPeerHandler(health, () => undefined), createMetricsHandler(health)];
+  const peerOptions = (plan: ListenerPlan) => ({ ...world.peerOptions(plan, peerPages), services: peerServices });
+  const metricsOptions = (plan: ListenerPlan) => world.metricsOptions(plan, metricsPages);
+  const opened: OpenListener[] = [];
+  const ports = { clock: world.clock, random: world.random, logger, meter: silentMeter };
+  try {
+    return (
+      (await openListeners({ kind: "peer", plans: config.peerListeners, optionsFor: peerOptions }, opened, ports)) ??
+      (await openListeners(
+        { kind: "client", plans: config.clientListeners, optionsFor: clientOptions },
+        opened,
+        ports,
+      )) ??
+      (await openListeners(
+        { kind: "metrics", plans: config.metricsListeners, optionsFor: metricsOptions },
+        opened,
+        ports,
+      )) ??
+      (await Promise.race([repair.run(network).then(() => undefined), removed.promise]))
+    );
+  } finally {
+    await network.stop();
+    // A call that is cut off after GOAWAY would end with another status than `Unavailable`.
+    await Promise.all(opened.map(({ listener }) => listener.stop({ graceMs: 500 })));
+  }
+}
+
+function removal(config: Config): StartFailure {
+  const failure = bootstrapFailed("the member has been permanently removed from the cluster");
+  return withAdvice(failure, `To join the cluster again, ${emptyDirectories(config)}, ${addMember(config)}.`);
+}
+
+function refusingServices(status: () => Status): GrpcServices {
+  const services = new GrpcServices();
+  const health = new HealthService();
+  health.report("no-quorum");
+  health.register(services);
+  for (const { name, methods } of apiServices.values()) {
+    if (name.startsWith("grpc.health.")) continue;
+    for (const { path, clientStreaming, serverStreaming } of methods) {
+      if (clientStreaming) services.bidi(path, (call) => call.fail(status()));
+      else if (serverStreaming) services.serverStream(path, (call) => call.fail(status()));
+      else services.unary(path, (call) => call.fail(status()));
+    }
+  }
+  return services;
+}
+
+function repairView(message: () => string): MemberView {
+  return {
+    versions: () => ({ server: serverVersion, cluster: undefined, storage: undefined }),
+    // Liveness probes use this read, and a restart would only begin the repair again.
+    serializableRead: async () => undefined,
+    linearizableRead: async () => message(),
+    repair: message,
+    alarms: () => [],
+    hasLeader: () => false,
+    clientUrls: () => [],
+    isLearner: () => false,
+    isDiskFull: () => false,
+    needsCallers: () => false,
+    raftStatus: () => ({}),
+  };
+}

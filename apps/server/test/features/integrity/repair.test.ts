@@ -1,0 +1,258 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type MemberId, silentLogger } from "@quorate/common";
+import { writeOrigin } from "@quorate/datadir";
+import { describe, expect, it } from "vitest";
+import type { MemberOptions } from "../../../src/member/open-member.js";
+import type { ClusterHarness } from "../../support/cluster-harness.js";
+import { clusters } from "../../support/clusters.js";
+
+const mustStart = clusters();
+const [m1, m2, m3] = [1n, 2n, 3n] as [MemberId, MemberId, MemberId];
+const value = "the value as it was written";
+const integrity = { scrubIntervalMs: 0, isAutoRepairOn: true };
+/** The WAL drops its beginning, so that it cannot rebuild the database. */
+const shortLog = { snapshotCount: 5, segmentsKept: 3, segmentBytesMax: 4096, integrity };
+
+async function startFilled(options: Partial<MemberOptions> = {}, members = 3) {
+  const lines: { member: MemberId; message: string; fields: Record<string, unknown> }[] = [];
+  const logger = (member: MemberId) => {
+    const note = (message: string, fields = {}) => void lines.push({ member, message, fields });
+    return { ...silentLogger, info: note, warn: note, error: note };
+  };
+  const harness = await mustStart({ members, options: { ...shortLog, ...options }, logger });
+  await harness.cluster.until(() => harness.founders.every((id) => harness.member(id).state.mvcc.isConverted));
+  await harness.must(m1, "KV/Put", { key: "precious", value });
+  for (let i = 0; i < 60; i++) await harness.must(m1, "KV/Put", { key: `k${i}`, value: `${i}`.repeat(150) });
+  await harness.level();
+  // A stop records a snapshot, which lets the WAL drop its old segments.
+  await stop(harness, ...harness.founders);
+  await harness.start(...harness.founders);
+  return { harness, lines };
+}
+
+const databaseOf = (harness: ClusterHarness, id: MemberId): string => join(harness.cluster.machine(id).directory, "db");
+const conditionOf = (harness: ClusterHarness, id: MemberId) =>
+  harness.cluster.find(id)?.member.core.integrity.condition();
+
+async function stop(harness: ClusterHarness, ...members: readonly MemberId[]): Promise<void> {
+  for (const id of members) await harness.cluster.finished(harness.cluster.stop(id));
+}
+
+/** Alters the value in the file of a stopped member. */
+function corrupt(harness: ClusterHarness, id: MemberId): void {
+  const text = readFileSync(databaseOf(harness, id), "latin1");
+  expect(text).toContain(value);
+  writeFileSync(databaseOf(harness, id), text.replaceAll(value, value.toUpperCase()), "latin1");
+}
+
+async function restartCorrupted(harness: ClusterHarness, ...members: readonly MemberId[]): Promise<void> {
+  await stop(harness, ...members);
+  for (const id of members) corrupt(harness, id);
+  await harness.start(...members);
+}
+
+async function expectRepaired(harness: ClusterHarness, id: MemberId, repairs = 1n): Promise<void> {
+  await harness.cluster.until(() => conditionOf(harness, id)?.repairs === repairs);
+  await harness.cluster.finished(harness.member(id).ready);
+  expect(await harness.must(id, "KV/Range", { key: "precious" })).toMatchObject({ kvs: [{ value }] });
+  await harness.cluster.finished(harness.member(id).state.mvcc.scrub({}));
+  expect(harness.member(id).state.alarms.list(0)).toEqual([]);
+}
+
+async function makeLeader(harness: ClusterHarness, id: MemberId): Promise<void> {
+  await harness.must(await harness.led(), "Maintenance/MoveLeader", { targetID: id });
+}
+
+describe("a member with a corrupt database", () => {
+  it("fails the read, hands over leadership, and returns with the data of another member", async () => {
+    const { harness, lines } = await startFilled();
+    await restartCorrupted(harness, m2);
+    await makeLeader(harness, m2);
+    const answer = await harness.ask(m2, "KV/Range", { key: "precious" });
+    expect(answer).toMatchObject({ error: { code: 14, message: expect.stringMatching(/snapshot restore.*precious/) } });
+    await harness.cluster.until(() => harness.cluster.find(m2) === undefined);
+    expect([m1, m3]).toContain(harness.leader);
+    await harness.must(m1, "KV/Put", { key: "meanwhile", value: "1" });
+    await expectRepaired(harness, m2);
+    expect(await harness.must(m2, "KV/Range", { key: "meanwhile" })).toMatchObject({ count: 1n });
+    expect(readFileSync(`${databaseOf(harness, m2)}.damaged`, "latin1")).toContain(value.toUpperCase());
+    expect(lines.filter(({ message }) => message === "repaired the database")).toMatchObject([{ member: m2 }]);
+    const { findings } = await harness.must(m1, "Insight/Diagnose", {});
+    expect(findings).toMatchObject([{ kind: "repaired", memberIds: [m2] }]);
+  });
+
+  it("does not let a corrupt record decide a transaction", async () => {
+    const { harness } = await startFilled();
+    await restartCorrupted(harness, m2);
+    const compare = [{ key: "precious", target: 3, result: 0, targetUnion: { kind: "value", value } }];
+    await harness.must(m1, "KV/Txn", {
+      compare,
+      success: [{ request: { kind: "requestPut", value: { key: "branch", value: "success" } } }],
+    });
+    await expectRepaired(harness, m2);
+    expect(await harness.must(m2, "KV/Range", { key: "branch" })).toMatchObject({ kvs: [{ value: "success" }] });
+  });
+
+  it("skips a corrupt source, so that two members are repaired from the third", async () => {
+    const { harness, lines } = await startFilled();
+    await restartCorrupted(harness, m1, m2);
+    await harness.must(m2, "Insight/Scrub", {});
+    for (const id of [m1, m2]) await harness.cluster.until(() => conditionOf(harness, id)?.repairs === 1n);
+    for (const id of [m1, m2]) await expectRepaired(harness, id);
+    expect(lines.find(({ message }) => /^failed to send a copy/.test(message))).toMatchObject({ member: m1 });
+    // The second one may get the same data through the first.
+    expect(lines.find(({ message }) => message === "repaired the database")?.fields["remote-peer-id"]).toBe("3");
+  });
+
+  it("keeps the writes that its only source lacks", async () => {
+    const { harness } = await startFilled();
+    await stop(harness, m3);
+    await makeLeader(harness, m1);
+    for (const key of ["x", "y", "z"]) await harness.must(m1, "KV/Put", { key, value: "acknowledged" });
+    await stop(harness, m1, m2);
+    for (const id of [m1, m2]) rmSync(databaseOf(harness, id));
+    for (const id of [m1, m2, m3]) harness.launch(id);
+    for (const id of [m1, m2]) await harness.cluster.until(() => conditionOf(harness, id)?.repairs === 1n);
+    for (const id of [m1, m2]) await expectRepaired(harness, id);
+    expect(await harness.must(m3, "KV/Range", { key: "x", rangeEnd: "zz" })).toMatchObject({ count: 3n });
+  });
+
+  it("takes a copy from beyond the end of its log, with the term of the source", async () => {
+    const { harness } = await startFilled();
+    await stop(harness, m3);
+    await makeLeader(harness, m1);
+    await harness.must(m1, "KV/Put", { key: "later", value: "1" });
+    await makeLeader(harness, m2);
+    rmSync(databaseOf(harness, m3));
+    await harness.cluster.finished(harness.cluster.start(m3));
+    expect(harness.member(m3).core.facts().term).toBe(harness.member(m2).core.facts().term);
+    await expectRepaired(harness, m3);
+    expect(existsSync(`${databaseOf(harness, m3)}.damaged`)).toBe(false);
+  });
+
+  it("completes the repair after a crash in the middle of it", async () => {
+    const { harness } = await startFilled({ integrity: { ...integrity, repairsMax: 100 } });
+    for (let operations = 1; operations <= 22; operations += 3) {
+      await stop(harness, m3);
+      await harness.must(await harness.led(), "KV/Put", { key: "round", value: `${operations}` });
+      writeFileSync(databaseOf(harness, m3), "no database".repeat(1000));
+      harness.cluster.crashAtOperation(m3, operations);
+      harness.launch(m3);
+      const machine = harness.cluster.machine(m3);
+      await harness.cluster.until(() => machine.life === undefined && !machine.disk.isDark);
+      await harness.start(m3);
+      expect(await harness.must(m3, "KV/Range", { key: "round" })).toMatchObject({ kvs: [{ value: `${operations}` }] });
+    }
+  });
+
+  it("waits and deletes nothing while no member is healthy", async () => {
+    const { harness, lines } = await startFilled();
+    await restartCorrupted(harness, m1, m2, m3);
+    await harness.must(m1, "Insight/Scrub", {});
+    await harness.cluster.advance(40_000);
+    expect(harness.cluster.running).toEqual([]);
+    for (const id of [m1, m2, m3]) {
+      expect(readFileSync(databaseOf(harness, id), "latin1")).toContain(value.toUpperCase());
+      expect(
+        lines.findLast(({ member, message }) => member === id && /no healthy member/.test(message))?.fields,
+      ).toMatchObject({
+        error: expect.stringContaining("precious"),
+        advice: expect.stringContaining("quorateutl snapshot restore"),
+      });
+    }
+  });
+
+  it("takes no copy from members that were restored from a snapshot meanwhile", async () => {
+    const { harness } = await startFilled();
+    await stop(harness, m3);
+    rmSync(databaseOf(harness, m3));
+    writeOrigin(databaseOf(harness, m3), { snapshot: { digest: "ab", revision: 1 }, unverified: [] });
+    const receivers: Parameters<NonNullable<ReturnType<typeof harness.networks.get>>["receive"]>[0][] = [];
+    harness.launch(m3);
+    const network = harness.networks.get(m3) as NonNullable<ReturnType<typeof harness.networks.get>>;
+    network.receive = (receiver) => void receivers.push(receiver);
+    await harness.cluster.until(() => receivers.length > 0);
+    const origins = receivers[0]?.origins;
+    expect(origins?.refusal(m1, '{"kind":"restored","snapshot":{"digest":"cd","revision":1}}')).toMatch(
+      /another restore/,
+    );
+    expect(origins?.refusal(m1, origins.claim())).toBeUndefined();
+  });
+
+  it("stops and blames its disk when it needs a fourth repair", async () => {
+    const { harness } = await startFilled();
+    for (const repairs of [1n, 2n, 3n, 4n]) {
+      await restartCorrupted(harness, m3);
+      await harness.must(m3, "Insight/Scrub", {});
+      if (repairs < 4n) await expectRepaired(harness, m3, repairs);
+    }
+    await harness.cluster.until(() => harness.startFailures.has(m3));
+    expect(harness.startFailures.get(m3)).toMatchObject({ fault: { code: "recover/repeated-repairs", repairs: 3 } });
+  });
+
+  it("serves its intact keys when automatic repair is off, until an operator asks for the repair", async () => {
+    const { harness } = await startFilled({ integrity: { ...integrity, isAutoRepairOn: false } });
+    await restartCorrupted(harness, m3);
+    expect(await harness.ask(m3, "KV/Range", { key: "precious" })).toMatchObject({ error: { code: 14 } });
+    await harness.cluster.advance(3000);
+    expect(await harness.must(m3, "KV/Range", { key: "k1" })).toMatchObject({ count: 1n });
+    expect((await harness.must(m1, "Insight/Diagnose", {})).findings).toMatchObject([{ kind: "corrupt-database" }]);
+    await harness.must(m1, "Insight/Repair", { memberId: m3 });
+    await expectRepaired(harness, m3);
+  });
+});
+
+describe("a single member with a corrupt database", () => {
+  it("names the key and the restore command, and serves the other keys", async () => {
+    const { harness } = await startFilled({}, 1);
+    await restartCorrupted(harness, m1);
+    const answer = await harness.ask(m1, "KV/Range", { key: "precious" });
+    expect(answer).toMatchObject({ error: { message: expect.stringMatching(/snapshot restore.*precious/) } });
+    await harness.cluster.advance(3000);
+    expect(await harness.must(m1, "KV/Range", { key: "k1" })).toMatchObject({ count: 1n });
+    expect(await harness.ask(m1, "Insight/Repair", { memberId: m1 })).toMatchObject({
+      error: { message: "quorate: cannot repair member: m1: no other member can provide a copy (there is none)" },
+    });
+  });
+
+  it("rebuilds it from a WAL that has every entry", async () => {
+    const { harness } = await startFilled({ segmentsKept: 100 }, 1);
+    await restartCorrupted(harness, m1);
+    await harness.must(m1, "Insight/Scrub", {});
+    await expectRepaired(harness, m1);
+  });
+});
+
+describe("the scrub", () => {
+  it("runs at its interval although the member restarts more often", async () => {
+    const { harness, lines } = await startFilled({ integrity: { ...integrity, scrubIntervalMs: 300_000 } }, 1);
+    for (let restart = 0; restart < 10; restart++) {
+      await harness.cluster.advance(65_000);
+      await stop(harness, m1);
+      await harness.start(m1);
+    }
+    expect(lines.filter(({ message }) => message === "finished scrub")).toHaveLength(2);
+  });
+
+  it.each(["first", "last"])(
+    "removes a corrupt %s segment of the WAL, so that the member can start again",
+    async (which) => {
+      const { harness } = await startFilled({ segmentsKept: 100 });
+      const { disk } = harness.cluster.machine(m2);
+      const names = disk.list("/wal").filter((name) => name.endsWith(".wal"));
+      const path = `/wal/${which === "first" ? names[0] : names.at(-1)}`;
+      disk.setContents(
+        path,
+        disk.contents(path).map((byte, at) => (at === 130 ? byte ^ 1 : byte)),
+      );
+      await harness.must(m1, "KV/Put", { key: "later", value: "1" });
+      await harness.must(m2, "Insight/Scrub", {});
+      await expectRepaired(harness, m2);
+      expect(disk.exists(path)).toBe(false);
+      harness.cluster.crash(m2, "power");
+      await harness.start(m2);
+      expect(await harness.must(m2, "KV/Range", { key: "later" })).toMatchObject({ count: 1n });
+    },
+  );
+});

@@ -1,0 +1,72 @@
+import type { Disk } from "@quorate/common";
+import { parseSegmentName, RecordType, segmentHeaderBytes } from "./format.js";
+import { FoundRecords } from "./found-records.js";
+import { SegmentReader } from "./segment-reader.js";
+
+const pieceBytes = 262_144;
+
+/** Where the batches of a segment end, which the next segment's header repeats. */
+type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; chain: number }>;
+
+/**
+ * Verifies all segments of a log that may be in use, in bounded memory. Yields the size of each batch.
+ * Damage in the very last batch is not reported, because it cannot be told from a write in progress.
+ * @returns whether the log has every entry from the first one on.
+ * @throws WalError, and the disk's errors.
+ */
+export function* checkSegments(directory: string, { disk }: { disk: Disk }): Generator<number, boolean> {
+  const names = disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
+  let isWhole = parseSegmentName(names[0] ?? "")?.sequence === 0;
+  let previous: SegmentEnd | undefined;
+  for (const name of names) {
+    const reader = openIfPresent(disk, `${directory}/${name}`);
+    if (reader === undefined) {
+      isWhole = false;
+      previous = undefined;
+      continue;
+    }
+    try {
+      const { previousChain, previousEnd } = reader.header;
+      if (previous !== undefined && (previous.chain !== previousChain || previous.offset !== previousEnd)) {
+        throw previous.reader.corrupt(previous.offset, "the next segment does not continue this one");
+      }
+      let [offset, chain] = [segmentHeaderBytes, reader.firstChain];
+      for (;;) {
+        const found = new FoundRecords();
+        const batch = reader.readBatch(offset, chain, found);
+        if (batch.kind === "broken" && (name !== names.at(-1) || staysBroken(disk, { reader, offset, chain }))) {
+          throw reader.corrupt(batch.at, batch.reason);
+        }
+        if (batch.kind !== "batch") break;
+        for (let record = 0; record < found.length; record++) isWhole &&= found.typeAt(record) !== RecordType.reset;
+        yield batch.end - offset;
+        [offset, chain] = [batch.end, batch.chain];
+      }
+      previous = { reader, offset, chain };
+    } finally {
+      reader.close();
+    }
+  }
+  return isWhole;
+}
+
+/** The writer may have deleted the segment since the directory was listed. */
+function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
+  try {
+    return new SegmentReader(disk, path, pieceBytes);
+  } catch (error) {
+    if (disk.exists(path)) throw error;
+    return undefined;
+  }
+}
+
+/** Whether a batch is still unreadable after a later one has proved that it was written and synced. */
+function staysBroken(disk: Disk, { reader, offset, chain }: SegmentEnd): boolean {
+  if (!reader.wasSyncedAt(offset)) return false;
+  const again = openIfPresent(disk, reader.path);
+  try {
+    return again?.readBatch(offset, chain, new FoundRecords()).kind === "broken";
+  } finally {
+    again?.close();
+  }
+}

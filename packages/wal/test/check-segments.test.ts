@@ -1,0 +1,40 @@
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import type { LogIndex } from "@quorate/common";
+import { describe, expect, it, vi } from "vitest";
+import { checkSegments, RealDisk } from "../src/index.js";
+import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text } from "./fixtures.js";
+
+const segmentsOf = (directory: string): string[] => readdirSync(directory).filter((name) => name.endsWith(".wal"));
+
+function check(directory: string): boolean {
+  const batches = checkSegments(directory, { disk: new RealDisk() });
+  for (;;) {
+    const step = batches.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+describe.each([true, false])("a corrupt log in use, with thread: %s", (thread) => {
+  it.each([3, 28])("is found corrupt at entry %i, and outgrows that segment", async (corrupt) => {
+    const directory = `${temporaryDirectory()}/wal`;
+    const { wal } = await mustOpen({ directory, thread, segmentBytesMax: 2048 });
+    for (let index = 1; index <= 30; index++) await append(wal, [buildEntry(index, `entry ${index}.`)], "state");
+    expect([check(directory), segmentsOf(directory).length > 1]).toEqual([true, true]);
+    for (const path of segmentsOf(directory).map((name) => `${directory}/${name}`)) {
+      const altered = readFileSync(path, "latin1").replace(`entry ${corrupt}.`, `Entry ${corrupt}.`);
+      writeFileSync(path, altered, { encoding: "latin1", flag: "r+" });
+    }
+    expect(() => check(directory)).toThrow("wal/corrupt");
+
+    wal.retireSegments();
+    await saveSnapshot(wal, 30, "mark");
+    await append(wal, [buildEntry(31)]);
+    wal.release(30 as LogIndex);
+    await vi.waitFor(() => expect(segmentsOf(directory)).toHaveLength(1), { timeout: 30_000 });
+    expect(check(directory)).toBe(false);
+    await wal.close();
+    const again = await mustOpen({ directory });
+    expect([text(again.recovered.state), shown(again.recovered.entries)]).toEqual(["state", ["31=entry 31"]]);
+    await again.wal.close();
+  });
+});

@@ -1,0 +1,117 @@
+import { randomBytes } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createClient, rpcs } from "@quorate/client";
+import { Cluster, eventually, type MemberProcess } from "@quorate/tests-harness";
+import { expect, it } from "vitest";
+import { programPath, run } from "../src/backup/tools.js";
+
+const key = Buffer.from("precious");
+/** Random, so that it is stored as it is. */
+const value = randomBytes(600);
+
+const databaseOf = (member: MemberProcess): string => join(member.directory, "data/member/snap/db");
+const ctl = (member: MemberProcess, ...words: string[]) =>
+  run(programPath("quoratectl"), [`--endpoints=${member.clientUrl}`, ...words]);
+const page = async (member: MemberProcess, path: string) => {
+  const response = await fetch(`${member.clientUrl}${path}`);
+  return { status: response.status, text: await response.text() };
+};
+
+/** Flips a bit in every stored version of the value. */
+function flipValue(path: string): void {
+  const [bytes, part] = [readFileSync(path), value.subarray(300, 316)];
+  expect(bytes.includes(part)).toBe(true);
+  for (let at = bytes.indexOf(part); at >= 0; at = bytes.indexOf(part)) bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(path, bytes);
+}
+
+async function read(endpoint: string): Promise<Buffer> {
+  await using client = createClient({ endpoints: [endpoint] });
+  const { kvs } = await eventually(() => client.call(rpcs.range, { key }));
+  return Buffer.from(kvs[0]?.value ?? []);
+}
+
+async function write(endpoint: string): Promise<void> {
+  await using client = createClient({ endpoints: [endpoint] });
+  await client.call(rpcs.put, { key, value }, { timeoutMs: 30_000 });
+}
+
+/** Three members that have the value with its checksum. The third got it by a copy, so its WAL cannot rebuild its database. */
+async function launch(flags: readonly string[] = []) {
+  const cluster = await new Cluster({ size: 3, flags }).launch();
+  const [m1, m2, m3] = cluster.members as [MemberProcess, MemberProcess, MemberProcess];
+  await write(m1.clientUrl);
+  await eventually(async () => expect((await ctl(m1, "scrub", "--cluster")).stdout).toMatch(/(\(\d+ records\).*){3}/s));
+  await m3.stop();
+  await write(m1.clientUrl);
+  const peers = (await peersOf(m1)).filter(({ name }) => name !== "m3");
+  writeFileSync(`${databaseOf(m3)}.suspect`, JSON.stringify({ reason: "test", isRequested: true, peers }));
+  m3.start();
+  expect(await read(m3.clientUrl)).toEqual(value);
+  rmSync(`${databaseOf(m3)}.damaged`);
+  return Object.assign(cluster, { m1, m2, m3 });
+}
+
+async function peersOf(member: MemberProcess) {
+  await using client = createClient({ endpoints: [member.clientUrl] });
+  const { members } = await client.call(rpcs.memberList, {});
+  return members.map(({ ID, name, peerURLs }) => ({ member: ID.toString(16), name, urls: peerURLs }));
+}
+
+it.each([0, 1])("repairs a flipped bit within the same process, with %i API threads", async (threads) => {
+  await using cluster = await launch([`--front-threads=${threads}`]);
+  const { m1, m3 } = cluster;
+  await m3.stop();
+  flipValue(databaseOf(m3));
+  m3.start();
+  const { pid } = m3;
+  // The client repeats the read that the member has answered with Unavailable.
+  expect(await read(m3.clientUrl)).toEqual(value);
+  expect(m3.log).toMatch(/the database is corrupt.*precious/);
+  expect([m3.pid, m3.isRunning, existsSync(`${databaseOf(m3)}.damaged`)]).toEqual([pid, true, true]);
+  expect((await page(m3, "/metrics?quorate")).text).toContain("\nquorate_repairs_total 2\n");
+  await eventually(async () =>
+    expect(await ctl(m1, "diagnose")).toMatchObject({ stdout: expect.stringContaining("Member m3 repaired itself") }),
+  );
+  expect(await m3.stop()).toMatchObject({ signal: "SIGTERM" });
+});
+
+it("is live but neither ready nor available while it waits for a source, and finds one without a member list", async () => {
+  await using cluster = await launch();
+  const { m1, m2, m3 } = cluster;
+  for (const member of [m3, m1, m2]) await member.stop();
+  rmSync(databaseOf(m3));
+  m3.start();
+  await m3.waitForLog("repairing the database from another member", 2);
+  expect(await page(m3, "/livez")).toMatchObject({ status: 200 });
+  for (const path of ["/readyz", "/health", "/v3/kv/range"]) {
+    expect(await page(m3, path)).toMatchObject({
+      status: 503,
+      text: expect.stringContaining("repairing its database"),
+    });
+  }
+  expect((await page(m3, "/metrics?quorate")).text).toContain("\nquorate_repair_in_progress 1\n");
+  expect((await ctl(m3, "get", "precious", "--command-timeout=500ms")).stderr).toContain("repairing its database");
+  await m3.stop("SIGKILL");
+  m3.start();
+  m1.start(); // without a quorum
+  expect(await read(m3.clientUrl)).toEqual(value);
+  expect(readdirSync(join(m3.directory, "data/member/snap")).filter((name) => name.includes("snap.db"))).toEqual([]);
+});
+
+it("resolves a CORRUPT alarm with one command", async () => {
+  await using cluster = await launch();
+  const { m1, m2 } = cluster;
+  const id = (await peersOf(m1)).find(({ name }) => name === "m2")?.member ?? "";
+  await using client = createClient({ endpoints: [m1.clientUrl] });
+  await client.call(rpcs.alarm, { action: 1, memberID: BigInt(`0x${id}`), alarm: 2 });
+  expect((await ctl(m1, "put", "a", "1")).stderr).toContain("corrupt cluster");
+  expect(await ctl(m2, "member", "repair", id)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining(`Member ${id} repaired from member`),
+  });
+  expect(await ctl(m2, "put", "a", "1")).toMatchObject({ code: 0 });
+  expect((await ctl(m1, "scrub", "--status")).stdout).toMatch(/m2, ok, last scrub: 20.*, repairs: 1\n/);
+  expect((await ctl(m1, "member", "repair", "1234")).stderr).toContain("member not found");
+});

@@ -30,7 +30,7 @@ groups:
           summary: "Member {{ $labels.server_id }} is inconsistent with the rest of {{ $labels.job }} (CORRUPT)."
           description: "Remove that member, and add it again with an empty data directory."
       - alert: QuorateNearQuota
-        expr: etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.8
+        expr: (quorate_mvcc_quota_used_bytes or etcd_mvcc_db_total_size_in_bytes) / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -20,6 +20,7 @@ const windowMs = 250;
 const slowMsMax = 50;
 /** Syncs count as disturbed for so long after a slice. */
 const workingMs = 1000;
+const averagedSyncs = 16;
 
 /**
  * The one policy for background work (snapshots, compaction, hashing, scrubs): it runs as fast as it
@@ -32,6 +33,7 @@ export class Pacing {
   readonly #clock: Clock;
   /** Moving average of the syncs beside which no background work ran. */
   #usualSyncMs = 0;
+  #usualSyncs = 0;
   #workedAtMs = Number.NEGATIVE_INFINITY;
   #window = { fromMs: Number.NEGATIVE_INFINITY, slowMs: 0 };
   #speedUp: Timer | undefined;
@@ -44,8 +46,10 @@ export class Pacing {
   noteSync(syncMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     if (Atomics.exchange(this.#shared, isWorkingAt, 0) === 1) this.#workedAtMs = nowMs;
-    if (nowMs - this.#workedAtMs > workingMs) {
-      this.#usualSyncMs += (syncMs - this.#usualSyncMs) / 16;
+    // The first syncs count in any case: work that resumes at the start may never pause.
+    if (nowMs - this.#workedAtMs > workingMs || this.#usualSyncs < averagedSyncs) {
+      this.#usualSyncs = Math.min(this.#usualSyncs + 1, averagedSyncs);
+      this.#usualSyncMs += (syncMs - this.#usualSyncMs) / this.#usualSyncs;
       return;
     }
     if (syncMs <= Math.max(slowSyncMsMin, slowSyncFactor * this.#usualSyncMs)) return;

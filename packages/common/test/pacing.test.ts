@@ -37,6 +37,7 @@ describe("Pacing", () => {
 
   it("rests while syncs are slow, leaves the work a quarter of the time, and recovers", () => {
     const { pacing, sync } = build();
+    sync(1, 16);
     sync(30, 1);
     expect(pacing.restMs(10)).toBe(0);
     sync(30, 1);
@@ -49,6 +50,7 @@ describe("Pacing", () => {
 
   it("does not blame background work for a disk that is always slow", () => {
     const { pacing, sync } = build();
+    sync(20, 16);
     sync(20, 100, { isWorking: false });
     sync(25, 20);
     expect(pacing.restMs(10)).toBe(0);

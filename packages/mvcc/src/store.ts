@@ -420,7 +420,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   chargedBytes(): number {
-    return this.size().totalBytes + this.#size.extremeBytes;
+    const { totalBytes, inUseBytes } = this.size();
+    return Math.max(totalBytes, inUseBytes + this.#size.extremeBytes);
   }
 
   keyCount(): number {

@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
+import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { checkDatabase, isDamage, type Mvcc, MvccError, openMvcc } from "../src/index.js";
 import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
@@ -69,6 +70,50 @@ describe("a flipped bit", () => {
     const path = await build();
     flip(path, "password hash");
     expect(() => open(path)).toThrow("authUsers");
+  });
+
+  it.each([
+    ["rows of a side table", "DELETE FROM bucket", (store: Mvcc) => store.bucket("authUsers")],
+    [
+      "the target of an old version",
+      "UPDATE versions SET seq = seq - 80 WHERE seq > 80",
+      (store: Mvcc) => store.range({ range: oneKey("key-1"), revision: revision(270) }),
+    ],
+    [
+      "the key of an index entry",
+      "UPDATE latest SET key = CAST('a' AS BLOB) WHERE key = CAST('key-0' AS BLOB)",
+      (store: Mvcc) => store.range({ range: { kind: "span", start: Buffer.from("a"), end: Buffer.from("b") } }),
+    ],
+    [
+      "rows of the history",
+      "DELETE FROM history WHERE seq = 20",
+      (store: Mvcc) => store.history(revision(10), { revisionsMax: 99, bytesMax: 1e9 }),
+    ],
+    ["entries for old versions", "DELETE FROM versions WHERE seq > 300", (store: Mvcc) => store.backup()],
+  ])("that changes %s is refused", async (_, sql, read) => {
+    const path = await build();
+    new Database(path).exec(sql).close();
+    let store: Mvcc | undefined;
+    await expect(async () => {
+      store = open(path);
+      await read(store);
+    }).rejects.toThrow("mvcc/corrupt");
+    await store?.close();
+  });
+
+  it("in a finished backup is found when that is read", async () => {
+    const store = openMvcc({ path: await build() }, buildPorts({ clock: realClock }));
+    const backup = await store.backup();
+    const read = async (fromByte: number) => {
+      const pieces = [];
+      for await (const piece of backup.chunks(5000, fromByte)) pieces.push(piece);
+      return Buffer.concat(pieces);
+    };
+    expect((await read(777)).equals(readFileSync(backup.path as string).subarray(777))).toBe(true);
+    flip(backup.path as string, "value-359-");
+    await expect(read(0)).rejects.toThrow("corrupted on disk");
+    backup.close();
+    await store.close();
   });
 
   it("anywhere is found by a check of the file, or changes no answer", async () => {

@@ -78,6 +78,7 @@ describe("the upgrade to format 2", () => {
     expect(store.size().inUseBytes).toBeLessThan(inUseBytes / 4);
     expect(store.uncompressedBytes()).toBeGreaterThan(1200 * 6000);
     expect(store.chargedBytes()).toBeGreaterThan(1200 * 5000);
+    expect(store.chargedBytes()).toBeLessThan(inUseBytes * 1.05);
     remove(store, everything);
     put(store, "last", "");
     await compactFully(store, store.revision);

@@ -15,6 +15,7 @@ export const stateNames: Readonly<Record<keyof BodyState, string>> = {
   finishedPlusOne: "finished_plus_one",
   lastSeq: "last_seq",
   historyRows: "history_rows",
+  bucketRows: "bucket_rows",
   savedBytes: "saved_bytes",
   extremeBytes: "extreme_bytes",
   unconvertedSeq: "unconverted_seq",
@@ -49,6 +50,7 @@ export function stateOf(meta: ReadonlyMap<string, number>): BodyState {
     finishedPlusOne: number("finishedPlusOne", 0),
     lastSeq: number("lastSeq", 0),
     historyRows: number("historyRows", 0),
+    bucketRows: number("bucketRows", 0),
     savedBytes: number("savedBytes", 0),
     extremeBytes: number("extremeBytes", 0),
     unconvertedSeq: number("unconvertedSeq", 0),
@@ -84,14 +86,16 @@ export function readFences(db: Connection): BodyOpened["fences"] {
 
 /** Reads and verifies the side tables, in order. */
 export function readBuckets(db: Connection): BodyOpened["buckets"] {
-  return [...walkBuckets(db)];
+  return db.transaction(() => [...walkBuckets(db)])();
 }
 
-/** As `readBuckets`, one row at a time. */
+/** As `readBuckets`, one row at a time. Call it in a transaction. */
 export function* walkBuckets(db: Connection): Generator<BodyOpened["buckets"][number]> {
   const format = formatOf(db);
   const rows = db.prepare(`SELECT name, key, value, ${checksumSql(format)} FROM bucket ORDER BY name, key`).raw();
+  let missing = readState(db).bucketRows;
   for (const row of rows.iterate()) {
+    missing--;
     const [bucket, key, value, checksum] = row as [string, Uint8Array, Uint8Array, number | null];
     const isWellTyped = typeof bucket === "string" && areBytes(key) && areBytes(value);
     if (!isWellTyped || (format === 2 && checksum !== bucketChecksum(bucket, key, value))) {
@@ -99,6 +103,7 @@ export function* walkBuckets(db: Connection): Generator<BodyOpened["buckets"][nu
     }
     yield { bucket, key: latin1FromBytes(key), value };
   }
+  if (format === 2 && missing !== 0) throw corruption(db.name, "the side tables have lost or gained rows");
 }
 
 /** A flipped bit can change the type of a column. */

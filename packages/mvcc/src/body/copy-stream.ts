@@ -1,13 +1,14 @@
 import { parentPort } from "node:worker_threads";
+import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";
 import type { CopyRequest } from "../mvcc.js";
-import { OverflowFile } from "./files.js";
+import { checkedPieceBytes, OverflowFile } from "./files.js";
 import { ThreadPace } from "./thread-pace.js";
 
 /** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
 export const ring = {
   pieces: 4,
-  pieceBytes: 1024 * 1024,
+  pieceBytes: checkedPieceBytes,
   headerBytes: 8,
   /** How many pieces the reader has finished with. */
   takenAt: 0,
@@ -15,11 +16,16 @@ export const ring = {
   isAwaitedAt: 1,
 } as const;
 
-/** From the thread that makes a streamed copy. `overflow`: all further bytes are in the file `to`, once the thread has ended. */
-export type StreamMessage = { kind: "size"; bytes: number } | { kind: "piece"; bytes: number } | { kind: "overflow" };
+/** From the thread that makes a streamed copy. `overflow`: all further bytes are in the file `to`. */
+export type StreamMessage =
+  | { kind: "size"; bytes: number }
+  | { kind: "piece"; bytes: number }
+  | { kind: "overflow"; checksums: readonly number[] };
 
 /** A compaction is kept waiting for a slow reader this long. Then the rest of the copy goes to a file. */
 const awaitedMsMax = 2000;
+/** Without room for that file, a reader that takes nothing for so long while a compaction waits loses its copy. */
+const stalledMsMax = 30_000;
 const lookEveryMs = 200;
 
 /** Where the thread of a `CopyProgram` writes a copy that is streamed. Its methods block while the reader is behind. */
@@ -33,6 +39,8 @@ export class CopyOutput {
   #filledBytes = 0;
   #awaitedMs = 0;
   #overflow: OverflowFile | undefined;
+  /** Of the pieces in that file. The last one is still growing. */
+  readonly #checksums = [0];
 
   /** @param sizeBytes exactly so many bytes will be written. */
   constructor(request: CopyRequest, sizeBytes: number) {
@@ -50,8 +58,10 @@ export class CopyOutput {
     for (let rest = bytes; rest.length > 0; ) {
       if (this.#filledBytes === 0 && this.#overflow === undefined) this.#awaitRoom();
       const part = rest.subarray(0, ring.pieceBytes - this.#filledBytes);
-      if (this.#overflow !== undefined) this.#overflow.append(part);
-      else copyBytes(part, this.#pieces, (this.#sent % ring.pieces) * ring.pieceBytes + this.#filledBytes);
+      if (this.#overflow !== undefined) {
+        this.#overflow.append(part);
+        this.#checksums.push(crc32c(part, this.#checksums.pop()));
+      } else copyBytes(part, this.#pieces, (this.#sent % ring.pieces) * ring.pieceBytes + this.#filledBytes);
       this.#filledBytes += part.length;
       this.#restBytes -= part.length;
       rest = rest.subarray(part.length);
@@ -66,6 +76,8 @@ export class CopyOutput {
 
   #endPiece(): void {
     if (this.#overflow === undefined) tell({ kind: "piece", bytes: this.#filledBytes });
+    else if (this.#restBytes > 0) this.#checksums.push(0);
+    else tell({ kind: "overflow", checksums: this.#checksums });
     this.#sent++;
     this.#filledBytes = 0;
     this.#pace.rest();
@@ -73,14 +85,20 @@ export class CopyOutput {
 
   #awaitRoom(): void {
     const full = this.#sent - ring.pieces;
-    while (Atomics.load(this.#header, ring.takenAt) === full) {
+    for (let stalledMs = 0; Atomics.load(this.#header, ring.takenAt) === full; ) {
       const waitedMs = this.#pace.idle(() => Atomics.wait(this.#header, ring.takenAt, full, lookEveryMs));
-      if (Atomics.load(this.#header, ring.isAwaitedAt) === 1) this.#awaitedMs += waitedMs;
+      if (Atomics.load(this.#header, ring.isAwaitedAt) === 0) continue;
+      this.#awaitedMs += waitedMs;
+      stalledMs += waitedMs;
       if (this.#awaitedMs < awaitedMsMax) continue;
       this.#awaitedMs = 0;
-      // Without room for the file, the compaction has to wait.
       this.#overflow = OverflowFile.createIfRoom(this.#request.to, this.#restBytes);
-      if (this.#overflow !== undefined) return tell({ kind: "overflow" });
+      if (this.#overflow !== undefined) return;
+      if (stalledMs >= stalledMsMax) {
+        throw new Error(
+          "the client has stopped reading while a compaction waits, and the disk has no room for the rest",
+        );
+      }
     }
   }
 }

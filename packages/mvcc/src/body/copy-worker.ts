@@ -10,4 +10,4 @@ lowerThreadPriority();
 const request = workerData as CopyRequest | ScrubRequest;
 const report = (message: unknown): void => parentPort?.postMessage(message);
 if ("scrubbed" in request) report(scrubDatabase(request, report));
-else copyDatabase(request);
+else report(copyDatabase(request, { isInThread: true }));

@@ -15,21 +15,26 @@ const rowOverheadBytes = 32;
  * Writes one consistent state of the database into another file, compact, and verifies it. Writers go on
  * meanwhile, but no row of the history may be removed or rewritten: it is read in short transactions,
  * which do not hold checkpoints back.
+ * @returns in a thread of its own, the checksums of the file for `PieceFile`.
  * @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
  */
-export function copyDatabase({ from, to, pacing }: CopyRequest): void {
+export function copyDatabase(
+  { from, to, pacing }: CopyRequest,
+  { isInThread } = { isInThread: false },
+): readonly number[] {
   const source = openForReading({ path: from, cacheBytes });
   const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
   source.close();
   const pace = new ThreadPace(pacing);
   const db = openForCopy({ path: to, cacheBytes, ...shape });
-  const syncer = pacing === undefined ? undefined : new FileSyncer(to);
+  const syncer = isInThread ? new FileSyncer(to) : undefined;
   try {
     db.prepare("ATTACH ? AS source").run(from);
     db.transaction(() => {
       db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);
       for (const table of ["meta", "bucket", "fences", "latest", "versions"]) {
-        db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table}`);
+        // Without the condition SQLite would copy the index of leases, instead of building it from the verified rows.
+        db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);
       }
     })();
     for (const _ of copyHistory(db, readState(db).lastSeq)) {
@@ -37,8 +42,15 @@ export function copyDatabase({ from, to, pacing }: CopyRequest): void {
       pace.rest();
     }
     db.exec("DETACH source");
+    // These come first, so that they cover no bytes that have changed since the verification.
+    const checksums: number[] = [];
+    for (const checksum of syncer?.checksums() ?? []) {
+      checksums.push(checksum);
+      pace.rest();
+    }
     for (const _ of verifyRows(db)) pace.rest();
     db.transaction(() => verifyCounts(db))();
+    return checksums;
   } finally {
     db.close();
     syncer?.close();

@@ -1,3 +1,4 @@
+import { crc32c } from "@node-rs/crc32";
 import {
   close,
   closeSync,
@@ -141,6 +142,9 @@ export function removeStaleBackups(path: string): void {
 
 const readAside = promisify(read);
 
+/** A temporary copy has a checksum for each piece of this size. */
+export const checkedPieceBytes = 1024 * 1024;
+
 /**
  * A file that is read in pieces, by several readers at once. It has one descriptor, which is closed with it and not when a reader comes to its
  * end: many stop before that.
@@ -148,17 +152,31 @@ const readAside = promisify(read);
 export class PieceFile {
   readonly #file: number;
   readonly #readsAside: boolean;
+  readonly #checksums: readonly number[] | undefined;
   #reading = 0;
   #isClosed = false;
 
-  /** @param options `readsAside`: this thread is not kept while the disk works. */
-  constructor(path: string, options: { readsAside: boolean }) {
+  /** @param options `readsAside`: this thread is not kept while the disk works. With `checksums`, what is read is verified. */
+  constructor(path: string, options: { readsAside: boolean; checksums?: readonly number[] | undefined }) {
+    this.#checksums = options.checksums;
     this.#file = openSync(path, "r");
     this.#readsAside = options.readsAside;
   }
 
   /** Pieces of at most `bytes`, from a place on, up to the end. @throws when the file is closed meanwhile. */
   async *pieces(bytes: number, fromByte: number): AsyncGenerator<Uint8Array> {
+    if (this.#checksums === undefined) return yield* this.#unverified(bytes, fromByte);
+    let number = Math.floor(fromByte / checkedPieceBytes);
+    let from = fromByte - number * checkedPieceBytes;
+    for await (const piece of this.#unverified(checkedPieceBytes, number * checkedPieceBytes)) {
+      if (crc32c(piece) !== this.#checksums[number++]) throw new Error("the temporary copy has been corrupted on disk");
+      for (; from < piece.length; from += bytes) yield piece.subarray(from, from + bytes);
+      from = 0;
+    }
+    if (number < this.#checksums.length) throw new Error("the temporary copy has been truncated");
+  }
+
+  async *#unverified(bytes: number, fromByte: number): AsyncGenerator<Uint8Array> {
     for (let position = fromByte; ; ) {
       const piece = Buffer.allocUnsafeSlow(bytes);
       const found = await this.#read(piece, position);
@@ -193,7 +211,7 @@ export class PieceFile {
   }
 }
 
-/** Syncs a file that SQLite writes without syncs, and that nobody else has open. Close it after SQLite's connection. */
+/** Syncs and reads a file that SQLite writes without syncs, and that nobody else has open. Close it after SQLite's connection. */
 export class FileSyncer {
   readonly #file: number;
 
@@ -203,6 +221,16 @@ export class FileSyncer {
 
   sync(): void {
     fdatasyncSync(this.#file);
+  }
+
+  /** For `PieceFile`. */
+  *checksums(): Generator<number> {
+    const piece = Buffer.allocUnsafeSlow(checkedPieceBytes);
+    for (let position = 0; ; position += checkedPieceBytes) {
+      const found = readSync(this.#file, piece, 0, checkedPieceBytes, position);
+      if (found === 0) return;
+      yield crc32c(piece.subarray(0, found));
+    }
   }
 
   close(): void {

@@ -16,6 +16,8 @@ export type BodyState = Savings &
     lastSeq: number;
     /** Rows of the history. */
     historyRows: number;
+    /** Rows of all side tables. Only format 2 counts them. */
+    bucketRows: number;
     /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
     unconvertedSeq: number;
   }>;
@@ -48,7 +50,7 @@ export type BodyJob =
       /** Packed changes, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
-      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | keyof Savings | "unconvertedSeq">;
+      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | "bucketRows" | keyof Savings | "unconvertedSeq">;
       /** The transaction stays open for the next flush. Until that commits or is rolled back, no other job may run. */
       isPart?: boolean;
     }

@@ -62,8 +62,11 @@ export function prepareReads(db: Connection): ReadStatements {
     count: span("SELECT count(*) FROM latest WHERE SPAN", pluck),
     volume: span(`${volume} WHERE SPAN`, raw),
     leaseVolume: raw(`${volume} INDEXED BY leased WHERE lease = ?`),
-    signpost: pluck("SELECT seq FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1"),
-    nextSigned: span("SELECT key, seq FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1", raw),
+    signpost: raw("SELECT seq, main FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1"),
+    nextSigned: span(
+      "SELECT key, seq, main FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1",
+      raw,
+    ),
     history: raw(
       `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
        FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE seq >= ? ORDER BY seq ${givenLimit})`,

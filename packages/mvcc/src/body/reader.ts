@@ -1,5 +1,5 @@
 import { type Clock, equalBytes, type LeaseId, type Revision, type Timer } from "@quorate/common";
-import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, type TextSpan } from "../record/key-range.js";
+import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../record/key-range.js";
 import type { Attachment, KeyVolume } from "../mvcc.js";
 import type { Block } from "../record/block.js";
 import { isBlank, keyLatin1Of, keyOf } from "../record/record.js";
@@ -203,7 +203,10 @@ export class BodyReader {
   /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
   latest(span: TextSpan, limit: number, options?: DecodeOptions): Block {
     if (limit >= mappedFromRows && this.#clock !== undefined) this.#mapForNow(this.#clock);
-    return this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options);
+    return this.#inSpan(
+      this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options),
+      span,
+    );
   }
 
   /** The latest records of a span that were written after `seq`, in key order, and how many others there are. */
@@ -212,7 +215,7 @@ export class BodyReader {
     const { bounded, open } = this.#sql.changedSince;
     const row = span.end === undefined ? open.get(seq, start) : bounded.get(seq, start, bytesFromLatin1(span.end));
     const [bytes, unchanged] = row as [Uint8Array | null, number];
-    return { changed: this.#decoder.decodeAll(bytes), unchanged };
+    return { changed: this.#inSpan(this.#decoder.decodeAll(bytes), span), unchanged };
   }
 
   /** The record itself, when a stand-in was read for it. */
@@ -283,13 +286,38 @@ export class BodyReader {
 
   /** The key's first signpost after a revision. */
   signpostAfter(key: Uint8Array, revision: number): number | undefined {
-    return this.#sql.signpost.get(key, revision) as number | undefined;
+    const row = this.#sql.signpost.get(key, revision) as [number, number] | undefined;
+    return row === undefined ? undefined : this.#verifiedSignpost(key, row[0], row[1]);
   }
 
   /** The first key of the span that has a signpost after a revision, and the first such signpost. */
   nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
-    const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number] | undefined;
-    return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: row[1] };
+    const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number, number] | undefined;
+    return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: this.#verifiedSignpost(...row) };
+  }
+
+  /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
+  #verifiedSignpost(key: Uint8Array, seq: number, main: number): number {
+    if (this.row(seq)?.revision === main) return seq;
+    throw corruption(this.#db.name, "the index of old versions differs from the history", key);
+  }
+
+  /** A corrupt key in `latest` can lead to a record outside the span that was read. */
+  verifyInSpan(record: Uint8Array, span: TextSpan): void {
+    if (isStandIn(record) || spanHas(span, keyLatin1Of(record))) return;
+    throw corruption(this.#db.name, "an index entry differs from its record's key", keyOf(record));
+  }
+
+  /** Rows have vanished from the history after `seq`. */
+  lostRows(seq: number): Error {
+    return corruption(this.#db.name, `the history lacks the change after number ${seq}`);
+  }
+
+  /** Records lie in the order of their real keys, so the first and the last stand for all. */
+  #inSpan(block: Block, span: TextSpan): Block {
+    if (block.length === 0) return block;
+    for (const place of [0, block.length - 1]) this.verifyInSpan(block.record(place), span);
+    return block;
   }
 
   /** Up to `limit` rows of the history from `seq` on. */

@@ -15,7 +15,8 @@ export function upgradeFormat(db: Connection): void {
   const meta = readMeta(db);
   addColumns(db);
   db.exec("UPDATE fences SET checksum = fence_checksum(first_key, count)");
-  db.exec("UPDATE bucket SET checksum = bucket_checksum(name, key, value)");
+  const { changes } = db.prepare("UPDATE bucket SET checksum = bucket_checksum(name, key, value)").run();
+  meta.set(stateNames.bucketRows, changes);
   if (stateOf(meta).historyRows > 0) meta.set(stateNames.unconvertedSeq, 1);
   const put = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
   for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);

@@ -50,9 +50,13 @@ export function verifyCounts(db: Connection): void {
   const counted = count("SELECT coalesce(sum(count), 0) FROM fences");
   const keys = count("SELECT count(*) FROM latest");
   if (counted !== keys) throw corruption(db.name, `there are ${keys} keys, and ${counted} are counted`);
-  const { historyRows } = readState(db);
-  const rows = count("SELECT count(*) FROM history");
+  const { historyRows, compactedPlusOne } = readState(db);
+  const counts = db.prepare(`SELECT count(*), total(kind <> ${rowKind.put} AND main >= ?) FROM history`).raw();
+  const [rows, signed] = counts.get(compactedPlusOne) as [number, number];
   if (rows !== historyRows) throw corruption(db.name, `there are ${rows} changes, and ${historyRows} are counted`);
+  if (signed !== count(`SELECT count(*) FROM versions WHERE main >= ${compactedPlusOne}`)) {
+    throw corruption(db.name, "the index of old versions has lost or gained entries");
+  }
 }
 
 function* verifyHistory(db: Connection): Slices<ScrubResult> {

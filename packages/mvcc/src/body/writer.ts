@@ -75,8 +75,9 @@ export class BodyWriter {
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
       const savings = writer?.write(changes, firstSeq) ?? noSavings;
-      for (const change of bucketChanges) this.#changeBucket(change);
-      this.writeState(state);
+      let { bucketRows } = this.state;
+      for (const change of bucketChanges) bucketRows += this.#changeBucket(change);
+      this.writeState(this.#format === 1 || bucketChanges.length === 0 ? state : { ...state, bucketRows });
       this.count(changes.length, savings);
       return this.#fences.settle();
     };
@@ -142,11 +143,13 @@ export class BodyWriter {
     return this.#changes;
   }
 
-  #changeBucket(change: BucketChange): void {
-    const key = bytesFromLatin1(change.key);
-    const { bucket, value } = change;
-    if (value === undefined) this.#deleteBucket.run(bucket, key);
-    else if (this.#format === 1) this.#putBucket.run(bucket, key, value);
+  /** @returns how the number of rows has changed. */
+  #changeBucket({ bucket, key: text, value }: BucketChange): number {
+    const key = bytesFromLatin1(text);
+    const removed = this.#deleteBucket.run(bucket, key).changes;
+    if (value === undefined) return -removed;
+    if (this.#format === 1) this.#putBucket.run(bucket, key, value);
     else this.#putBucket.run(bucket, key, value, bucketChecksum(bucket, key, value));
+    return 1 - removed;
   }
 }

@@ -164,17 +164,21 @@ export class Backups {
 
   async #write<T>(program: CopyProgram, to: string, signal: AbortSignal, finish: (copy: CopiedFile) => T): Promise<T> {
     const { path, usesThread } = this.#parts;
+    let checksums: readonly number[] | undefined;
+    const receive = (message: readonly number[]): void => {
+      if (program === ownCopy) checksums = message;
+    };
     if (usesThread) {
       await createEmptyAside(to);
       signal.throwIfAborted();
-      await new CopyThread(program.thread, this.#requestFor(to)).finished(signal);
+      await new CopyThread(program.thread, this.#requestFor(to), receive).finished(signal);
     } else {
       removeFile(to);
       createPrivateFile(to);
       program.write({ from: path, to });
     }
     signal.throwIfAborted();
-    return finish(new CopiedFile(to, this.#parts));
+    return finish(new CopiedFile(to, checksums, this.#parts));
   }
 
   #requestFor(to: string): CopyRequest {
@@ -182,19 +186,22 @@ export class Backups {
   }
 }
 
-/** Whoever reads a copy is paced in slices of this size, the time that it takes for them included. */
-const readSliceBytes = 1024 * 1024;
-
 class CopiedFile implements StoreCopy {
   readonly path: string;
   readonly sizeBytes: number;
   readonly #readsAside: boolean;
+  readonly #checksums: readonly number[] | undefined;
   readonly #ports: Pick<Parts, "clock" | "pacing">;
   /** Opened by the first reader: SQLite may look into the file before. */
   #file: PieceFile | undefined;
   #isClosed = false;
 
-  constructor(path: string, parts: Pick<Parts, "usesThread" | "clock" | "pacing">) {
+  constructor(
+    path: string,
+    checksums: readonly number[] | undefined,
+    parts: Pick<Parts, "usesThread" | "clock" | "pacing">,
+  ) {
+    this.#checksums = checksums;
     this.#ports = parts;
     this.path = path;
     this.#readsAside = parts.usesThread;
@@ -203,15 +210,13 @@ class CopiedFile implements StoreCopy {
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
     if (this.#isClosed) throw new Error("the copy is closed");
-    this.#file ??= new PieceFile(this.path, { readsAside: this.#readsAside });
+    this.#file ??= new PieceFile(this.path, { readsAside: this.#readsAside, checksums: this.#checksums });
     const { clock, pacing } = this.#ports;
-    let [slicedBytes, fromMs] = [0, clock.monotonicMs()];
+    let fromMs = clock.monotonicMs();
     for await (const piece of this.#file.pieces(bytes, fromByte)) {
-      yield piece;
-      slicedBytes += piece.length;
-      if (slicedBytes < readSliceBytes) continue;
       await pacing?.rest(clock.monotonicMs() - fromMs);
-      [slicedBytes, fromMs] = [0, clock.monotonicMs()];
+      yield piece;
+      fromMs = clock.monotonicMs();
     }
   }
 

@@ -35,12 +35,12 @@ export class FormatUpgrade implements BackgroundTask {
   nextJob(): BodyJob | undefined {
     const { pins, size, bytesMax } = this.#parts;
     const { format, isConverted, pages, freePages, pageBytes } = size();
-    if (isConverted || pins.isHistoryFrozen) return undefined;
+    if (isConverted) return undefined;
     this.#job = format === 1 ? "upgrade" : "convert";
-    if (format === 1) return this.#waiters.length > 0 ? { kind: "upgrade" } : undefined;
+    if (format === 1) return this.#waiters.length > 0 && pins.mayRewrite() ? { kind: "upgrade" } : undefined;
     this.#pagesBefore = pages - freePages;
     if (this.#isGrowing && this.#pagesBefore * pageBytes >= bytesMax) return undefined;
-    return { kind: "convert", rows: rowsPerSlice };
+    return pins.mayRewrite() ? { kind: "convert", rows: rowsPerSlice } : undefined;
   }
 
   take({ size }: BodyResult): boolean {

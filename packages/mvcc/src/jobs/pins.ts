@@ -11,20 +11,19 @@ export class Pins {
 
   /** True when rows that only revisions below `revision` can see may go. */
   allow(revision: number): boolean {
-    for (const { awaited } of this.#freezes) awaited();
-    if (this.isHistoryFrozen) return false;
     for (const pinned of this.#pinned.values()) if (pinned < revision) return false;
     return true;
   }
 
-  /** True while no row of the history may be removed or rewritten. */
-  get isHistoryFrozen(): boolean {
-    return this.#freezes.size > 0;
+  /** For work that is about to remove or rewrite rows of the history. False: it has to wait, and the copies are told. */
+  mayRewrite(): boolean {
+    for (const { awaited } of this.#freezes) awaited();
+    return this.#freezes.size === 0;
   }
 
   /**
    * Keeps all rows as they are, for a copy.
-   * @param awaited is called whenever a compaction has to wait for that.
+   * @param awaited is called whenever other work has to wait for that.
    * @returns what ends it.
    */
   freeze(awaited: () => void = () => {}): () => void {

@@ -59,7 +59,11 @@ export class StreamedCopy implements StoreCopy {
     for (let taken = 0; ; ) {
       const message = await this.#next();
       if (message === undefined) return;
-      if (message.kind === "overflow") break;
+      if (message.kind === "overflow") {
+        this.signal.throwIfAborted();
+        this.#overflow = new PieceFile(this.#overflowPath, { readsAside: true, checksums: message.checksums });
+        return yield* this.#overflow.pieces(bytes, 0);
+      }
       const piece = new Uint8Array(
         this.memory,
         ring.headerBytes + (taken % ring.pieces) * ring.pieceBytes,
@@ -72,12 +76,6 @@ export class StreamedCopy implements StoreCopy {
       }
       Atomics.store(this.#header, ring.takenAt, ++taken);
       Atomics.notify(this.#header, ring.takenAt);
-    }
-    await this.#next();
-    this.signal.throwIfAborted();
-    this.#overflow = new PieceFile(this.#overflowPath, { readsAside: true });
-    for await (const piece of this.#overflow.pieces(Math.max(bytes, ring.pieceBytes), 0)) {
-      for (let at = 0; at < piece.length; at += bytes) yield piece.subarray(at, at + bytes);
     }
   }
 

@@ -307,6 +307,7 @@ export class BodyView {
       if (hasStandIns) {
         for (const record of piece) {
           const whole = this.#whole(record, options);
+          this.#reader.verifyInSpan(whole, span);
           if (isCut && record === last) last = Uint8Array.from(whole.subarray(0, keyEndOf(whole))); // Its taker may free it.
           yield [whole];
         }

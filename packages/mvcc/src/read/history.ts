@@ -145,10 +145,15 @@ export function* bodyChanges(
 ): Generator<StoredChange> {
   const slab = new ByteSlab();
   const lastSeq = Math.min(last, store.view.body.lastSeq);
+  // Compaction leaves gaps only up to its revision.
+  let keptSeq: number | undefined;
   for (let seq = firstSeq; seq <= lastSeq; ) {
     const rows = store.reader.history(seq, Math.min(pieceRows, lastSeq + 1 - seq));
+    if (rows.length === 0 && keptSeq !== undefined) throw store.reader.lostRows(keptSeq);
     if (rows.length === 0) return;
     for (const row of rows) {
+      if (keptSeq !== undefined && row.seq !== keptSeq + 1) throw store.reader.lostRows(keptSeq);
+      keptSeq = row.main > (store.source.compactedRevision ?? 0) ? row.seq : undefined;
       if (isBlank(row.record)) continue;
       const stored = store.reader.whole(row.record);
       const record = row.isDeletion ? encodeDeletion(slab, keyOf(stored), row.main as Revision) : stored;

@@ -23,7 +23,7 @@ import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js
  */
 const inFlightMax = 16;
 /** Bytes of a copy that are read in one piece. */
-const pieceBytes = 512_000;
+const pieceBytes = 1_048_576;
 /**
  * How long a copy is kept after its last use, together with the log that follows it. The member
  * that has received it will ask for those entries, and one whose connection broke continues where
@@ -177,7 +177,7 @@ export class SnapshotSender {
       header: encodeSnapshotHeader({ token: copy.token, message }),
       sizeBytes: backup.sizeBytes,
       path: backup.path,
-      chunks: (fromByte: number) => backup.chunks(pieceBytes, fromByte),
+      chunks: (fromByte: number) => this.#chunksOf(copy, backup, fromByte),
       close: () => {},
     };
     this.#network.sendSnapshot(to, source, (isDelivered) => {
@@ -187,6 +187,16 @@ export class SnapshotSender {
       this.#end(to, copy, { isMade: true, isDelivered });
       if (isDelivered) this.#parts.delivered?.(to);
     });
+  }
+
+  /** A copy that cannot be read is not offered again. */
+  async *#chunksOf(copy: Copy, backup: Backup, fromByte: number): AsyncGenerator<Uint8Array> {
+    try {
+      yield* backup.chunks(pieceBytes, fromByte);
+    } catch (error) {
+      if (this.#newest === copy) this.#newest = undefined;
+      throw error;
+    }
   }
 
   #end(to: MemberId, copy: Copy, { isMade, isDelivered }: { isMade: boolean; isDelivered: boolean }): void {

@@ -1,3 +1,4 @@
+import { resolve as resolvePath } from "node:path";
 import { checkInteger, checkPath, checkType, equalBytes, type LogIndex, toBytes } from "@quorate/common";
 import { scanEntries } from "./entry-scanner.js";
 import type { Log, LogOptions, LogRecord } from "./log.js";
@@ -26,7 +27,7 @@ export async function openLog(
     log?.fail(error);
     ports.fatal?.(error);
   };
-  const settings = { ...options, thread: options.thread ?? true, directory, metadata };
+  const settings = { ...options, thread: options.thread ?? true, directory: resolvePath(directory), metadata };
   const { wal, recovered } = await openWal(settings, { ...ports, fatal });
   if (!equalBytes(recovered.metadata, metadata)) {
     await wal.close();
@@ -40,7 +41,7 @@ export async function openLog(
     index: recovered.snapshot.index,
     data: Buffer.from(recovered.snapshot.data),
   };
-  log = new PromisedLog(wal, directory, recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0, snapshot);
+  log = new PromisedLog(wal, settings.directory, recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0, snapshot);
   return log;
 }
 
@@ -73,7 +74,8 @@ class PromisedLog implements Log {
     return this.#snapshot;
   }
 
-  async append(data: Parameters<Log["append"]>[0]): Promise<number> {
+  async append(data: Parameters<Log["append"]>[0], ...more: unknown[]): Promise<number> {
+    if (more.length > 0) throw new TypeError("append takes one argument; pass several entries as an array");
     const first = this.#appendedIndex + 1;
     const entries = Array.from(Array.isArray(data) ? data : [data], (one, position) => ({
       index: (first + position) as LogIndex,

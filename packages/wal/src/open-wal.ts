@@ -1,4 +1,4 @@
-import { dirname } from "node:path";
+import { dirname, resolve as resolvePath } from "node:path";
 import {
   assert,
   checkNodeVersion,
@@ -45,11 +45,11 @@ export async function openWal(
   const ports = withDefaultPorts(given);
   const disk = options.thread === true ? new RealDisk() : (ports.disk ?? new RealDisk());
   return options.lock !== false && disk instanceof RealDisk
-    ? openLocked(options, ports, disk)
+    ? openLocked({ ...options, directory: resolvePath(options.directory) }, ports, disk)
     : open(options, ports, disk);
 }
 
-/** Holds the lock until the log is closed or has failed. */
+/** Holds the lock until the log is closed or has failed. The directory is absolute, because the caller may call `chdir`. */
 async function openLocked(options: WalOptions, ports: WalPorts, disk: Disk): ReturnType<typeof openWal> {
   const { directory } = options;
   try {
@@ -200,7 +200,7 @@ async function createLog(
   let file: DiskFile | undefined;
   try {
     disk.makeDirectory(home);
-    removeLeftovers(home, disk, (found) => !isInPlace || found.endsWith(".tmp"));
+    removeLeftovers(home, disk, (found) => !isInPlace || found === nextSegmentFile);
     const temporary = `${home}/${isInPlace ? nextSegmentFile : name}`;
     file = disk.open(temporary, "create");
     file.allocate(options.segmentBytesMax);
@@ -232,7 +232,7 @@ async function settle(
   const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
   let file: DiskFile | undefined;
   try {
-    removeLeftovers(options.directory, disk, (name) => name.endsWith(".tmp"));
+    removeLeftovers(options.directory, disk, (name) => name === nextSegmentFile);
     file = disk.open(path, "write");
     if (torn !== undefined) {
       file.truncate(torn.offset);

@@ -1,6 +1,6 @@
 // In JavaScript, because a compiler would refuse these calls.
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { lockDirectory, openLog, openWal } from "../src/index.js";
@@ -85,4 +85,31 @@ it.each(["openLog", "lockDirectory"])("%s refuses a Node that is too old", (name
     Object.defineProperty(process.versions, "node", { value: "20.19.0" });
     require("@quorate/wal").${name}(${JSON.stringify(temporaryDirectory())});`);
   expect(stderr).toContain("@quorate/wal needs Node 22.15 or later in the 22 line, or 24 and later; this is v20.19.0");
+});
+
+it("leaves the caller's files in the log's directory alone", async () => {
+  const directory = temporaryDirectory();
+  writeFileSync(`${directory}/report.tmp`, "mine");
+  for (const _ of ["create", "reopen"]) await (await openLog(directory)).close();
+  expect(readFileSync(`${directory}/report.tmp`, "utf8")).toBe("mine");
+});
+
+it("refuses entries that are passed as further arguments", async () => {
+  await using log = await openLog(temporaryDirectory());
+  await expect(log.append("a", "b")).rejects.toThrow("pass several entries as an array");
+  expect(await log.append("c")).toBe(1);
+});
+
+it("keeps a relative directory after the working directory has changed", () => {
+  const { stdout, stderr } = runScript(`
+    const { openLog, openWal } = await import("../dist/index.js");
+    process.chdir(${JSON.stringify(temporaryDirectory())});
+    const log = await openLog("log");
+    const { wal } = await openWal({ directory: "wal", metadata: new Uint8Array(1) });
+    process.chdir("log");
+    await log.append("a");
+    await new Promise((done) => wal.append({ entries: [], state: new Uint8Array(1), mustSync: true }, done));
+    console.log([...log.entries()].length);
+    await Promise.all([log.close(), wal.close()]);`);
+  expect([stdout, stderr]).toEqual(["1\n", ""]);
 });

@@ -30,6 +30,8 @@ it("refuses wrong arguments before it sends anything", async () => {
     "timeoutMs has to be a number": () => client.text.get("a", { timeoutMs: "5s" }),
     "relation must be one of": () => compare.version("a", ">=", 1n),
     'but no "compare"': () => client.txn({ compare: [compare.missing("a")], success: [op.put("a", "1")] }),
+    'but no "when"': () => client.txn({ when: compare.missing("a"), success: [op.put("a", "1")] }),
+    'but no "else"': () => client.txn({ if: [compare.missing("a")], else: op.put("a", "1") }),
     "but is an instance of Promise": () => client.txn({ success: [Promise.resolve()] }),
     "ttlSeconds has to be a number": () => client.leases.hold({ ttl: 10 }),
     "the result of leases.hold, but is a bigint": () => client.election("a").campaign(1n, "me"),

@@ -1,5 +1,5 @@
 // Translates the reads and writes of a KeyValueStore into those of the underlying store.
-import { checkBytes, checkInteger, checkType, type Revision, toBytes } from "@quorate/common";
+import { checkBytes, checkInteger, checkOneOf, checkType, type Revision, toBytes } from "@quorate/common";
 import { readKey, readRange } from "./decoded.js";
 import type { KeyValueReader, KeyValueTransaction } from "./key-value-types.js";
 import type { Mvcc, WriteTransaction } from "./mvcc.js";
@@ -38,10 +38,12 @@ export function rangeOfPrefix(prefix: string): KeyRange {
 export function readerOf<Value>(source: Pick<Mvcc, "range">, codec: Codec<Value>): KeyValueReader<Value> {
   return {
     get(key, options = {}) {
+      checkOptionNames(options, ["revision"]);
       const entry = readKey(source, textCodec.encode(key, "key"), revisionOf(options));
       return entry && codec.decode(entry.value);
     },
     list(prefix = "", options = {}) {
+      checkOptionNames(options, ["revision", "limit"]);
       const [revision, limit] = [revisionOf(options), options.limit];
       if (limit !== undefined) checkInteger(limit, "options.limit", 1);
       const { entries } = readRange(source, { range: rangeOfPrefix(prefix), revision, limit });
@@ -68,8 +70,13 @@ export function transactionOf<Value>(transaction: WriteTransaction, codec: Codec
   };
 }
 
-function revisionOf(options: Readonly<{ revision?: number }>): Revision | undefined {
+/** An option that is ignored would give a wrong answer, such as the newest value in place of an older one. */
+export function checkOptionNames(options: object, names: readonly string[]): void {
   checkType(options, "options", "object");
+  for (const name of Object.keys(options)) checkOneOf(name, `the name of the option "${name}"`, names);
+}
+
+function revisionOf(options: Readonly<{ revision?: number }>): Revision | undefined {
   if (options.revision !== undefined) checkInteger(options.revision, "options.revision", 1);
   return options.revision as Revision | undefined;
 }

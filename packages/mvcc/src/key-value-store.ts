@@ -1,6 +1,14 @@
 import { dirname } from "node:path";
 import { checkInteger, checkOneOf, checkPath, checkType, type LogIndex, type Revision } from "@quorate/common";
-import { bytesCodec, type Codec, rangeOfPrefix, readerOf, textCodec, transactionOf } from "./key-value-access.js";
+import {
+  bytesCodec,
+  type Codec,
+  checkOptionNames,
+  rangeOfPrefix,
+  readerOf,
+  textCodec,
+  transactionOf,
+} from "./key-value-access.js";
 import type { KeyValueOptions, KeyValueStore } from "./key-value-types.js";
 import { KeyValueWatches } from "./key-value-watches.js";
 import { makeDirectory } from "./make-directory.js";
@@ -121,7 +129,7 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
     compact: (revision) => write((underlying) => underlying.compact(revision as Revision)),
     watch(prefix = "", given = {}) {
       checkUsable();
-      checkType(given, "options", "object");
+      checkOptionNames(given, ["startRevision", "signal"]);
       const { startRevision = store.revision + 1, signal } = given;
       checkInteger(startRevision, "options.startRevision", 1);
       if (signal !== undefined) checkType(signal?.addEventListener, "options.signal.addEventListener", "function");

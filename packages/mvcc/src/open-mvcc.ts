@@ -36,8 +36,8 @@ export type MvccSafeguards = Readonly<{
  */
 export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): Mvcc {
   if (options?.checks !== false) checkStoreOptions(options);
-  const open = (): Mvcc => openUnguarded(options, given);
-  const store = options.lock === false ? open() : openLocked(options.path, open);
+  const open = (path: string): Mvcc => openUnguarded({ ...options, path }, given);
+  const store = options.lock === false ? open(options.path) : openLocked(options.path, open);
   return options.checks === false ? store : addChecks(store);
 }
 

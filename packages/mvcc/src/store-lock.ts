@@ -1,13 +1,15 @@
-import { dirname } from "node:path";
+import { lstatSync, realpathSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import type { Mvcc } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { lockFileWithSqlite } from "./sqlite-lock.js";
 
 /** Opens a store as the only owner of its database. The lock on `PATH.lock` is held until the store is closed. */
-export function openLocked(path: string, open: () => Mvcc): Mvcc {
+export function openLocked(given: string, open: (path: string) => Mvcc): Mvcc {
+  const path = fixedPath(given);
   const release = lock(path);
   try {
-    const store = open();
+    const store = open(path);
     const close = store.close.bind(store);
     let closing: Promise<void> | undefined;
     store.close = () => {
@@ -18,6 +20,15 @@ export function openLocked(path: string, open: () => Mvcc): Mvcc {
   } catch (error) {
     release();
     throw error;
+  }
+}
+
+/** A path that survives `chdir`. SQLite keeps its files beside the target of a symbolic link, so the lock is there too. */
+function fixedPath(path: string): string {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? realpathSync(path) : resolve(path);
+  } catch (cause) {
+    throw new MvccError({ code: "mvcc/cannot-open", path, reason: (cause as Error).message }, { cause });
   }
 }
 

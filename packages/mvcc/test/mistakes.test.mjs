@@ -1,8 +1,8 @@
 // In JavaScript, because a compiler would refuse these calls.
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
-import { openMvcc, prefixRange, readKey, readRange } from "../src/index.js";
+import { openKeyValueStore, openMvcc, prefixRange, readKey, readRange } from "../src/index.js";
 import { bytes, mustOpen, nextEntry, removeScratch, scratchDirectory } from "./support/open.js";
 
 afterEach(removeScratch);
@@ -98,4 +98,35 @@ it("prefixRange selects exactly the keys with the prefix", async () => {
   );
   expect(counts).toEqual([6, 3, 2, 2]);
   await store.close();
+});
+
+it("refuses the options of another method", async () => {
+  await using store = openKeyValueStore(`${scratchDirectory()}/db`, { storeThread: false });
+  expect(() => store.watch("", { revision: 1 })).toThrow('"revision" must be one of "startRevision", "signal"');
+  expect(() => store.get("a", { startRevision: 1 })).toThrow('"startRevision" must be one of "revision"');
+  expect(() => store.list("", { max: 1 })).toThrow('"max" must be one of "revision", "limit"');
+});
+
+it("opens and locks the target of a symbolic link", async () => {
+  const directory = scratchDirectory();
+  symlinkSync("db", `${directory}/link`);
+  expect(() => openKeyValueStore(`${directory}/link`)).toThrow("mvcc/cannot-open");
+  {
+    await using store = openKeyValueStore(`${directory}/db`, { storeThread: false });
+    await store.put("a", "1");
+    expect(() => openKeyValueStore(`${directory}/link`)).toThrow("mvcc/locked");
+  }
+  await using linked = openKeyValueStore(`${directory}/link`);
+  expect([await linked.put("b", "2"), linked.get("a")]).toEqual([3, "1"]);
+});
+
+it("keeps a relative path after the working directory has changed", () => {
+  const { stdout, stderr } = runScript(`
+    const { openKeyValueStore } = await import("../dist/index.js");
+    process.chdir(${JSON.stringify(scratchDirectory())});
+    const store = openKeyValueStore("data/db");
+    process.chdir("data");
+    console.log(await store.put("a", "1"));
+    await store.close();`);
+  expect([stdout, stderr]).toEqual(["2\n", ""]);
 });

@@ -63,7 +63,7 @@ function checkTxn(txn: AnyTxn): void {
     checkType(txn, "a transaction", "object");
     for (const [name, list] of Object.entries(txn)) {
       if (name !== "if" && name !== "success" && name !== "failure") {
-        if (Array.isArray(list))
+        if (Array.isArray(list) || "compare" in Object(list) || "request" in Object(list))
           throw new TypeError(`a transaction has "if", "success" and "failure", but no "${name}"`);
       } else if (list !== undefined) {
         checkArray(list, name);

@@ -85,6 +85,7 @@ export { RealClock } from "./real-clock.js";
 export { IdMap } from "./id-map.js";
 export { ByteSlab } from "./byte-slab.js";
 export { RpcConventions } from "./rpc-conventions.js";
+export { preciseTracer } from "./precise-tracer.js";
 export type { SamplingTracer } from "./sampling-tracer.js";
 export { grpcCodes } from "./grpc-codes.js";
 export { varintLength, writeVarint } from "./varint.js";

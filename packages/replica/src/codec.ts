@@ -45,7 +45,12 @@ function findUnsupported(value: unknown): string | undefined {
  */
 export function guardCodec(codec: Codec<unknown> | undefined): Codec<unknown> {
   if (codec === undefined) return jsonCodec;
-  const decode = (bytes: Uint8Array): unknown => codec.decode(Buffer.from(bytes));
+  const decode = (bytes: Uint8Array): unknown => {
+    // In Node's shared pool, a codec that reads `bytes.buffer` would find other bytes on each member.
+    const copy = Buffer.allocUnsafeSlow(bytes.length);
+    copy.set(bytes);
+    return codec.decode(copy);
+  };
   const encode = (value: unknown): Uint8Array => {
     const bytes = codec.encode(value);
     if (!isUint8Array(bytes)) throw new TypeError("the codec's encode must return a Uint8Array");

@@ -11,6 +11,8 @@ type Reports = ReadonlyMap<string, PeerReport>;
 
 /** How often a member without a leader asks. One without data asks at every tick. */
 const surveyTicks = electionTicks / 2;
+/** How often a member asks the processes that are in its `members` option, but not in its cluster. */
+const outsiderTicks = 3 * electionTicks;
 
 /**
  * Asks the other processes what is going on while this one has no data or no leader. From their reports it creates the
@@ -22,6 +24,9 @@ export class Discovery {
   readonly #removed: (mayStop: boolean) => void;
   readonly #id: string;
   readonly #stopping = new AbortController();
+  /** The outsiders that have been reported. */
+  readonly #foreign = new Set<string>();
+  #ticks = 0;
   #problems: string[] = [];
   #isAsking = false;
   #hasWarned = false;
@@ -50,6 +55,9 @@ export class Discovery {
     const isMember = this.#context.storage.snapshot !== undefined && !this.#isRemovedIn(applier.roster);
     if (isMember && leaderlessTicks < surveyTicks) this.#problems = [];
     else if (!this.#isAsking && (!isMember || leaderlessTicks % surveyTicks === 0)) this.#startSurvey();
+    if (isMember && ++this.#ticks % outsiderTicks === 0) {
+      for (const [name] of this.#driver.peers.outsiders) this.#checkOutsider(name).catch(this.#context.fail);
+    }
   }
 
   async stop(): Promise<void> {
@@ -126,6 +134,17 @@ export class Discovery {
     const voters = votersIn(latestRoster(informed));
     const informedVoters = voters.filter(({ id }) => informed.some((report) => report.id === id));
     this.#removed(2 * informedVoters.length > voters.length && !node.isLeader);
+  }
+
+  /** Members that were first started without each other have created separate clusters, which never merge. */
+  async #checkOutsider(name: string): Promise<void> {
+    const { settings, storage, warn } = this.#context;
+    const report = await this.#driver.peers.ask(name);
+    if (typeof report === "string" || this.#stopping.signal.aborted || this.#foreign.has(name)) return;
+    if (report.cluster === undefined || report.cluster === storage.snapshot?.cluster) return;
+    this.#foreign.add(name);
+    const problem = `"${name}" belongs to another cluster than ${settings.directory}, and shares no commands with it`;
+    warn(new ReplicaError("replica/other-cluster", `${problem}; empty one side's directories, and call addMember`));
   }
 
   #isRemovedIn(roster: Roster): boolean {

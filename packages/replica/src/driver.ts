@@ -30,6 +30,8 @@ import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } fro
 
 /** A member with this many committed bytes to apply takes no more entries. The leader sends them again. */
 const backlogBytesMax = 32 * mebibyte;
+/** A leader that has finished none of its writes for this long lets another member lead. */
+const stallTicks = 3 * electionTicks;
 
 /** Connects a Raft node to the storage, the peers, the machine and the user's requests. */
 export class Driver {
@@ -53,6 +55,11 @@ export class Driver {
   #term: Term;
   /** For so many ticks this member campaigns without waiting for its election timeout. */
   #eagerTicks = 0;
+  #unfinishedWrites = 0;
+  /** Ticks for which writes have been waiting, and none has finished. */
+  #stalledTicks = 0;
+  /** Attempts to transfer the current leadership. */
+  #handOvers = 0;
   #isScheduled = false;
   #isStopped = false;
 
@@ -153,7 +160,9 @@ export class Driver {
     if ((isEager || node.confState.voters.length === 1) && node.leader === undefined && this.#role !== "candidate") {
       if (isVoter(node.confState, node.id)) this.#step({ kind: "campaign" });
     }
-    if (node.isLeader && !isVoter(node.confState, node.id)) this.#handOver();
+    if (this.#unfinishedWrites > 0) this.#stalledTicks++;
+    if (node.isLeader && (!isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks)) this.#handOver();
+    else this.#handOvers = 0;
     // While the applier is held up, its silence does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
     this.#reads.tick();
@@ -237,7 +246,10 @@ export class Driver {
         const trace = traceOf(entry);
         if (trace !== undefined) links.push(trace);
       }
+      this.#unfinishedWrites++;
       this.#context.storage.persist(persist, links, () => {
+        this.#unfinishedWrites--;
+        this.#stalledTicks = 0;
         this.#send(ready.sendAfterPersist);
         if (persist.done !== undefined) this.#step(persist.done);
       });
@@ -306,10 +318,19 @@ export class Driver {
     return leader !== undefined && peerOf(leader) === peer;
   }
 
-  /** A removed leader transfers leadership to the voter with the longest log. */
+  /**
+   * A removed or stalled leader tries the other voters in turn, from the longest log on, because any of them may be
+   * down or too busy to campaign.
+   */
   #handOver(): void {
     const { transferee, progress } = this.node.status();
-    const [best] = progress.filter(({ isLearner }) => !isLearner).sort((a, b) => b.match - a.match);
-    if (transferee === undefined && best !== undefined) this.#step({ kind: "transfer", to: best.member });
+    if (transferee !== undefined) return;
+    // Only a voter that has stored more than a stalled leader is known to have a working disk.
+    const stored = progress.find(({ member }) => member === this.node.id)?.match ?? -1;
+    const voters = progress.filter((one) => !one.isLearner && one.match > stored).sort((a, b) => b.match - a.match);
+    const next = voters[this.#handOvers % voters.length];
+    if (next === undefined) return;
+    this.#handOvers++;
+    this.#step({ kind: "transfer", to: next.member });
   }
 }

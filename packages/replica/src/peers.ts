@@ -61,16 +61,18 @@ export class Peers {
     });
   }
 
-  /** Links to the current members, or to the configured ones while there is no roster. */
+  /** The entries of the `members` option whose names this member has never seen in its cluster. */
+  get outsiders(): (readonly [name: string, address: string])[] {
+    const { roster } = this.#host.state();
+    return [...this.#context.settings.addresses].filter(([name]) => !roster.some((record) => record.name === name));
+  }
+
+  /** Links to the current members, and to those that may become members. */
   connect(): void {
     const { settings, ports } = this.#context;
-    const { roster } = this.#host.state();
-    const members = currentMembers(roster).map(({ name, address }) => [name, address] as const);
+    const members = currentMembers(this.#host.state().roster).map(({ name, address }) => [name, address] as const);
     const peers: PeerAddress[] = [];
-    for (const [name, address] of new Map([
-      ...this.#candidates,
-      ...(roster.length > 0 ? members : settings.addresses),
-    ])) {
+    for (const [name, address] of new Map([...this.outsiders, ...this.#candidates, ...members])) {
       if (name === settings.name) continue;
       // A member that has moved is found at its configured address.
       const addresses = new Set([address, settings.addresses.get(name) ?? address]);

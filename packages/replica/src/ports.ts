@@ -5,6 +5,7 @@ import {
   type Logger,
   type Meter,
   type PeerNetwork,
+  preciseTracer,
   type Random,
   RealClock,
   RealRandom,
@@ -42,12 +43,13 @@ export function withDefaults(ports: Partial<ReplicaPorts>): ReplicaPorts {
   );
   const tracer = ports.tracer ?? trace.getTracer("@quorate/replica");
   check(typeof tracer.startSpan === "function", "tracer must be an OpenTelemetry tracer");
+  const clock = ports.clock ?? new RealClock();
   return {
     ...ports,
     logger,
-    tracer,
+    tracer: preciseTracer(tracer, clock),
     meter: ports.meter ?? silentMeter,
-    clock: ports.clock ?? new RealClock(),
+    clock,
     random: ports.random ?? new RealRandom(),
     turn: ports.turn ?? ((run) => void setImmediate(run)),
   };

@@ -18,6 +18,7 @@ export type ReplicaErrorCode =
   | "replica/listen-failed"
   | "replica/data-lost"
   | "replica/snapshot-failed"
+  | "replica/other-cluster"
   | "replica/failed";
 
 export type ReplicaFault = Readonly<{ code: ReplicaErrorCode; outcome: Outcome }>;

@@ -28,6 +28,26 @@ describe("a new cluster", () => {
   });
 });
 
+it("warns when `members` names a member of another cluster, and not before it is added", async () => {
+  await using world = createLists(undefined, []);
+  await world.start("a", "b");
+  for (const name of ["a", "b"]) {
+    await fill(world, name, 1);
+    await world.run(world.cluster.stop(world.id(name)));
+  }
+  world.names = ["a", "b", "c"];
+  await world.start("a", "c");
+  await world.cluster.advance(12_000);
+  expect(world.get("a").warnings).toEqual([]);
+  await world.start("b");
+  await world.cluster.advance(12_000);
+  for (const [name, other] of ["ab", "ba"]) {
+    expect(world.get(name as string).warnings).toMatchObject([
+      { code: "replica/other-cluster", message: expect.stringContaining(`"${other}" belongs to another cluster`) },
+    ]);
+  }
+});
+
 describe("a member that has lost its data", () => {
   it("cannot help a lagging member to overwrite an acknowledged command", async () => {
     await using world = await startLists();
@@ -92,6 +112,27 @@ describe("membership", () => {
     await world.start("b");
     expect(await world.run(world.get("b").replica.propose("x"))).toBe(4);
     expect((await world.failure(world.get("b").replica.removeMember("b"))).message).toMatch(/last voter/);
+  });
+
+  it.each([1, 2])("lets a removed leader hand over although follower %i cannot take over", async (position) => {
+    const gate = Promise.withResolvers<void>();
+    let busy: string | undefined;
+    await using world = await startLists((state, name) => {
+      const snapshot = async () => (name === busy ? gate.promise.then(() => state.items) : state.items);
+      return { options: { snapshotAfterBytes: 1, machine: { ...listMachine(state), snapshot } } };
+    });
+    const roles = await world.roles();
+    const [leader, other] = [roles[0], roles[3 - position] as string];
+    busy = roles[position];
+    try {
+      await fill(world, leader, 2);
+      await world.run(world.get(other).replica.removeMember(leader));
+      await world.cluster.advance(200);
+      await fill(world, other, 1);
+    } finally {
+      gate.resolve();
+    }
+    await closed(world, leader);
   });
 
   it("takes concurrent changes one after the other", async () => {

@@ -144,6 +144,15 @@ describe("a replica", () => {
     expect(await Promise.all([replica.propose(1), replica.propose(2)])).toEqual([1, 3]);
   });
 
+  it("gives a codec bytes that fill their ArrayBuffer", async () => {
+    const codec = {
+      encode: (amount: number) => new Uint8Array(Int32Array.of(amount).buffer),
+      decode: (bytes: Uint8Array) => new Int32Array(bytes.buffer)[0] as number,
+    };
+    await using replica = await openReplica({ ...(await goodOptions()), codec, snapshotCodec: codec });
+    expect([await replica.propose(5), await replica.propose(2)]).toEqual([5, 7]);
+  });
+
   it("refuses requests after close, which can be repeated", async () => {
     const replica = await openReplica(await goodOptions());
     const waiting = expectError(replica.propose(1), "closed", /closed/);

@@ -35,6 +35,34 @@ describe("a command", () => {
     expect(leaders).toEqual([undefined, (await world.roles())[0]]);
   });
 
+  it("is applied although the leader's disk has stalled", async () => {
+    await using world = await startLists();
+    const [leader, follower] = await world.roles();
+    const { disk } = world.cluster.machine(world.id(leader));
+    disk.stall();
+    const result = world.get(leader).replica.propose("x");
+    await world.cluster.advance(5000);
+    const [next] = await world.roles();
+    disk.resume();
+    expect(next).not.toBe(leader);
+    expect(await world.run(result)).toBe(1);
+    expect(await readList(world, follower)).toEqual(["x"]);
+  });
+
+  it("keeps its leader while all disks are stalled", async () => {
+    await using world = await startLists();
+    const [leader] = await world.roles();
+    const { replica } = world.get(leader);
+    const leaders: unknown[] = [];
+    replica.on("leader", (name) => leaders.push(name));
+    const disks = world.names.map((name) => world.cluster.machine(world.id(name)).disk);
+    for (const disk of disks) disk.stall();
+    const result = replica.propose("x");
+    await world.cluster.advance(5000);
+    for (const disk of disks) disk.resume();
+    expect([await world.run(result), leaders]).toEqual([1, []]);
+  });
+
   it("whose apply throws leaves the same state everywhere, also after a restart", async () => {
     await using world = await startLists();
     const error = await world.failure(world.get("b").replica.propose("throw"));
@@ -178,6 +206,27 @@ describe("backpressure", () => {
     gate.resolve();
     expect(await readList(world, "c")).toHaveLength(12);
   });
+
+  it("holds commands back while the leader has 64 MiB to apply", async () => {
+    const gate = Promise.withResolvers<void>();
+    let busy: string | undefined;
+    await using world = await startLists((state, name) => {
+      const apply = () => state.items.push("");
+      const snapshot = async () => (name === busy ? gate.promise.then(() => state.items) : state.items);
+      const codec = { encode: (size: string) => new Uint8Array(Number(size)), decode: () => "" };
+      return { options: { codec, machine: { ...listMachine(state), apply, snapshot }, snapshotAfterBytes: 1 } };
+    });
+    const [leader, follower] = await world.roles();
+    const size = String(8 * mebibyte - 1024);
+    busy = leader;
+    await fill(world, leader, 1, "1");
+    await fill(world, follower, 8, size);
+    const beyond = world.get(follower).replica.propose(String(16 * 1024));
+    await world.cluster.advance(2000);
+    const { length } = world.get(follower).state.items;
+    gate.resolve();
+    expect([length, await world.run(beyond)]).toEqual([9, 10]);
+  });
 });
 
 it("traces a command through all members, and a read", async () => {
@@ -206,4 +255,18 @@ it("traces a command through all members, and a read", async () => {
   world.crash("a");
   await world.start("a");
   expect(appliers()).toHaveLength(3);
+});
+
+it("times spans by its clock, and not by the SDK's whole milliseconds", async () => {
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  await using world = await startLists(() => ({ ports: { tracer } }), ["a"]);
+  await fill(world, "a", 1);
+  const timesOf = (wanted: string): number[] => {
+    const span = exporter.getFinishedSpans().find(({ name }) => name === wanted);
+    return [span?.startTime, span?.endTime].map(([seconds, nanos] = [Number.NaN, 0]) => seconds * 1000 + nanos / 1e6);
+  };
+  const [start, end] = timesOf("replica.propose");
+  const times = [start, ...["raft.propose", "wal.append", "replica.apply"].flatMap(timesOf), end] as number[];
+  expect(times.filter((time, at) => !(time >= (times[at - 1] ?? 0)))).toEqual([]);
 });

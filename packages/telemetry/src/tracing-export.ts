@@ -1,8 +1,7 @@
 import { ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
 import { getNumberFromEnv, W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import { type Logger, RealClock } from "@quorate/common";
-import { preciseTracer } from "./precise-tracer.js";
+import { type Logger, preciseTracer, RealClock } from "@quorate/common";
 import { serviceResource } from "./service-resource.js";
 import { openSpanExporter } from "./span-exporter.js";
 import { TraceSampler } from "./trace-sampler.js";

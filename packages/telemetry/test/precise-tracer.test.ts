@@ -1,6 +1,6 @@
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
+import { preciseTracer } from "@quorate/common";
 import { expect, it } from "vitest";
-import { preciseTracer } from "../src/precise-tracer.js";
 
 it("takes the start, the events and the end of a span from the clock, unless they are given", () => {
   const secondMs = 1_800_000_000_000;

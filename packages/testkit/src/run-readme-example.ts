@@ -8,27 +8,28 @@ const run = promisify(execFile);
 /**
  * Compiles and runs the one ```ts example in a package's README, against the package as it is built.
  * @param readmePath absolute path of the `README.md`, in the package's own directory.
+ * @param edit changes the example's text first, for example to use a free port.
  * @returns what the example printed.
  * @throws when there is not exactly one example, it does not compile in the project's strict settings, or it ends with a failure.
  */
-export async function runReadmeExample(readmePath: string): Promise<string> {
+export async function runReadmeExample(readmePath: string, edit?: (example: string) => string): Promise<string> {
   const { length } = examplesOf(readmePath);
   if (length !== 1) throw new Error(`${readmePath} has ${length} examples`);
-  return (await runReadmeExamples(readmePath)).join("");
+  return (await runReadmeExamples(readmePath, edit)).join("");
 }
 
 /**
  * As `runReadmeExample`, for any number of examples. Each runs in an empty working directory.
  * @returns what each example printed.
  */
-export async function runReadmeExamples(readmePath: string): Promise<string[]> {
+export async function runReadmeExamples(readmePath: string, edit?: (example: string) => string): Promise<string[]> {
   const packageDirectory = dirname(readmePath);
   // In the package's own build output, so that its name and its dependencies' are found, and git does not see it.
   const directory = join(packageDirectory, "dist", "readme");
   mkdirSync(directory, { recursive: true });
   const files = examplesOf(readmePath).map((example, index) => {
     const file = join(directory, `example-${index + 1}.ts`);
-    writeFileSync(file, example);
+    writeFileSync(file, edit?.(example) ?? example);
     return file;
   });
   const root = workspaceRoot(packageDirectory);

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { findFreePort } from "../../../tests/harness/dist/index.js";
 import { closureOf, directoryOf, libraries, manifestOf, product, root, tarballOf } from "../pack-packages.ts";
 import { type Context, run } from "./context.ts";
 
@@ -31,7 +32,9 @@ function writeProject(name: string, project: string, work: string): void {
 }
 
 async function checkExamples(name: string, project: string): Promise<void> {
-  const readme = readFileSync(join(directoryOf(name), "README.md"), "utf8");
+  const text = readFileSync(join(directoryOf(name), "README.md"), "utf8");
+  // The example of replica listens on this port.
+  const readme = text.replaceAll(":7391", `:${await findFreePort()}`);
   const files = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, example = ""], index) => {
     const file = `example-${index + 1}.ts`;
     writeFileSync(join(project, file), example);

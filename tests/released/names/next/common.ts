@@ -73,3 +73,4 @@ export {
   Pacing,
   restAfter,
 } from "@quorate/common";
+export { preciseTracer } from "@quorate/common";

@@ -1,6 +1,5 @@
 import type { Span, Tracer } from "@opentelemetry/api";
-import { isTimeInput } from "@opentelemetry/core";
-import type { Clock } from "@quorate/common";
+import type { Clock } from "./clock.js";
 
 type WallClock = Pick<Clock, "wallMs">;
 
@@ -24,4 +23,8 @@ function useClock(span: Span, clock: WallClock): void {
   span.end = (time) => end.call(span, time ?? clock.wallMs());
   span.addEvent = (name, attributes, time) =>
     addEvent.call(span, name, attributes, time ?? (isTimeInput(attributes) ? undefined : clock.wallMs()));
+}
+
+function isTimeInput(value: unknown): boolean {
+  return typeof value === "number" || Array.isArray(value) || value instanceof Date;
 }

@@ -219,6 +219,11 @@ export const exceptions = [
     reason: "SQLite opens its files itself, so their directory has no port either",
   },
   {
+    where: "packages/mvcc/src/store-lock.ts",
+    allowed: "node:fs",
+    reason: "SQLite follows symbolic links itself, and the lock must be beside the file that it opens",
+  },
+  {
     where: "packages/mvcc/src/body/worker.ts",
     allowed: "setInterval",
     reason: "the idle store thread checks that its files exist; a clock of core cannot be used from another thread",

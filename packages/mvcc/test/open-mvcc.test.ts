@@ -236,6 +236,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("a failure of the
       { path, storeThread },
       buildPorts({ clock: realClock, fatal: (error) => failures.push(error) }),
     );
+    // The store thread checks the schema when it starts, so the table is dropped after that.
+    put(mvcc, "a", "1");
+    await mvcc.flush();
     const db = new Database(path);
     db.exec("DROP TABLE bucket");
     db.close();

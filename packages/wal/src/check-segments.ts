@@ -2,6 +2,7 @@ import type { Disk } from "@quorate/common";
 import { parseSegmentName, RecordType, segmentHeaderBytes } from "./format.js";
 import { FoundRecords } from "./found-records.js";
 import { SegmentReader } from "./segment-reader.js";
+import { WalError } from "./wal-error.js";
 
 const pieceBytes = 262_144;
 
@@ -12,7 +13,7 @@ type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; chain: numbe
  * Verifies all segments of a log that may be in use, in bounded memory. Yields the size of each batch.
  * Damage in the very last batch is not reported, because it cannot be told from a write in progress.
  * @returns whether the log has every entry from the first one on.
- * @throws WalError, and the disk's errors.
+ * @throws WalError, also for a sector that cannot be read; the disk's other errors.
  */
 export function* checkSegments(directory: string, { disk }: { disk: Disk }): Generator<number, boolean> {
   const names = disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
@@ -43,6 +44,8 @@ export function* checkSegments(directory: string, { disk }: { disk: Disk }): Gen
         [offset, chain] = [batch.end, batch.chain];
       }
       previous = { reader, offset, chain };
+    } catch (error) {
+      throw asBadSector(error, reader.path);
     } finally {
       reader.close();
     }
@@ -50,12 +53,18 @@ export function* checkSegments(directory: string, { disk }: { disk: Disk }): Gen
   return isWhole;
 }
 
+/** Other errors, such as a lack of file descriptors, say nothing about the segment. */
+function asBadSector(cause: unknown, file: string): unknown {
+  if (!(cause instanceof Error && "code" in cause && cause.code === "EIO")) return cause;
+  return new WalError({ code: "wal/io", file, operation: "read", reason: cause.message }, { cause });
+}
+
 /** The writer may have deleted the segment since the directory was listed. */
 function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
   try {
     return new SegmentReader(disk, path, pieceBytes);
   } catch (error) {
-    if (disk.exists(path)) throw error;
+    if (disk.exists(path)) throw asBadSector(error, path);
     return undefined;
   }
 }

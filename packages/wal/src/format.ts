@@ -178,7 +178,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): HeaderReading {
   const length = Math.min(bytes.length, magic.length);
   let isBlank = true;
   for (let at = 0; at < length; at++) if (bytes[at] !== 0) isBlank = false;
-  if (isBlank) return { kind: "damaged" };
+  if (isBlank || hasDamagedFront(bytes)) return { kind: "damaged" };
   for (let at = 0; at < length; at++) if (bytes[at] !== magic[at]) return { kind: "foreign" };
   if (bytes.length < segmentHeaderBytes) return { kind: "damaged" };
   const version = getUint32(bytes, 8);
@@ -193,6 +193,16 @@ export function decodeSegmentHeader(bytes: Uint8Array): HeaderReading {
     salt: getUint32(bytes, 44),
   };
   return { kind: "header", header, chain };
+}
+
+/** Whether the header's checksum shows that it was written with another magic or version than it has: ours. */
+function hasDamagedFront(bytes: Uint8Array): boolean {
+  if (bytes.length < segmentHeaderBytes) return false;
+  const written = new Uint8Array(bytes.subarray(0, segmentHeaderBytes - 4));
+  written.set(magic);
+  putUint32(written, 8, formatVersion);
+  if (written.every((byte, at) => byte === bytes[at])) return false;
+  return crc32c(written, 0, written.length, 0) === getUint32(bytes, written.length);
 }
 
 /** `<sequence>-<first index>.wal`, both as sixteen hex digits. */
@@ -211,5 +221,8 @@ function hex16(value: number): string {
   return value.toString(16).padStart(16, "0");
 }
 
+/** Files in a log's directory whose names begin like this belong to its owner. */
+export const ownerPrefix = "owner.";
+
 /** The empty file in a log's directory that its owner locks. */
-export const ownerLockName = "owner.lock";
+export const ownerLockName = `${ownerPrefix}lock`;

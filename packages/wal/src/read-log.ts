@@ -1,5 +1,5 @@
 import type { Disk, Logger, LogIndex } from "@quorate/common";
-import { ownerLockName, parseSegmentName, segmentHeaderBytes, segmentName } from "./format.js";
+import { ownerPrefix, parseSegmentName, segmentHeaderBytes, segmentName } from "./format.js";
 import { FoundRecords } from "./found-records.js";
 import { LogContents } from "./log-contents.js";
 import type { LogTail, Segment } from "./segment-log.js";
@@ -91,7 +91,7 @@ function listSegments(directory: string, ports: { disk: Disk; logger: Logger }):
   for (const name of ports.disk.list(directory)) {
     const parsed = parseSegmentName(name);
     if (parsed !== undefined) segments.push(parsed);
-    else if (!name.endsWith(".tmp") && name !== ownerLockName)
+    else if (!name.endsWith(".tmp") && !name.startsWith(ownerPrefix))
       ports.logger.warn("ignored file in WAL directory", { path: name });
   }
   segments.sort((a, b) => a.sequence - b.sequence);

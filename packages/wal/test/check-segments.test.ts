@@ -38,3 +38,45 @@ describe.each([true, false])("a corrupt log in use, with thread: %s", (thread) =
     await again.wal.close();
   });
 });
+
+describe("a segment", () => {
+  async function writeLog(): Promise<{ directory: string; file: string }> {
+    const directory = `${temporaryDirectory()}/wal`;
+    const { wal } = await mustOpen({ directory, thread: false });
+    await append(wal, [buildEntry(1)], "state");
+    await wal.close();
+    return { directory, file: `${directory}/${segmentsOf(directory)[0]}` };
+  }
+
+  it("is corrupt, not foreign or newer, whichever bit of its magic or version has flipped", async () => {
+    const { directory, file } = await writeLog();
+    const front = readFileSync(file).subarray(0, 12);
+    for (let bit = 0; bit < 96; bit++) {
+      const altered = front.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+      writeFileSync(file, altered, { flag: "r+" });
+      expect(() => check(directory)).toThrow("wal/corrupt");
+    }
+  });
+
+  it.each([1, 2])("is named when its read number %i meets a bad sector, but not for other errors", async (number) => {
+    const { directory, file } = await writeLog();
+    const failureWith = (code: string): unknown => {
+      const disk = new RealDisk();
+      const opened = disk.open(file, "read");
+      const read = opened.read.bind(opened);
+      let reads = 0;
+      disk.open = () => opened;
+      opened.read = (...words) => {
+        if (++reads === number) throw Object.assign(new Error(code), { code });
+        return read(...words);
+      };
+      try {
+        return [...checkSegments(directory, { disk })];
+      } catch (error) {
+        return error;
+      }
+    };
+    expect(failureWith("EIO")).toMatchObject({ fault: { code: "wal/io", file } });
+    expect(failureWith("ENOMEM")).toMatchObject({ code: "ENOMEM" });
+  });
+});

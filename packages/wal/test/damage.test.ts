@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { type LogReading, readLog, WalError, type WalFault } from "../src/index.js";
 import { batchRecordBytes, putBatchHead, recordHeaderBytes } from "../src/format.js";
 import { sealRecords } from "../src/write-place.js";
-import { bytes, mustOpen, shown, text } from "./fixtures.js";
+import { bytes, mustOpen, shown, text, writtenWith } from "./fixtures.js";
 
 const directory = "/wal";
 
@@ -234,7 +234,7 @@ describe("segments that are missing or in the wrong place", () => {
     const original = disk.contents(path);
     disk.setContents(path, bytes("\x04\0\0\0\0\0\0\0etcd"));
     expect(read(disk)).toMatchObject({ fault: { code: "wal/foreign", file: path } });
-    disk.setContents(path, original.with(8, 9));
+    disk.setContents(path, writtenWith(original, 8, 9));
     expect(read(disk)).toMatchObject({ fault: { code: "wal/newer-version", file: path, version: 9, supported: 1 } });
   });
 });

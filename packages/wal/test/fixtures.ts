@@ -11,6 +11,8 @@ import {
   type WalOptions,
   type WalPorts,
 } from "../src/index.js";
+import { crc32c } from "../src/crc32c.js";
+import { putUint32, segmentHeaderBytes } from "../src/format.js";
 
 /** The machine's clock. */
 export const realClock = new RealClock();
@@ -62,4 +64,11 @@ export function saveSnapshot(wal: Wal, index: number, data: string): Promise<voi
 /** `index=data` for each entry. */
 export function shown(entries: readonly WalEntry[]): string[] {
   return entries.map((entry) => `${entry.index}=${text(entry.data)}`);
+}
+
+/** A segment whose writer has put another byte into the header, so that the checksum matches. */
+export function writtenWith(segment: Uint8Array, at: number, value: number): Uint8Array {
+  const written = segment.with(at, value);
+  putUint32(written, segmentHeaderBytes - 4, crc32c(written, 0, segmentHeaderBytes - 4, 0));
+  return written;
 }

@@ -19,7 +19,7 @@ import {
   segmentName,
 } from "../src/format.js";
 import { sealRecords } from "../src/write-place.js";
-import { bytes } from "./fixtures.js";
+import { bytes, writtenWith } from "./fixtures.js";
 
 describe("crc32c", () => {
   it("gives the check value of the Castagnoli polynomial", () => {
@@ -123,8 +123,8 @@ describe("segment header", () => {
     const { bytes: encoded } = encodeSegmentHeader(header);
     const changed = (at: number, value: number): Uint8Array => encoded.with(at, value);
     expect(decodeSegmentHeader(bytes("SQLite format 3\0"))).toEqual({ kind: "foreign" });
-    expect(decodeSegmentHeader(changed(0, 0))).toEqual({ kind: "foreign" });
-    expect(decodeSegmentHeader(changed(8, 2))).toEqual({ kind: "newer", version: 2 });
+    expect(decodeSegmentHeader(writtenWith(encoded, 0, 0))).toEqual({ kind: "foreign" });
+    expect(decodeSegmentHeader(writtenWith(encoded, 8, 2))).toEqual({ kind: "newer", version: 2 });
     expect(decodeSegmentHeader(changed(16, 4))).toEqual({ kind: "damaged" });
     expect(decodeSegmentHeader(changed(8, 0))).toEqual({ kind: "damaged" });
     expect(decodeSegmentHeader(encoded.subarray(0, 20))).toEqual({ kind: "damaged" });

@@ -194,7 +194,7 @@ class ServingMember implements RunningMember {
       tracer,
       verboseTracer: config.tracing?.isVerbose === true ? tracer : undefined,
       tracerOf: this.#context.tracing?.tracer,
-      fatal: this.#context.crash,
+      fatal: (error) => (prepared.join?.replacesAfter(error) ? this.#context.restart : this.#context.crash)(error),
       restart: (cause) => {
         flush();
         this.#context.restart(cause);

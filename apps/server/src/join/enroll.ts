@@ -48,8 +48,10 @@ export async function enroll(joiner: Joiner, ports: EnrollPorts): Promise<Enroll
 async function addSelf({ peerUrls }: Joiner, endpoint: JoinEndpoint, ports: EnrollPorts): Promise<Enrollment> {
   const { members } = await endpoint.list();
   const former = members.filter(({ peerURLs }) => peerURLs.some((url) => peerUrls.includes(url)));
+  const others = members.filter((member) => !former.includes(member));
+  // First, because etcd cannot tell whether a member is gone. If there are no others, the former member has just answered.
+  if (others.length > 0) await ports.checkPeers(others);
   for (const member of former) await checkGone(member, endpoint, ports);
-  await ports.checkPeers(members.filter((member) => !former.includes(member)));
   // Removing a member that is down cannot cost the quorum, and neither can adding a learner.
   for (const { id, name } of former) {
     await endpoint.remove(id);

@@ -7,6 +7,8 @@ type Directories = Readonly<{ member: string; snapshots: string; log: string }>;
 const markerName = "joining";
 /** Receives the files of a replaced member, and is renamed when it has them all. */
 const stageName = "lost.part";
+/** A leader has found that the log lacks entries which this member once acknowledged. A start cannot see that. */
+const outdatedName = "log-outdated";
 
 /** What a join keeps in a member's directories, which exist and are locked. Every step is durable when it returns. */
 export class JoinFiles {
@@ -30,6 +32,18 @@ export class JoinFiles {
     return this.#disk.exists(join(this.#directories.snapshots, stageName));
   }
 
+  get isLogOutdated(): boolean {
+    return this.#disk.exists(join(this.#directories.snapshots, outdatedName));
+  }
+
+  setLogOutdated(isOutdated: boolean): void {
+    if (isOutdated === this.isLogOutdated) return;
+    const path = join(this.#directories.snapshots, outdatedName);
+    if (isOutdated) this.#disk.open(path, "create").close();
+    else this.#disk.remove(path);
+    this.#disk.syncDirectory(this.#directories.snapshots);
+  }
+
   markJoining(): void {
     if (!this.isJoining) this.#disk.open(this.#marker, "create").close();
     this.#disk.syncDirectory(this.#directories.member);
@@ -48,9 +62,9 @@ export class JoinFiles {
   setAside(wallMs: number): readonly string[] {
     const { snapshots, log } = this.#directories;
     const segments = this.#disk.list(log).filter((name) => name.endsWith(".wal"));
-    // This leaves out earlier copies and lost+found.
-    const files = this.#disk.list(snapshots).filter((name) => !name.startsWith("lost"));
-    if (segments.length === 0 && !files.includes("db") && !this.isSettingAside) return [];
+    // This leaves out earlier copies, lost+found, and the history of repairs, which describes the disk.
+    const files = this.#disk.list(snapshots).filter((name) => !name.startsWith("lost") && name !== "db.integrity");
+    if (segments.length === 0 && !files.includes("db") && !this.isLogOutdated && !this.isSettingAside) return [];
     const name = `lost-${new Date(wallMs).toISOString().replaceAll(/[-:]/g, "")}`;
     // The database's stage is created first and renamed last, so it marks the whole move.
     this.#makeStage(snapshots);

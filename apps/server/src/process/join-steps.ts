@@ -19,6 +19,8 @@ export type JoinSteps = Readonly<{
   enroll(): Promise<Enrolled | StartFailure>;
   /** Opens the member, or a new one in its place if its log is damaged beyond repair. */
   openOrReplace(open: (replacement?: Enrolled) => Promise<Member | StartFailure>): Promise<Member | StartFailure>;
+  /** Takes the error that ends a running member. @returns true if its next start replaces it, so that it should restart. */
+  replacesAfter(error: Error): boolean;
   /** Has a member promoted that is still joining. Call it when the member has caught up. */
   finish(member: Member, signal: AbortSignal): Promise<void>;
 }>;
@@ -56,6 +58,18 @@ export function joinStepsOf(config: Config, directories: Directories, world: Joi
       }
       const replacement = await enroll();
       return "kind" in replacement ? replacement : open(replacement);
+    },
+    replacesAfter: (error) => {
+      if (!(error instanceof CodedError && error.fault.code === "raft/log-lost") || obstacle !== undefined)
+        return false;
+      try {
+        world.files.setLogOutdated(true);
+      } catch {
+        return false; // The member ends with the error that says what to do.
+      }
+      const message = "the log is outdated; this member restarts to rejoin under a new ID";
+      world.logger.error(message, { error: explainFailure(error, config).error });
+      return true;
     },
     finish: async (member, signal) => {
       if (!world.files.isJoining || settings.endpoints.length === 0) return;

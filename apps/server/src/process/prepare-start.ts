@@ -90,7 +90,9 @@ async function prepareLocked(
   const { instance, random } = ports.starter ?? { instance: "", random: new RealRandom() };
   const join = joinStepsOf(config, directories, { ...ports, files, ask, instance, random });
   if (files.isSettingAside && join === undefined) return unfinishedReplacement(config);
-  const isInitialised = hasLog(directories.log) && !files.isSettingAside;
+  // A member that runs on its log again, as after --force-new-cluster, must not be replaced at a later start.
+  if (join === undefined || join.obstacle !== undefined) files.setLogOutdated(false);
+  const isInitialised = hasLog(directories.log) && !files.isSettingAside && !files.isLogOutdated;
   if (!isInitialised && join?.obstacle !== undefined) {
     refuseDatabaseWithoutLog(directories.database);
     return join.obstacle;

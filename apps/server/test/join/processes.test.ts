@@ -1,5 +1,5 @@
 // RELEASED_BINARY names another release for the members that are joined.
-import { existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, type ClientOptions, createClient } from "@quorate/client";
@@ -104,6 +104,42 @@ describe("--join", () => {
     const segments = globSync(dataOf(member, "member/wal/lost-*/*.wal"));
     expect(segments.map((path) => readFileSync(path).equals(damaged))).toEqual([true]);
     expect(new Set(ids).size).toBe(4);
+  });
+
+  it("replaces a member whose leader finds its log outdated, and keeps the history of its repairs", async () => {
+    const [first, second] = (await clusterOf(2)) as [MemberProcess, MemberProcess];
+    const member = await joinerOf([first, second]);
+    await startReady(member);
+    await member.stop();
+    const older = join(scratchDirectory(), "older");
+    writeFileSync(dataOf(member, "member/snap/db.integrity"), '{"repairCount":2,"repairs":[]}');
+    cpSync(dataOf(member), older, { recursive: true });
+    await startReady(member);
+    await clientOf(first).text.put("greeting", "hello");
+    const id = await expectVoter(member, 3);
+    await member.stop();
+    rmSync(dataOf(member), { recursive: true });
+    cpSync(older, dataOf(member), { recursive: true });
+    await startReady(member);
+    expect(member.log).toContain("raft/log-lost");
+    expect(await expectVoter(member, 3)).not.toBe(id);
+    expect(globSync(dataOf(member, "member/snap/lost-*/db"))).toHaveLength(1);
+    expect(readFileSync(dataOf(member, "member/snap/db.integrity"), "utf8")).toContain('"repairCount":2');
+    expect(existsSync(dataOf(member, "member/snap/log-outdated"))).toBe(false);
+  });
+
+  it("keeps a member with an outdated log that has forced a new cluster", async () => {
+    const [first] = (await clusterOf(1, { binary: undefined })) as [MemberProcess];
+    await clientOf(first).text.put("greeting", "hello");
+    await first.stop();
+    writeFileSync(dataOf(first, "member/snap/log-outdated"), "");
+    await using absent = await MemberProcess.prepare();
+    for (const flags of [["--force-new-cluster"], []]) {
+      const member = await joinerOf([absent], { flags: [`--data-dir=${dataOf(first)}`, ...flags] });
+      await startReady(member);
+      await expectVoter(member, 1);
+      await member.stop();
+    }
   });
 
   it("resumes after kills", async () => {

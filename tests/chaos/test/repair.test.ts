@@ -100,6 +100,47 @@ it("is live but neither ready nor available while it waits for a source, and fin
   expect(readdirSync(join(m3.directory, "data/member/snap")).filter((name) => name.includes("snap.db"))).toEqual([]);
 });
 
+it("repairs a member of a restored cluster that has nothing left but its WAL", async () => {
+  await using source = await new Cluster({ size: 1 }).launch();
+  const [old] = source.members as [MemberProcess];
+  const snapshot = join(old.directory, "snapshot.db");
+  await write(old.clientUrl);
+  expect(await ctl(old, "snapshot", "save", snapshot)).toMatchObject({ code: 0 });
+  await using cluster = await new Cluster({ size: 2 }).prepare();
+  const [m1, m2] = cluster.members as [MemberProcess, MemberProcess];
+  for (const member of cluster.members) {
+    const flags = [
+      `--name=${member.name}`,
+      `--data-dir=${join(member.directory, "data")}`,
+      `--initial-cluster=${cluster.initialCluster}`,
+      `--initial-advertise-peer-urls=${member.peerUrl}`,
+    ];
+    expect(await run(programPath("quorateutl"), ["snapshot", "restore", snapshot, ...flags])).toMatchObject({
+      code: 0,
+    });
+    member.start();
+  }
+  for (const member of cluster.members) await member.waitForLog("ready to serve client requests");
+  await m2.stop();
+  rmSync(join(m2.directory, "data/member/snap"), { recursive: true });
+  m2.start();
+  await m2.waitForLog("repaired the database");
+  expect(await read(m2.clientUrl)).toEqual(value);
+  expect(m1.log + m2.log).not.toMatch(/different data|ignored file/);
+});
+
+it("exits with status 0 when it learns during a repair that it was removed", async () => {
+  await using cluster = await launch();
+  const { m1, m3 } = cluster;
+  const id = (await peersOf(m1)).find(({ name }) => name === "m3")?.member ?? "";
+  await m3.stop();
+  await eventually(async () => expect(await ctl(m1, "member", "remove", id)).toMatchObject({ code: 0 }));
+  rmSync(databaseOf(m3));
+  m3.start();
+  expect(await m3.exit).toMatchObject({ code: 0 });
+  expect(m3.log).toContain("permanently removed");
+});
+
 it("resolves a CORRUPT alarm with one command", async () => {
   await using cluster = await launch();
   const { m1, m2 } = cluster;

@@ -111,7 +111,7 @@ async function openMember(
     const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
     adoptReceived(settings.databasePath, mark, ports);
     await checkSuspect(settings, ports);
-    const origin = loadOrigin(settings.databasePath, recovered, mark);
+    const origin = loadOrigin(settings, { log: recovered, mark }, ports);
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
     const mvcc = openMvcc(
       {

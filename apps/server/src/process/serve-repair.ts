@@ -12,7 +12,7 @@ import {
 import type { Config, ListenerPlan } from "../config/config.js";
 import { serverVersion } from "../config/usage.js";
 import { addMember, emptyDirectories } from "../failure/advice.js";
-import { bootstrapFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { bootstrapFailed, exitCodes, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { HealthService } from "../front/health-service.js";
 import { refusalOf } from "../gateway/refusals.js";
 import type { ProcessView } from "../http/debug-pages.js";
@@ -97,8 +97,12 @@ export async function serveRepair(
   }
 }
 
+/** The status is that of any removed member, which a supervisor must not start again. */
 function removal(config: Config): StartFailure {
-  const failure = bootstrapFailed("the member has been permanently removed from the cluster");
+  const failure = {
+    ...bootstrapFailed("the member has been permanently removed from the cluster"),
+    exitCode: exitCodes.ok,
+  };
   return withAdvice(failure, `To join the cluster again, ${emptyDirectories(config)}, ${addMember(config)}.`);
 }
 

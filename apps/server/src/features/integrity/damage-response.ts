@@ -1,4 +1,6 @@
+import type { MemberId } from "@quorate/common";
 import { MvccError, isDamage } from "@quorate/mvcc";
+import { AlarmType } from "@quorate/proto";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { writeDamageNote } from "./damage-note.js";
@@ -86,10 +88,23 @@ export class DamageResponse {
     if (offers.length === 0)
       throw new Error(`no other member can provide a copy (${refusals.join("; ") || "there is none"})`);
     if (this.isRestarting) return;
+    if (this.#wouldCostQuorum(offers.map(({ member }) => member)))
+      throw new Error(`its data is not known to be corrupt, and the quorum depends on it (${refusals.join("; ")})`);
     const cause = new Error("an operator has requested the repair");
     if (!this.#leaveNote(cause, { isRequested: true })) throw new Error("its data directory cannot be written");
     // The response has to leave first.
     ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
+  }
+
+  /** A member under repair does not vote. With corruption that is the lesser harm, and two members have no choice. */
+  #wouldCostQuorum(healthy: readonly MemberId[]): boolean {
+    const { state, options } = this.#kernel;
+    const isCorrupt =
+      this.corruption !== undefined ||
+      state.alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === state.member || memberID === 0n);
+    const voters = state.membership.voters().map(({ id }) => id);
+    if (isCorrupt || !options.bootstrap.strictReconfigCheck || voters.length <= 2) return false;
+    return voters.includes(state.member) && voters.filter((id) => healthy.includes(id)).length <= voters.length / 2;
   }
 
   #log(error: Error): void {

@@ -163,6 +163,23 @@ describe("a member with a corrupt database", () => {
     }
   });
 
+  it("serves its intact keys without a healthy member, once the operator has called off the repair", async () => {
+    const settings = { ...integrity };
+    const { harness } = await startFilled({ integrity: settings });
+    await restartCorrupted(harness, m1, m2, m3);
+    await harness.must(m1, "Insight/Scrub", {});
+    await harness.cluster.until(() => harness.cluster.running.length === 0);
+    await harness.cluster.advance(2000);
+    settings.isAutoRepairOn = false;
+    for (const id of [m1, m2, m3]) {
+      harness.cluster.crash(id, "process");
+      rmSync(`${databaseOf(harness, id)}.suspect`);
+    }
+    await harness.start(m1, m2, m3);
+    expect(await harness.must(m1, "KV/Range", { key: "k", rangeEnd: "l" })).toMatchObject({ count: 60n });
+    expect(await harness.ask(m1, "KV/Range", { key: "precious" })).toMatchObject({ error: { code: 14 } });
+  });
+
   it("takes no copy from members that were restored from a snapshot meanwhile", async () => {
     const { harness } = await startFilled();
     await stop(harness, m3);
@@ -200,6 +217,21 @@ describe("a member with a corrupt database", () => {
     expect((await harness.must(m1, "Insight/Diagnose", {})).findings).toMatchObject([{ kind: "corrupt-database" }]);
     await harness.must(m1, "Insight/Repair", { memberId: m3 });
     await expectRepaired(harness, m3);
+  });
+});
+
+describe("a repair on request", () => {
+  it("is refused if the quorum depends on the member, unless that is corrupt", async () => {
+    const { harness } = await startFilled({ integrity: { ...integrity, isAutoRepairOn: false } });
+    await restartCorrupted(harness, m2);
+    await stop(harness, m3);
+    expect(await harness.ask(m1, "Insight/Repair", { memberId: m2 })).toMatchObject({
+      error: { message: expect.stringContaining("the quorum depends on it (m3: it is unreachable)") },
+    });
+    await harness.must(await harness.led(), "KV/Put", { key: "still", value: "served" });
+    await harness.ask(m2, "KV/Range", { key: "precious" });
+    await harness.must(m1, "Insight/Repair", { memberId: m2 });
+    await expectRepaired(harness, m2);
   });
 });
 

@@ -26,6 +26,7 @@ function etcdctl(words: readonly string[], input = ""): Promise<string> {
     child.on("close", (code) =>
       code === 0 ? resolve(output) : reject(new Error(/^Error: (.*)$/m.exec(errors)?.[1] ?? errors)),
     );
+    child.stdin.on("error", () => {}); // A command that reads no input may have exited already.
     child.stdin.end(input);
   });
 }

@@ -1,4 +1,5 @@
 import { spawn, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +21,7 @@ async function post(member: MemberProcess, path: string, body: object): Promise<
 }
 
 const put = (member: MemberProcess, bytes = 1): Promise<boolean> =>
-  post(member, "kv/put", { key: "YQ==", value: Buffer.alloc(bytes).toString("base64") });
+  post(member, "kv/put", { key: "YQ==", value: randomBytes(bytes).toString("base64") });
 
 it("the main thread of a serving member changes no file", async (context) => {
   if (spawnSync("strace", ["-V"]).status !== 0) return context.skip("strace is not installed");

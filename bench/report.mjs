@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { makeChart } from "./report/chart.ts";
 import { makeFullResults } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
+import { podsHeadlines } from "./report/pods.ts";
 import { fillReadme } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
 
@@ -23,6 +24,7 @@ export function makeReport() {
     goClient: goClient?.date > full.date ? goClient : full,
     release: results("release"),
     failover: results("failover"),
+    pods: results("pods"),
     micro: results("micro"),
     profile: results("profile"),
     scale: results("scale"),
@@ -32,7 +34,7 @@ export function makeReport() {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
     "bench/RESULTS.md": makeFullResults(data),
-    "README.md": fillReadme(read("README.md"), data.goClient),
+    "README.md": fillReadme(read("README.md"), data.goClient, `\n${podsHeadlines(data.pods)}\n`),
   };
 }
 

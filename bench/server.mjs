@@ -128,7 +128,9 @@ export class Server {
    *   for the peer port (false), `environment` to be added for the process.
    */
   constructor(side, binary, { members = 1, isSpread = false, tls = false, peerTls = false, environment = {} } = {}) {
-    Object.assign(this, { side, binary, count: members, isSpread, tls, peerTls, environment });
+    Object.assign(this, { binary, count: members, isSpread, tls, peerTls });
+    this.side = side;
+    this.environment = environment;
     this.ways = [];
     this.directory = mkdtempSync(join(tmpdir(), "quorate-bench-"));
   }

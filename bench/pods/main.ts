@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { machineFacts, versionOf } from "../machine.mjs";
+import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { quorateBinary } from "../server.mjs";
 import { markdownTable } from "../table.mjs";
 import { type Figures, PodsRun, type Shape } from "./workload.ts";
@@ -74,11 +74,8 @@ const lines = Object.entries(quorate).map(([name, own]) => [
 ]);
 console.log(markdownTable(["figure", "Quorate", "peer", "ratio"], lines));
 if (values.json !== undefined) {
-  const about = {
-    date: new Date().toISOString(),
-    machine: machineFacts(),
-    peerVersion: values.peer && versionOf(values.peer),
-  };
-  writeFileSync(values.json, `${JSON.stringify({ ...about, shape, quorate, peer }, undefined, 2)}\n`);
+  const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion };
+  const result = { ...about, peer: values.peer && versionOf(values.peer), shape, figures: { quorate, peer } };
+  writeFileSync(values.json, `${JSON.stringify(result, undefined, 2)}\n`);
 }
 process.exitCode = quorate.failed === 0 && quorate.killed === 0 ? 0 : 1;

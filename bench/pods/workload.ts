@@ -26,7 +26,7 @@ export type Figures = Record<string, number>;
 
 type Latencies = readonly [p50: number, p99: number, max: number] | null;
 type Phase = Readonly<{ phase: string; s: number; put: Latencies; watch: Latencies; failed: number; dbMB: number }>;
-type Member = Server["processes"][number];
+type Member = Awaited<ReturnType<Server["prepare"]>>[number];
 
 const updatesPerSecond = 300;
 const memoryLimit = 2 ** 30;

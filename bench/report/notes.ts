@@ -1,30 +1,8 @@
 // The sections of docs/performance.md and bench/RESULTS.md that do not come from bench/results.
 
-export const largeDataText = `## With gigabytes of Kubernetes pods
-
-One member holds 150,000 synthetic pods of 14 kB and as much history, loaded through the official Go client. During the later steps it gets 300 pod updates and
-300 small puts a second, and has one watcher. Quorate 0.1.0 with \`--memory-limit=1GiB\` ran against etcd 3.7.1 on two cores, one after the other.
-The ranges cover two runs. This workload's program is not in the repository yet.
-
-| step | Quorate | etcd |
-| --- | --- | --- |
-| load 4.2 GB | 91–97 s | 76–84 s |
-| bytes written to disk by that load | 17 GB | 8.7 GB |
-| database file | 4.3 GB | 4.3 GB |
-| list in pages of 10,000 | 13–20 s | 8–9 s |
-| \`snapshot save\` | 56–67 s | 16–18 s |
-| write p99 during that snapshot | 1,070–1,280 ms | 31–38 ms |
-| compact half of the file | 21–30 s | 10–11 s |
-| write p99 during that compaction | 180–300 ms | 34–37 ms |
-| defragment | 70–75 s | 12–14 s |
-| write p99 during that defragmentation | 120–150 ms | writes fail |
-| a new member installs 2.3 GB | 71 s | 7 s |
-| peak anonymous memory | 550 MB | 840 MB |
-| restart | 1.2 s | 2.7 s |`;
-
 export const weakPoints = `## Known weak points
 
-- **Large data sets.** Loading, listing and maintenance take longer than in etcd, and snapshots and compactions [delay writes](#with-gigabytes-of-kubernetes-pods).
+- **Large data sets.** A full list, a snapshot and adding a member [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). Three members and more than 4.3 GB are not measured.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:

@@ -247,7 +247,8 @@ describe("a snapshot whose way is hard", () => {
     for (let step = 0; step < 4; step++) {
       await harness.cluster.finished(harness.cluster.start(lagging));
       await harness.cluster.until(() => receives(harness));
-      for (let i = 0; i < step * 3; i++) await harness.cluster.clock.step();
+      for (let i = 0; i < step; i++) await harness.cluster.clock.step();
+      expect(receives(harness)).toBe(true);
       harness.cluster.crash(lagging, kind);
       await harness.cluster.advance(20);
     }

@@ -20,6 +20,7 @@ export type ReadStatements = Readonly<
 
 /** The statements of `BodyReader`, for the format that the file has now. */
 export function prepareReads(db: Connection): ReadStatements {
+  const signpostMatches = "versions.main IS (SELECT h.main FROM history h WHERE h.seq = versions.seq)";
   const format = formatOf(db);
   const sql = rowSqlOf(format);
   const raw = (text: string): Statement => db.prepare(text).raw();
@@ -62,9 +63,9 @@ export function prepareReads(db: Connection): ReadStatements {
     count: span("SELECT count(*) FROM latest WHERE SPAN", pluck),
     volume: span(`${volume} WHERE SPAN`, raw),
     leaseVolume: raw(`${volume} INDEXED BY leased WHERE lease = ?`),
-    signpost: raw("SELECT seq, main FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1"),
+    signpost: raw(`SELECT seq, ${signpostMatches} FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1`),
     nextSigned: span(
-      "SELECT key, seq, main FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1",
+      `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
       raw,
     ),
     history: raw(

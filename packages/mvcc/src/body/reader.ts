@@ -297,8 +297,8 @@ export class BodyReader {
   }
 
   /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
-  #verifiedSignpost(key: Uint8Array, seq: number, main: number): number {
-    if (this.row(seq)?.revision === main) return seq;
+  #verifiedSignpost(key: Uint8Array, seq: number, matches: number): number {
+    if (matches === 1) return seq;
     throw corruption(this.#db.name, "the index of old versions differs from the history", key);
   }
 

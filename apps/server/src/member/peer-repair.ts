@@ -125,8 +125,8 @@ export class PeerRepair {
     const startMs = clock.monotonicMs();
     logger.warn("repairing the database from another member", { path, reason });
     network.receive(this.#receiver());
-    const founders = this.#settings.initialMembers.filter(({ id }) => this.#sources.has(id));
-    network.setPeers(peers ?? founders.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs })));
+    const initial = this.#settings.initialMembers.filter(({ id }) => this.#sources.has(id));
+    network.setPeers(peers ?? initial.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs })));
     const found = await this.#findCopy(network);
     const source = found?.source.toString(16);
     if (found === undefined) {

@@ -17,6 +17,9 @@ type Draft<Element> = { elements: Element[]; bytes: number };
 
 /** With fewer elements a branch would lead nowhere else than its child. */
 const branchElementsMin = 2;
+/** A leaf grows beyond one page rather than leave more than this share of itself unused, up to so many pages. */
+const unusedShareMax = 1 / 16;
+const leafPagesMax = 16;
 
 /**
  * One bucket's tree, made from the left to the right: a page is written as soon as it is full, and
@@ -44,8 +47,7 @@ export class TreeBuilder {
   add(entry: Leaf): void {
     const leaf = this.#leaf;
     const size = elementBytes + entry.key.length + entry.value.length;
-    const isFull = leaf.bytes + size > this.#output.pageBytes || leaf.elements.length === elementsMax;
-    if (isFull && leaf.elements.length > 0) this.#raise(0, this.#writeLeaf());
+    if (leaf.elements.length > 0 && this.#endsLeaf(size)) this.#raise(0, this.#writeLeaf());
     leaf.elements.push(entry);
     leaf.bytes += size;
     this.#lastKey = entry.key;
@@ -74,6 +76,17 @@ export class TreeBuilder {
       top = this.#writeBranch(level);
     }
     return top.child;
+  }
+
+  /** Whether an entry of this size has to begin a new leaf. */
+  #endsLeaf(size: number): boolean {
+    const { bytes, elements } = this.#leaf;
+    const { pageBytes } = this.#output;
+    const room = Math.ceil(bytes / pageBytes) * pageBytes;
+    if (bytes + size <= room) return elements.length === elementsMax;
+    // Like bbolt, it keeps leaves of many small entries to one page: etcd rewrites a whole leaf for each change in it.
+    const isLarge = size > pageBytes / 4 && bytes > elements.length * (pageBytes / 4);
+    return !isLarge || room - bytes <= room * unusedShareMax || bytes + size > leafPagesMax * pageBytes;
   }
 
   /** Tells the level above of a page. */

@@ -80,3 +80,15 @@ describe("BoltWriter", () => {
     expect(() => new BoltDatabase(file)).toThrow(/^bolt\/not-a-database/);
   });
 });
+
+describe("BoltWriter with large values", () => {
+  it.each([1400, 2100, 3000, 4100, 14_000])("leaves little of the file unused at %i bytes", (size) => {
+    const values: Tree = new Map();
+    for (let i = 0; i < 600; i++) values.set(i.toString(16).padStart(4, "0"), Buffer.alloc(size, i));
+    const root: Tree = new Map([["6b", values]]);
+    const file = writeTree(root, 4096);
+    expect(file.size() / (600 * size)).toBeLessThan(1.12);
+    expect(checkPages(file).freePages).toBe(0);
+    expect([...new BoltDatabase(file).bucket("k").entries()].length).toBe(600);
+  });
+});

@@ -58,10 +58,9 @@ export class SharedReportsReader {
     }
   }
 
-  /** Blocks this thread until there is a report, for `timeoutMs` at most, and handles it. */
-  waitBriefly(timeoutMs: number): void {
+  /** Blocks this thread until there is a report, for `timeoutMs` at most. `drain` handles it. */
+  awaitReport(timeoutMs: number): void {
     Atomics.wait(this.#words, Word.written, this.#read, timeoutMs);
-    this.drain();
   }
 
   /** Nothing is handled any more. */

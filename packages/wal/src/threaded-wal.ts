@@ -1,3 +1,4 @@
+import { performance } from "node:perf_hooks";
 import { checkNumber, type Logger, type LogIndex } from "@quorate/common";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
@@ -7,6 +8,7 @@ import { PendingAppends } from "./pending-appends.js";
 import type { LogTail, SegmentLogOptions } from "./segment-log.js";
 import { createReportMemory, SharedReportsReader, type ThreadReport } from "./shared-reports.js";
 import { SharedBatchesOwner, type SlotMemory } from "./shared-batches.js";
+import { OtherWork } from "./other-work.js";
 import { ShortWait, shortWaitMs } from "./short-wait.js";
 import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
@@ -61,6 +63,7 @@ export class ThreadedWal implements Wal {
   readonly #batches: SharedBatchesOwner;
   readonly #reports: SharedReportsReader;
   readonly #shortWait = new ShortWait();
+  readonly #otherWork = new OtherWork(() => performance.nodeTiming.idleTime);
   readonly #port: MessagePort;
   readonly #worker: Worker;
   #segments: number;
@@ -152,8 +155,13 @@ export class ThreadedWal implements Wal {
   /** A report that takes longer than `shortWaitMs` arrives through the event loop like any other. */
   #waitBriefly(): void {
     if (this.#hasFailed || this.#pending.count === 0) return;
+    if (this.#otherWork.isHeavy) return this.#otherWork.noteBatch(performance.now(), 0);
     this.#ports.flush?.();
-    this.#reports.waitBriefly(shortWaitMs);
+    const fromMs = performance.now();
+    this.#reports.awaitReport(shortWaitMs);
+    const nowMs = performance.now();
+    this.#otherWork.noteBatch(nowMs, nowMs - fromMs);
+    this.#reports.drain();
     this.#ports.flush?.();
   }
 

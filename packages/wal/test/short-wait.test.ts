@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { OtherWork } from "../src/other-work.js";
 import { ShortWait } from "../src/short-wait.js";
 import type { WalBatch } from "../src/wal.js";
 import { buildEntry } from "./fixtures.js";
@@ -49,5 +50,27 @@ describe("ShortWait", () => {
       asked();
     }
     expect(asked()).toBe(isAwaited);
+  });
+});
+
+describe("OtherWork", () => {
+  it.each([
+    { name: "a lone client", busyMs: 0.3, blockedMs: 0.3, idleMs: 0.1, isHeavy: false },
+    { name: "a lone client on a slow disk", busyMs: 0.3, blockedMs: 2, idleMs: 0, isHeavy: false },
+    { name: "rare writes beside light reads", busyMs: 20, blockedMs: 1, idleMs: 200, isHeavy: false },
+    { name: "writes beside a large read", busyMs: 2.5, blockedMs: 0.8, idleMs: 0.2, isHeavy: true },
+  ])("with $name is heavy: $isHeavy", ({ busyMs, blockedMs, idleMs, isHeavy }) => {
+    const total = { nowMs: 0, idleMs: 0 };
+    const work = new OtherWork(() => total.idleMs);
+    for (let i = 0; i < 500; i++) {
+      total.nowMs += busyMs + blockedMs + idleMs;
+      total.idleMs += idleMs;
+      work.noteBatch(total.nowMs, blockedMs);
+    }
+    expect(work.isHeavy).toBe(isHeavy);
+    total.nowMs += 1000;
+    total.idleMs += 1000;
+    work.noteBatch(total.nowMs, 0);
+    expect(work.isHeavy).toBe(false);
   });
 });

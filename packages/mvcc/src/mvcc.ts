@@ -105,6 +105,8 @@ export type RangeSort = Readonly<{
 export type ValueDemand = Readonly<{
   /** Asked before each step. While it returns false, values may be zeros of the right length. */
   needsValues?: (() => boolean) | undefined;
+  /** Called after the first step of a range of large records, with an estimate of the bytes that are still to come. */
+  expect?: ((bytes: number) => void) | undefined;
 }>;
 
 /** A range read. Filters left out are off. */
@@ -340,7 +342,7 @@ export type HashKvResult = Readonly<{
 /** What the store holds at one moment, in a temporary file. */
 export interface StoreCopy {
   readonly sizeBytes: number;
-  /** Pieces of at most `bytes` of the file, from `fromByte` on. May be asked for several times, also at once. */
+  /** Pieces of at most `bytes` of the file, from `fromByte` on. May be asked for several times, also at once. The reader owns them. */
   chunks(bytes: number, fromByte?: number): AsyncIterable<Uint8Array>;
   /** Removes the copy. */
   close(): void;

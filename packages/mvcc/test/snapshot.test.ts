@@ -84,6 +84,23 @@ describe("a snapshot", () => {
     },
   );
 
+  it("estimates a range of large records after its first step", async () => {
+    const mvcc = await filled(10_000);
+    for (const [limit, records] of [
+      [undefined, 1500],
+      [400, 400],
+    ] as const) {
+      const snapshot = mvcc.openSnapshot({ memory: memoryOf(100_000, 100_000) });
+      const estimates: number[] = [];
+      const steps = snapshot.range({ range: everything, limit, expect: (rest) => estimates.push(rest) }, () => {});
+      steps.next();
+      expect(estimates.map((rest) => Math.abs(rest / (records * 10_000) - 1) < 0.1)).toEqual([true]);
+      runSteps(steps);
+      expect(estimates.length).toBe(1);
+      snapshot.close();
+    }
+  });
+
   it("takes bounded steps over keys that it has to skip, and counts in steps", async () => {
     const mvcc = mustOpen();
     const before = put(mvcc, "z", "only");

@@ -58,7 +58,7 @@ export class RevisionSource implements RangeSource {
     return record;
   }
 
-  *scan(span: TextSpan, { keysOnly, limit, needsValues }: ScanOptions, take: TakeRecords): Steps<number> {
+  *scan(span: TextSpan, { keysOnly, limit, needsValues, expect }: ScanOptions, take: TakeRecords): Steps<number> {
     let rest = isEmptySpan(span) ? undefined : span;
     let taken = 0;
     let { recordBytes } = this;
@@ -75,9 +75,13 @@ export class RevisionSource implements RangeSource {
       taken += records.length;
       return (records.length === 0 || take(records)) && taken < limit ? batch.rest : undefined;
     };
-    while (rest !== undefined && limit > 0) {
+    for (let isFirst = true; rest !== undefined && limit > 0; isFirst = false) {
       if (this.pace.isStepOver()) yield;
       rest = readBatch(rest);
+      if (isFirst && rest !== undefined && recordBytes >= largeRecordBytes) {
+        // A few large records at the start say little about the others.
+        expect?.(Math.min(recordBytes, this.recordBytes) * Math.min(limit - taken, this.#view.count(rest)));
+      }
     }
     return taken;
   }

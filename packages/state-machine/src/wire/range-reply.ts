@@ -23,7 +23,7 @@ export function* writeRange(
   query: RangeQuery,
   trace: SpanContext | undefined,
 ): Steps<undefined> {
-  const demanding = { ...query, needsValues: () => out.isKeeping };
+  const demanding = { ...query, needsValues: () => out.isKeeping, expect: (bytes: number) => out.expect(bytes) };
   writeTotals(out, yield* snapshot.range(demanding, (records) => out.records(field.kvs, records), trace));
 }
 

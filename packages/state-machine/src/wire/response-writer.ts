@@ -1,4 +1,4 @@
-import { assert, free, type SpanContext, type Steps, varintLength } from "@quorate/common";
+import { assert, free, giveAway, type SpanContext, type Steps, varintLength } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
@@ -44,6 +44,7 @@ export class ResponseWriter {
   readonly #isMeasured: boolean;
   readonly #opened: Opened[] = [];
   #openedCount = 0;
+  #expectedLength = 0;
 
   /** @param measured has written the same response before. */
   constructor(measured?: ResponseWriter) {
@@ -54,6 +55,16 @@ export class ResponseWriter {
   /** True while nothing that was written has been dropped. */
   get isKeeping(): boolean {
     return this.#parts !== undefined;
+  }
+
+  /** The length that the response will probably reach; at least what has been written. */
+  get expectedLength(): number {
+    return Math.max(this.length, this.#expectedLength);
+  }
+
+  /** About so many more bytes will be written. */
+  expect(bytes: number): void {
+    this.#expectedLength = this.length + bytes;
   }
 
   /** Fields that are encoded already. */
@@ -120,6 +131,8 @@ export class ResponseWriter {
     const parts = this.#parts;
     if (parts === undefined) return;
     const bytes = builder.length > 0 ? builder.take() : placeholder;
+    // Each piece of a measured response is sent once, as a whole.
+    if (this.#isMeasured) giveAway(bytes);
     let from = 0;
     for (const opened of this.#opened) {
       if (opened.part !== undefined) continue;

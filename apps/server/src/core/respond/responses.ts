@@ -117,7 +117,11 @@ class ResponseJob implements PacedJob, RequestOwner {
     }
     this.operations = this.#body?.operations ?? 0;
     if (step.done !== true && !pacer.mayGoOn(this)) return this.#startLater();
-    if (writer.isKeeping && !memory.mayKeep(writer.length, this.#heldBytes)) writer.stopKeeping();
+    if (
+      writer.isKeeping &&
+      !memory.mayKeep(step.done === true ? writer.length : writer.expectedLength, this.#heldBytes)
+    )
+      writer.stopKeeping();
     this.#hold(writer.isKeeping ? writer.length : 0);
     requests.enter(serial, this);
     if (step.done !== true) return pacer.schedule(this, { sends: false });

@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import { varintLength, writeVarint } from "@quorate/common";
+import { type ByteSlab, varintLength, writeVarint } from "@quorate/common";
 import { Block } from "../record/block.js";
 import { keyOf, parseRecord } from "../record/record.js";
 import { corruption } from "./corruption.js";
@@ -42,6 +42,13 @@ export class RecordDecoder {
     if (!isCompressedAt(stored, end)) return end === stored.length ? stored : stored.subarray(0, end);
     const record = allocate(originalAt(stored, end).bytes, options);
     this.#inflate(stored, end, record, options);
+    return record;
+  }
+
+  /** The original of a compressed record that has been verified, and lies in `bytes` with its trailer at `end`. */
+  decompress(bytes: Uint8Array, start: number, end: number, slab: ByteSlab): Uint8Array {
+    const record = slab.take(originalAt(bytes, end).bytes);
+    this.#inflate(bytes.subarray(start), end - start, record, {});
     return record;
   }
 

@@ -55,7 +55,6 @@ export class StreamedCopy implements StoreCopy {
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
     assert(!this.#isRead && fromByte === 0, "a streamed copy is read once, from its start");
     this.#isRead = true;
-    const chunk = Buffer.allocUnsafeSlow(Math.min(bytes, ring.pieceBytes));
     for (let taken = 0; ; ) {
       const message = await this.#next();
       if (message === undefined) return;
@@ -71,8 +70,9 @@ export class StreamedCopy implements StoreCopy {
       );
       for (let at = 0; at < piece.length; at += bytes) {
         const part = piece.subarray(at, at + bytes);
+        const chunk = Buffer.allocUnsafeSlow(part.length);
         copyBytes(part, chunk, 0);
-        yield chunk.subarray(0, part.length);
+        yield chunk;
       }
       Atomics.store(this.#header, ring.takenAt, ++taken);
       Atomics.notify(this.#header, ring.takenAt);

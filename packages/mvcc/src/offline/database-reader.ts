@@ -1,4 +1,4 @@
-import type { Revision } from "@quorate/common";
+import { ByteSlab, type Revision } from "@quorate/common";
 import { readState } from "../body/body-state.js";
 import { HistoryScan } from "../body/history-scan.js";
 import { isCompressedAt } from "../body/record-decoder.js";
@@ -20,6 +20,7 @@ import { corruption } from "../body/corruption.js";
 
 const cacheBytes = 2 * 1024 * 1024;
 const sliceRows = 2000;
+const slabBytes = 256 * 1024;
 const noRecord = new Uint8Array(0);
 
 /**
@@ -72,15 +73,14 @@ export class DatabaseReader {
   /** All changes that are kept, in order. @throws MvccError "mvcc/corrupt". */
   *records(): Generator<StoredRecord> {
     const scan = this.#scan;
+    const slab = new ByteSlab(slabBytes);
     let count = 0;
     for (let fromSeq = -1, next = 0; next > fromSeq; ) {
       fromSeq = next;
       for (const { seq, main, sub, kind, bytes, start, end } of scan.slice(fromSeq, this.#history.endSeq, sliceRows)) {
-        let record = bytes.subarray(start, end);
-        if (isCompressedAt(bytes, end)) {
-          record = scan.decoder.decode(bytes.subarray(start, end + trailer.compressedBytes));
-          noteGarbage(record.length);
-        }
+        const isCompressed = isCompressedAt(bytes, end);
+        const record = isCompressed ? scan.decoder.decompress(bytes, start, end, slab) : bytes.subarray(start, end);
+        if (isCompressed) noteGarbage(record.length);
         yield { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
         next = seq + 1;
         count++;

@@ -1,7 +1,10 @@
 import { createHash } from "node:crypto";
-import { assert, type Logger } from "@quorate/common";
+import { assert, giveAway, type Logger } from "@quorate/common";
 import type { StoreCopy } from "@quorate/mvcc";
 import { SnapshotResponse } from "@quorate/proto";
+import { MessageBuilder } from "@quorate/state-machine";
+
+const field = { remainingBytes: 2, blob: 3 } as const;
 
 /** etcd's size of a message. Those of a large snapshot are larger, since each costs both sides as much as 30 kB do. */
 const chunkBytes = 32_768;
@@ -15,7 +18,7 @@ export class ClientSnapshot {
   readonly #backup: StoreCopy;
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #digest = createHash("sha256");
-  readonly #version: string;
+  readonly #version: Uint8Array;
   readonly #logger: Logger;
   #remaining: number;
   #isClosed = false;
@@ -26,13 +29,13 @@ export class ClientSnapshot {
       .chunks(backup.sizeBytes < large.fromBytes ? chunkBytes : large.chunkBytes)
       [Symbol.asyncIterator]();
     this.#remaining = backup.sizeBytes;
-    this.#version = options.storageVersion;
+    this.#version = SnapshotResponse.encode({ version: options.storageVersion });
     this.#logger = ports.logger;
     this.#logger.info("sending database snapshot to client", { "total-bytes": backup.sizeBytes });
   }
 
-  /** The next encoded `SnapshotResponse`. The last one has the digest. */
-  async next(): Promise<{ message: Uint8Array; isLast: boolean }> {
+  /** The next encoded `SnapshotResponse`, in parts. The last one has the digest. */
+  async next(): Promise<{ message: Uint8Array[]; isLast: boolean }> {
     if (this.#remaining === 0) {
       this.#logger.info("sending database sha256 checksum to client", { "total-bytes": this.#backup.sizeBytes });
       return { message: this.#encode(this.#digest.digest()), isLast: true };
@@ -41,7 +44,7 @@ export class ClientSnapshot {
     assert(done !== true, "the copy of a database has as many bytes as it says");
     this.#digest.update(value);
     this.#remaining -= value.length;
-    return { message: this.#encode(value), isLast: false };
+    return { message: this.#encode(giveAway(value)), isLast: false };
   }
 
   /** Removes the copy. */
@@ -53,7 +56,9 @@ export class ClientSnapshot {
     this.#logger.info("successfully sent database snapshot to client", { "total-bytes": this.#backup.sizeBytes });
   }
 
-  #encode(blob: Uint8Array): Uint8Array {
-    return SnapshotResponse.encode({ remainingBytes: BigInt(this.#remaining), blob, version: this.#version });
+  /** The blob is a part of its own, so it is not copied. */
+  #encode(blob: Uint8Array): Uint8Array[] {
+    const before = new MessageBuilder().number(field.remainingBytes, this.#remaining).prefix(field.blob, blob.length);
+    return [before.take(), blob, this.#version];
   }
 }

@@ -201,7 +201,7 @@ export class MaintenanceJobs implements RequestOwner {
     if (!(job instanceof ClientSnapshot)) return;
     const { message, isLast } = await job.next();
     if (isLast) this.cancel(serial);
-    this.#parts.requests.replyPiece(serial, [message], { isLast });
+    this.#parts.requests.replyPiece(serial, message, { isLast });
   }
 
   /**

@@ -70,7 +70,7 @@ import { watchForEtcd } from "./process/watch-for-etcd.js";
 import { FrontThreads } from "./threads/front-threads.js";
 import { collectMemory } from "./metrics/collect-memory.js";
 import type { MemoryGuard } from "./ports/memory-guard.js";
-import { adaptHeapGrowth } from "./process/heap-growth.js";
+import { adaptHeapGrowth, type HeapGrowth } from "./process/heap-growth.js";
 import { checkBlockFile, guardMemory, memoryOptionsOf } from "./process/member-memory.js";
 
 /** The world of a member that a process does not pass on by itself. */
@@ -132,7 +132,7 @@ class ServingMember implements RunningMember {
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
   #guard: MemoryGuard | undefined;
-  #heapGrowth: Timer | undefined;
+  #heapGrowth: HeapGrowth | undefined;
   #network: GrpcPeerNetwork | undefined;
   #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
   #mixed: MixedNetwork | undefined;
@@ -211,6 +211,7 @@ class ServingMember implements RunningMember {
         unsentBytes: () => this.#clients.unsentBytes(),
         dropStalled: (stalledMs) => this.#clients.dropStalled(stalledMs),
         allocated: (bytes) => this.#guard?.allocated(bytes),
+        receivingSnapshot: () => this.#heapGrowth?.expectBuffers(),
       },
       noteFile: openNoteFile(join(prepared.directories.member, "changes")),
       flush,

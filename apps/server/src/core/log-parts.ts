@@ -43,7 +43,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
     { state, log: compacted, raft, inbox, delivered: (to) => logGuard.snapshotDelivered(to) },
     ports,
   );
-  const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox }, options, ports);
+  const snapshotReceiver = new SnapshotReceiver({ state, progress, inbox, pacing: kernel.pacing }, options, ports);
   const catchUp = new CatchUp({ state, raft, log, inbox, compacted, snapshotSender }, options.raft, ports);
   raft.useCompactedEntries(catchUp);
   const logCompaction = new LogCompaction(

@@ -176,6 +176,8 @@ export interface MemoryGauge {
   dropStalled?(stalledMs: number): boolean;
   /** A read has allocated this much. Caches may be emptied before this returns. */
   allocated(bytes: number): void;
+  /** A snapshot is being received, which leaves many buffers as garbage. */
+  receivingSnapshot?(): void;
 }
 
 /** What a change of the members may do. */

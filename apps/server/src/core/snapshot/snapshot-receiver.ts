@@ -10,7 +10,7 @@ import {
   formatGoBytes,
 } from "@quorate/common";
 import { inspectDatabase, type Mvcc } from "@quorate/mvcc";
-import type { CoreObserver } from "../contract/core-options.js";
+import type { CoreObserver, MemoryGauge } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
 import { backgroundFileWork, blockingFileWork, type FileWork } from "./file-work.js";
@@ -45,6 +45,7 @@ export class SnapshotReceiver {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #observe: Pick<CoreObserver, "snapshotSaved">;
+  readonly #gauge: MemoryGauge | undefined;
   readonly #work: FileWork;
   #uninstalled = 0;
   #arriving: Arriving | undefined;
@@ -58,7 +59,12 @@ export class SnapshotReceiver {
   constructor(
     parts: ReceiverParts,
     options: Options,
-    ports: { clock: Clock; logger: Logger; observe: Pick<CoreObserver, "snapshotSaved"> },
+    ports: {
+      clock: Clock;
+      logger: Logger;
+      observe: Pick<CoreObserver, "snapshotSaved">;
+      memoryGauge?: MemoryGauge | undefined;
+    },
   ) {
     this.#parts = parts;
     this.#options = options;
@@ -66,6 +72,7 @@ export class SnapshotReceiver {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#observe = ports.observe;
+    this.#gauge = ports.memoryGauge;
   }
 
   /**
@@ -150,6 +157,7 @@ export class SnapshotReceiver {
    */
   async #append(arriving: Arriving, chunk: Uint8Array): Promise<void> {
     try {
+      this.#gauge?.receivingSnapshot?.();
       const fromMs = this.#clock.monotonicMs();
       await arriving.file.append(chunk);
       if (this.#options.hasStoreThread) await this.#parts.pacing?.rest(this.#clock.monotonicMs() - fromMs);

@@ -69,6 +69,7 @@ import { RecentKeys } from "./cache/recent-keys.js";
 import { RecordMemory } from "./record/record-memory.js";
 import { Scheduler } from "./jobs/scheduler.js";
 import type { TransactionSpan } from "./jobs/request-spans.js";
+import { RewriteTurns } from "./jobs/rewrite-turns.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
 import { VacuumTask } from "./jobs/vacuum-task.js";
 import type { LargeHost } from "./write/large-transaction.js";
@@ -127,6 +128,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #transactionSpan: TransactionSpan | undefined;
   readonly #largeWrites: LargeWrites;
   readonly #pins: Pins;
+  readonly #turns: RewriteTurns;
   readonly #compactions: Compactions;
   readonly #hashes: Hashes;
   readonly #upgrade: FormatUpgrade;
@@ -212,11 +214,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
     this.#largeWrites = new LargeWrites(writing, settings, ports);
     this.#pins = new Pins(() => this.#scheduler.pump());
+    this.#turns = new RewriteTurns(ports.clock);
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
     const shared = { scheduler: this.#scheduler, pins: this.#pins, telemetry: this.#telemetry, lock };
     this.#compactions = new Compactions(
-      { ...shared, settings, ports, finishedOne: () => this.#vacuumAfterCompaction() },
+      { ...shared, turns: this.#turns, settings, ports, finishedOne: () => this.#vacuumAfterCompaction() },
       { finished, requested: this.#compacted },
     );
     this.#hashes = new Hashes(this, { ...shared, buckets: this.#buckets, compactions: this.#compactions });
@@ -572,7 +575,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.#parts.body.close();
   }
 
-  readonly #freeze: FreezeHistory = async (awaited) => {
+  readonly #freeze: FreezeHistory = async (signal, awaited) => {
+    await this.#turns.awaitTurn(signal);
     const thaw = this.#pins.freeze(awaited);
     await this.#scheduler.afterRunningJob(); // It may still change rows.
     return thaw;

@@ -1,6 +1,6 @@
 import type { CopyRequest } from "../mvcc.js";
 import { parentPort, workerData } from "node:worker_threads";
-import { copyDatabase } from "./copy.js";
+import { copyDatabaseInThread } from "./copy.js";
 import { type ScrubRequest, scrubDatabase } from "./scrub.js";
 import { lowerThreadPriority } from "./thread-priority.js";
 
@@ -10,4 +10,4 @@ lowerThreadPriority();
 const request = workerData as CopyRequest | ScrubRequest;
 const report = (message: unknown): void => parentPort?.postMessage(message);
 if ("scrubbed" in request) report(scrubDatabase(request, report));
-else report(copyDatabase(request, { isInThread: true }));
+else void copyDatabaseInThread(request).then(report);

@@ -6,7 +6,7 @@ import { ThreadPace } from "./thread-pace.js";
 import { verifyCounts, verifyRows } from "./verify.js";
 
 const cacheBytes = 2 * 1024 * 1024;
-/** A slice is synced before the next one, so that the copy never has more than this waiting for the disk. */
+/** A slice is synced while the next one is written, so that the copy never has more than two waiting for the disk. */
 const sliceBytes = 4 * 1024 * 1024;
 const sliceRowsMax = 8192;
 const rowOverheadBytes = 32;
@@ -15,46 +15,67 @@ const rowOverheadBytes = 32;
  * Writes one consistent state of the database into another file, compact, and verifies it. Writers go on
  * meanwhile, but no row of the history may be removed or rewritten: it is read in short transactions,
  * which do not hold checkpoints back.
- * @returns in a thread of its own, the checksums of the file for `PieceFile`.
  * @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
  */
-export function copyDatabase(
-  { from, to, pacing }: CopyRequest,
-  { isInThread } = { isInThread: false },
-): readonly number[] {
-  const source = openForReading({ path: from, cacheBytes });
-  const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
-  source.close();
-  const pace = new ThreadPace(pacing);
-  const db = openForCopy({ path: to, cacheBytes, ...shape });
-  const syncer = isInThread ? new FileSyncer(to) : undefined;
+export function copyDatabase(request: CopyRequest): void {
+  const db = openCopy(request);
   try {
-    db.prepare("ATTACH ? AS source").run(from);
-    db.transaction(() => {
-      db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);
-      for (const table of ["meta", "bucket", "fences", "latest", "versions"]) {
-        // Without the condition SQLite would copy the index of leases, instead of building it from the verified rows.
-        db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);
-      }
-    })();
-    for (const _ of copyHistory(db, readState(db).lastSeq)) {
-      syncer?.sync();
+    for (const _ of copyTables(db, request.from));
+    for (const _ of verifyCopy(db));
+  } finally {
+    db.close();
+  }
+}
+
+/** As `copyDatabase`, paced, in a thread of its own. @returns the checksums of the file for `PieceFile`. */
+export async function copyDatabaseInThread(request: CopyRequest): Promise<readonly number[]> {
+  const pace = new ThreadPace(request.pacing);
+  const db = openCopy(request);
+  const syncer = new FileSyncer(request.to);
+  try {
+    for (const _ of copyTables(db, request.from)) {
+      await syncer.sync();
       pace.rest();
     }
-    db.exec("DETACH source");
+    await syncer.settle();
     // These come first, so that they cover no bytes that have changed since the verification.
     const checksums: number[] = [];
-    for (const checksum of syncer?.checksums() ?? []) {
+    for (const checksum of syncer.checksums()) {
       checksums.push(checksum);
       pace.rest();
     }
-    for (const _ of verifyRows(db)) pace.rest();
-    db.transaction(() => verifyCounts(db))();
+    for (const _ of verifyCopy(db)) pace.rest();
     return checksums;
   } finally {
     db.close();
-    syncer?.close();
+    await syncer.settle().catch(() => {}); // Another error is on its way then.
+    syncer.close();
   }
+}
+
+function openCopy({ from, to }: CopyRequest): Connection {
+  const source = openForReading({ path: from, cacheBytes });
+  const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
+  source.close();
+  return openForCopy({ path: to, cacheBytes, ...shape });
+}
+
+function* copyTables(db: Connection, from: string): Generator<void> {
+  db.prepare("ATTACH ? AS source").run(from);
+  db.transaction(() => {
+    db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);
+    for (const table of ["meta", "bucket", "fences", "latest", "versions"]) {
+      // Without the condition SQLite would copy the index of leases, instead of building it from the verified rows.
+      db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);
+    }
+  })();
+  yield* copyHistory(db, readState(db).lastSeq);
+  db.exec("DETACH source");
+}
+
+function* verifyCopy(db: Connection): Generator<unknown> {
+  yield* verifyRows(db);
+  db.transaction(() => verifyCounts(db))();
 }
 
 function* copyHistory(db: Connection, lastSeq: number): Generator<void> {

@@ -2,6 +2,7 @@ import { crc32c } from "@node-rs/crc32";
 import {
   close,
   closeSync,
+  fdatasync,
   fdatasyncSync,
   fsyncSync,
   open,
@@ -141,6 +142,7 @@ export function removeStaleBackups(path: string): void {
 }
 
 const readAside = promisify(read);
+const syncAside = promisify(fdatasync);
 
 /** A temporary copy has a checksum for each piece of this size. */
 export const checkedPieceBytes = 1024 * 1024;
@@ -214,13 +216,22 @@ export class PieceFile {
 /** Syncs and reads a file that SQLite writes without syncs, and that nobody else has open. Close it after SQLite's connection. */
 export class FileSyncer {
   readonly #file: number;
+  #syncing: Promise<void> | undefined;
 
   constructor(path: string) {
     this.#file = openSync(path, "r+");
   }
 
-  sync(): void {
-    fdatasyncSync(this.#file);
+  /** Waits for the sync before, and starts the next one, which runs while the caller goes on writing. */
+  async sync(): Promise<void> {
+    await this.#syncing;
+    this.#syncing = syncAside(this.#file);
+    this.#syncing.catch(() => {}); // The next call is told.
+  }
+
+  /** Waits for the last sync. */
+  async settle(): Promise<void> {
+    await this.#syncing;
   }
 
   /** For `PieceFile`. */
@@ -245,29 +256,39 @@ const overflowSyncBytes = 4 * 1024 * 1024;
 /** The rest of a streamed copy, written from start to end. */
 export class OverflowFile {
   readonly #file: number;
+  readonly #path: string;
   #unsyncedBytes = 0;
 
   private constructor(path: string) {
+    this.#path = path;
     this.#file = openSync(path, "w", 0o600);
   }
 
   /** @returns undefined when the disk has no room for so many bytes. */
   static createIfRoom(path: string, bytes: number): OverflowFile | undefined {
-    const { bavail, bsize } = statfsSync(dirname(path));
-    return bavail * bsize < bytes + overflowFreeBytesMin ? undefined : new OverflowFile(path);
+    return freeBytesBeside(path) < bytes + overflowFreeBytesMin ? undefined : new OverflowFile(path);
   }
 
+  /** @throws when others have taken the room that there was at the start. */
   append(bytes: Uint8Array): void {
     for (let done = 0; done < bytes.length; ) done += writeSync(this.#file, bytes, done);
     this.#unsyncedBytes += bytes.length;
     if (this.#unsyncedBytes < overflowSyncBytes) return;
     fdatasyncSync(this.#file);
     this.#unsyncedBytes = 0;
+    if (freeBytesBeside(this.#path) < overflowFreeBytesMin / 2) {
+      throw new Error("the client reads slowly while a compaction waits, and the disk has no room for the rest");
+    }
   }
 
   close(): void {
     closeSync(this.#file);
   }
+}
+
+function freeBytesBeside(path: string): number {
+  const { bavail, bsize } = statfsSync(dirname(path));
+  return bavail * bsize;
 }
 
 /** A file without a name: nothing is left of it when it is closed, or when the process is killed. */

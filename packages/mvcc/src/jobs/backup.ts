@@ -19,9 +19,10 @@ import type { MvccTelemetry } from "./telemetry.js";
 
 /**
  * Keeps the rows of the history as they are, from when it resolves until its result is called.
+ * @param signal ends the wait for a compaction that has to come first.
  * @param awaited is called when a compaction has to wait.
  */
-export type FreezeHistory = (awaited?: () => void) => Promise<() => void>;
+export type FreezeHistory = (signal: AbortSignal, awaited?: () => void) => Promise<() => void>;
 
 type Parts = Readonly<{
   path: string;
@@ -74,7 +75,7 @@ export class Backups {
     const copy = new StreamedCopy(to);
     const request = { ...this.#requestFor(to), ring: copy.memory };
     const making = this.#copy(
-      () => freeze(() => copy.hurry()),
+      (either) => freeze(either, () => copy.hurry()),
       [signal, copy.signal],
       (_, either) => new CopyThread(program.thread, request, (message) => copy.receive(message)).finished(either),
       to,
@@ -142,7 +143,7 @@ export class Backups {
       let thaw: (() => void) | undefined;
       try {
         // Without threads, nothing else runs while the copy is made.
-        if (usesThread) thaw = await freeze();
+        if (usesThread) thaw = await freeze(signal);
         signal.throwIfAborted();
         const made = await write(to, signal);
         telemetry.end(span, undefined);

@@ -4,6 +4,7 @@ import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";
 import type { MvccPorts } from "../mvcc.js";
 import type { Pins } from "./pins.js";
+import type { RewriteTurns } from "./rewrite-turns.js";
 import type { BackgroundTask, Scheduler } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
@@ -28,6 +29,7 @@ export class Compactions implements BackgroundTask {
   readonly #settings: Settings;
   readonly #scheduler: Scheduler;
   readonly #pins: Pins;
+  readonly #turns: RewriteTurns;
   readonly #telemetry: MvccTelemetry;
   readonly #finishedOne: () => void;
   readonly #lock: HashLock;
@@ -49,6 +51,7 @@ export class Compactions implements BackgroundTask {
       settings: Settings;
       scheduler: Scheduler;
       pins: Pins;
+      turns: RewriteTurns;
       telemetry: MvccTelemetry;
       lock: HashLock;
       ports: Pick<MvccPorts, "clock" | "logger">;
@@ -59,6 +62,7 @@ export class Compactions implements BackgroundTask {
     this.#settings = parts.settings;
     this.#scheduler = parts.scheduler;
     this.#pins = parts.pins;
+    this.#turns = parts.turns;
     this.#telemetry = parts.telemetry;
     this.#finishedOne = parts.finishedOne;
     this.#lock = parts.lock;
@@ -107,7 +111,10 @@ export class Compactions implements BackgroundTask {
       this.#span = this.#telemetry.start("mvcc.compact", { "mvcc.revision": request.to });
       this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
     }
-    if (this.#stage.kind !== "hash" && !this.#pins.mayRewrite()) return undefined;
+    if (this.#stage.kind !== "hash" && !this.#pins.mayRewrite()) {
+      this.#turns.refused();
+      return undefined;
+    }
     switch (this.#stage.kind) {
       case "hash":
         return this.#hashJob(request, this.#stage);
@@ -186,6 +193,7 @@ export class Compactions implements BackgroundTask {
       else left.push(waiter);
     }
     this.#waiters = left;
+    this.#turns.finished();
     this.#finishedOne();
   }
 

@@ -1,0 +1,57 @@
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { ownCopy } from "../src/body/copy-thread.js";
+import { RewriteTurns } from "../src/jobs/rewrite-turns.js";
+import { buildPorts, ManualClock, mustOpen, removeScratch } from "./support/open.js";
+import { compact, put } from "./support/write.js";
+
+afterEach(removeScratch);
+
+describe("a compaction that copies keep waiting", () => {
+  it("comes before further copies after a minute", async () => {
+    const clock = new ManualClock();
+    const mvcc = mustOpen({ storeThread: true, compactionSleepMs: 0 }, buildPorts({ clock }));
+    onTestFinished(() => mvcc.close());
+    for (let i = 0; i < 10; i++) put(mvcc, "a", String(i));
+    const endless = { ...ownCopy, thread: new URL("data:text/javascript,setInterval(() => {}, 1000)") };
+    const first = new AbortController();
+    const copying = mvcc.copy(endless, first.signal).catch(() => {});
+    await mvcc.flush();
+    compact(mvcc, mvcc.revision);
+    await mvcc.flush();
+    // The first copy has frozen the history, so only the hash is taken.
+    await vi.waitUntil(async () => (await mvcc.hashKv(mvcc.revision)) !== undefined);
+    (await mvcc.backup()).close();
+
+    clock.advance(60_000);
+    const order: string[] = [];
+    const compacted = mvcc.whenCompacted().then(() => order.push("compaction"));
+    const second = mvcc.backup().then((backup) => {
+      order.push("copy");
+      backup.close();
+    });
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    expect(order).toEqual([]);
+    first.abort();
+    await Promise.all([copying, compacted, second]);
+    expect(order).toEqual(["compaction", "copy"]);
+  });
+
+  it("delays a copy for five minutes at most, and not one that is cancelled", async () => {
+    const clock = new ManualClock();
+    const turns = new RewriteTurns(clock);
+    turns.refused();
+    clock.advance(60_000);
+    const leaving = new AbortController();
+    const left = turns.awaitTurn(leaving.signal);
+    const began = vi.fn();
+    const waiting = turns.awaitTurn(new AbortController().signal).then(began);
+    leaving.abort();
+    await left;
+    clock.advance(299_000);
+    await new Promise(setImmediate);
+    expect(began).not.toHaveBeenCalled();
+    clock.advance(1000);
+    await waiting;
+    await turns.awaitTurn(new AbortController().signal);
+  });
+});

@@ -6,6 +6,7 @@ import { isBlank, keyLatin1Of, keyOf } from "../record/record.js";
 import { decoderOf } from "./body-state.js";
 import { corruption, unsoundRow } from "./corruption.js";
 import { isStandIn, seqOfStandIn } from "./large-records.js";
+import { mapIfCacheable } from "./mapping.js";
 import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
 import type { DecodeOptions, RecordDecoder } from "./record-decoder.js";
 import { type LatestNumbers, latestChecksum, leaseFromText } from "./row-checksums.js";
@@ -47,8 +48,6 @@ export type HistoryRow = Readonly<{
 const nothing = Buffer.alloc(0);
 const keysOnly: DecodeOptions = { lengthsOnly: true };
 
-/** Bytes of the file that are mapped at most; SQLite reads what is beyond in the usual way. */
-const mappedBytesMax = 0x7fff0000;
 /** A read of so many records has the file mapped, until there was none for a while. */
 const mappedFromRows = 64;
 const mappedMs = 1000;
@@ -113,7 +112,7 @@ export class BodyReader {
    * @returns what says that the reading is over; calling it again does nothing.
    */
   mapFile(): () => void {
-    if (++this.#mappings === 1) this.#db.pragma(`mmap_size = ${mappedBytesMax}`);
+    if (++this.#mappings === 1) mapIfCacheable(this.#db);
     let isMapped = true;
     return () => {
       if (!isMapped) return;
@@ -128,8 +127,10 @@ export class BodyReader {
     if (this.#unmapping !== undefined) return;
     const unmap = this.mapFile();
     const look = (): void => {
-      if (this.#isReadingMuch) this.#unmapping = clock.after(mappedMs, look);
-      else {
+      if (this.#isReadingMuch) {
+        if (this.#db.open) mapIfCacheable(this.#db); // The file may have grown.
+        this.#unmapping = clock.after(mappedMs, look);
+      } else {
         this.#unmapping = undefined;
         unmap();
       }

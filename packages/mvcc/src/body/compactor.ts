@@ -5,6 +5,7 @@ import { rowSqlOf } from "./row-checksums.js";
 import { noSavings, type Savings, savingsSql } from "./savings.js";
 import { type Connection, formatOf, givenLimit, rowKind } from "./schema.js";
 import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "./seq-search.js";
+import { SeqSet } from "./seq-set.js";
 
 /** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
@@ -15,8 +16,10 @@ const sliceBytesMax = 16 * 1024 * 1024;
 const shortBytesMax = 2048;
 /** To look at a row takes a fraction of what removing one does. */
 const lookedPerRemoved = 4;
-/** Rows that are found before any is removed. They take two megabytes, and some milliseconds to be put in order. */
-const doomedMax = 262_144;
+/** Rows that one slice looks at, whatever the batch limit. */
+const lookedMax = 262_144;
+/** Memory for the rows that are found before any is removed: enough for a history of 33 million changes. */
+const foundBytesDefault = 4 * 1024 * 1024;
 
 /** Rows that were looked at: how many, the last one, their bytes, what they supersede, whether all are sound, and those with signposts. Lists are separated by commas. */
 type Stretch = [
@@ -37,11 +40,9 @@ type Walk = {
   afterSeq: number;
   isOver: boolean;
   /** Rows that have to go, as they are found. */
-  found: number[];
-  /** The same in order, while they are removed. */
-  doomed: Float64Array | undefined;
-  /** How many of those are gone. */
-  removed: number;
+  found: SeqSet;
+  /** The same in order, while they are removed. `next` is the first that is still there. */
+  doomed: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   /** The size of a row, about. */
   averageBytes: number;
 };
@@ -63,9 +64,11 @@ export class Compactor {
   readonly #saved: Statement;
   readonly #removeRows: Statement;
   readonly #removeSignpost: Statement;
+  readonly #foundBytesMax: number;
   #walk: Walk | undefined;
 
-  constructor(db: Connection) {
+  constructor(db: Connection, { foundBytesMax } = { foundBytesMax: foundBytesDefault }) {
+    this.#foundBytesMax = foundBytesMax;
     const { isSound, size } = rowSqlOf(formatOf(db));
     this.#path = db.name;
     // Rows beyond the revision are verified too: one of them may only seem to be.
@@ -102,8 +105,11 @@ export class Compactor {
     const walk = this.#walkOf(slice, end);
     let [rows, gone] = [0, { removed: 0, savings: noSavings }];
     if (walk.doomed === undefined) {
-      rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, doomedMax));
-      if (walk.isOver || walk.found.length >= doomedMax) walk.doomed = Float64Array.from(walk.found).sort();
+      rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
+      if (walk.isOver || walk.found.bytes >= this.#foundBytesMax) {
+        const rest = walk.found.ascending();
+        walk.doomed = { rest, next: rest.next().value };
+      }
     }
     if (walk.doomed !== undefined) gone = this.#remove(walk, walk.doomed, slice.rows, file);
     const isDone = walk.isOver && walk.doomed === undefined;
@@ -115,7 +121,7 @@ export class Compactor {
     const walk = this.#walk;
     if (walk !== undefined && walk.to === slice.to && walk.afterSeq === slice.afterSeq) return walk;
     const afterSeq = this.#firstSeq(slice.from, end) - 1;
-    this.#walk = { to: slice.to, afterSeq, isOver: false, found: [], doomed: undefined, removed: 0, averageBytes: 0 };
+    this.#walk = { to: slice.to, afterSeq, isOver: false, found: new SeqSet(), doomed: undefined, averageBytes: 0 };
     return this.#walk;
   }
 
@@ -127,9 +133,9 @@ export class Compactor {
     if (isSound === 0) throw corruption(this.#path, unsoundRow);
     walk.isOver = count < limit;
     if (last === null) return 0;
-    if (previous !== null) for (const seq of previous.split(",")) walk.found.push(Number(seq));
+    if (previous !== null) for (const seq of previous.split(",")) walk.found.add(Number(seq));
     for (const [seq, main, kind, record] of this.#posts.all(`[${posts ?? ""}]`) as Post[]) {
-      if (kind === rowKind.deletion && main < walk.to) walk.found.push(seq);
+      if (kind === rowKind.deletion && main < walk.to) walk.found.add(seq);
       this.#removeSignpost.run(keyOf(record ?? (this.#record.get(seq) as Uint8Array)), main, seq);
     }
     walk.afterSeq = last;
@@ -138,22 +144,21 @@ export class Compactor {
   }
 
   /** Removes the next rows of those that were found. @returns how many were still there, and how the savings of compression have changed. */
-  #remove(walk: Walk, doomed: Float64Array, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
-    const count = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
-    const end = Math.min(walk.removed + count, doomed.length);
+  #remove(walk: Walk, doomed: NonNullable<Walk["doomed"]>, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
+    let left = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
     let [removed, savedBytes, extremeBytes] = [0, 0, 0];
-    for (let first = walk.removed; first < end; first = walk.removed) {
-      let last = first;
-      while (last + 1 < end && doomed[last + 1] === (doomed[last] as number) + 1) last++;
+    while (doomed.next !== undefined && left > 0) {
+      const first = doomed.next;
+      let end = first;
+      for (; doomed.next === end && left > 0; end++, left--) doomed.next = doomed.rest.next().value;
       if (file.hasCompressed) {
-        const [saved, extreme] = this.#saved.get(doomed[first], doomed[last]) as [number, number];
+        const [saved, extreme] = this.#saved.get(first, end - 1) as [number, number];
         savedBytes -= saved;
         extremeBytes -= extreme;
       }
-      removed += this.#removeRows.run(doomed[first], doomed[last]).changes;
-      walk.removed = last + 1;
+      removed += this.#removeRows.run(first, end - 1).changes;
     }
-    if (end === doomed.length) Object.assign(walk, { found: [], doomed: undefined, removed: 0, averageBytes: 0 });
+    if (doomed.next === undefined) Object.assign(walk, { found: new SeqSet(), doomed: undefined, averageBytes: 0 });
     return { removed, savings: { savedBytes, extremeBytes } };
   }
 

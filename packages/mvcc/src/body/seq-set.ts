@@ -4,6 +4,22 @@ const bitsPerChunk = 1 << 15;
 export class SeqSet {
   readonly #chunks = new Map<number, Uint8Array>();
 
+  /** The memory that it takes. */
+  get bytes(): number {
+    return (this.#chunks.size * bitsPerChunk) / 8;
+  }
+
+  /** Its members in ascending order. */
+  *ascending(): Generator<number, undefined> {
+    for (const [chunk, bits] of [...this.#chunks].sort(([a], [b]) => a - b)) {
+      for (let at = 0; at < bits.length; at++) {
+        for (let rest = bits[at] as number; rest !== 0; rest &= rest - 1) {
+          yield chunk * bitsPerChunk + at * 8 + (31 - Math.clz32(rest & -rest));
+        }
+      }
+    }
+  }
+
   add(seq: number): void {
     const chunk = Math.floor(seq / bitsPerChunk);
     let bits = this.#chunks.get(chunk);

@@ -1,6 +1,7 @@
 // Runs three members, each in a cgroup of 256 MiB and without any memory flag, through the loads that take the most memory.
 // Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { connect } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -78,7 +79,11 @@ const putLarge = (member: Member, total: number) =>
   many(member, { total, atOnce: 100 }, (i) => [
     "KV/Put",
     text(1, `large/${i % 60}`),
-    bytesField(2, Buffer.alloc(1e6, i)),
+    // Half of the values fill the database, and half expand when they are read.
+    bytesField(
+      2,
+      i % 2 === 0 ? createHash("shake128", { outputLength: 1e6 }).update(String(i)).digest() : Buffer.alloc(1e6, i),
+    ),
   ]);
 
 const checks: Record<string, () => Promise<unknown>> = {

@@ -89,6 +89,6 @@ describe("BoltWriter with large values", () => {
     const file = writeTree(root, 4096);
     expect(file.size() / (600 * size)).toBeLessThan(1.12);
     expect(checkPages(file).freePages).toBe(0);
-    expect([...new BoltDatabase(file).bucket("k").entries()].length).toBe(600);
+    expect([...(new BoltDatabase(file).bucket("k")?.entries() ?? [])].length).toBe(600);
   });
 });

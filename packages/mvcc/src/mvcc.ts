@@ -477,8 +477,8 @@ export interface Mvcc {
   /** As `backup`, in a form that the caller knows how to write: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /**
-   * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start,
-   * and each chunk is valid until the next is asked for. A file is only written when a slow reader holds a compaction up.
+   * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start.
+   * A file is only written when a slow reader holds a compaction up. It waits for a compaction that copies have delayed by a minute.
    */
   stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /** Verifies the whole file in the background. @throws MvccError "mvcc/corrupt", "mvcc/replaced"; the signal's reason. */

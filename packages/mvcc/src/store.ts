@@ -214,7 +214,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
     this.#largeWrites = new LargeWrites(writing, settings, ports);
     this.#pins = new Pins(() => this.#scheduler.pump());
-    this.#turns = new RewriteTurns(ports.clock);
+    this.#turns = new RewriteTurns(ports);
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
     const shared = { scheduler: this.#scheduler, pins: this.#pins, telemetry: this.#telemetry, lock };
@@ -485,7 +485,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.stream(program, this.#freeze, signal);
+    const freezeInTurn: FreezeHistory = async (stopped, awaited) => {
+      await this.#turns.awaitTurn(stopped);
+      return this.#freeze(stopped, awaited);
+    };
+    return this.#parts.backups.stream(program, freezeInTurn, signal);
   }
 
   async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
@@ -575,8 +579,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.#parts.body.close();
   }
 
-  readonly #freeze: FreezeHistory = async (signal, awaited) => {
-    await this.#turns.awaitTurn(signal);
+  readonly #freeze: FreezeHistory = async (_, awaited) => {
     const thaw = this.#pins.freeze(awaited);
     await this.#scheduler.afterRunningJob(); // It may still change rows.
     return thaw;

@@ -7,7 +7,7 @@ import { compact, put } from "./support/write.js";
 afterEach(removeScratch);
 
 describe("a compaction that copies keep waiting", () => {
-  it("comes before further copies after a minute", async () => {
+  it("comes before further streamed copies after a minute", async () => {
     const clock = new ManualClock();
     const mvcc = mustOpen({ storeThread: true, compactionSleepMs: 0 }, buildPorts({ clock }));
     onTestFinished(() => mvcc.close());
@@ -23,11 +23,13 @@ describe("a compaction that copies keep waiting", () => {
     (await mvcc.backup()).close();
 
     clock.advance(60_000);
+    (await mvcc.backup()).close(); // Another member's snapshot does not wait.
     const order: string[] = [];
     const compacted = mvcc.whenCompacted().then(() => order.push("compaction"));
-    const second = mvcc.backup().then((backup) => {
+    const empty = 'import t from "node:worker_threads"; t.parentPort.postMessage({ kind: "size", bytes: 0 })';
+    const second = mvcc.stream({ ...ownCopy, thread: new URL(`data:text/javascript,${empty}`) }).then((stream) => {
       order.push("copy");
-      backup.close();
+      stream.close();
     });
     await new Promise((resolve) => setTimeout(resolve, 500));
     expect(order).toEqual([]);
@@ -36,10 +38,20 @@ describe("a compaction that copies keep waiting", () => {
     expect(order).toEqual(["compaction", "copy"]);
   });
 
+  it("does not count the time in which it runs", async () => {
+    const clock = new ManualClock();
+    const turns = new RewriteTurns(buildPorts({ clock }));
+    turns.noteBlocked(true);
+    clock.advance(5000);
+    turns.noteBlocked(false);
+    clock.advance(600_000);
+    await expect(turns.awaitTurn(new AbortController().signal)).resolves.toBeUndefined();
+  });
+
   it("delays a copy for five minutes at most, and not one that is cancelled", async () => {
     const clock = new ManualClock();
-    const turns = new RewriteTurns(clock);
-    turns.refused();
+    const turns = new RewriteTurns(buildPorts({ clock }));
+    turns.noteBlocked(true);
     clock.advance(60_000);
     const leaving = new AbortController();
     const left = turns.awaitTurn(leaving.signal);

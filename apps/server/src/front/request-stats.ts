@@ -46,11 +46,14 @@ export function notePiece(call: object, parts: readonly Uint8Array[], restBytes:
   if (first === undefined || first.length === 0) return;
   const noted = piecewise.get(call) ?? { ends: [first.slice(0, leadingBytes)], bytes: lengthOf(parts) + restBytes };
   piecewise.set(call, noted);
-  if (restBytes === 0) noted.ends.push(parts.at(-1) as Uint8Array);
+  // A copy: the part is freed once it has been sent.
+  if (restBytes === 0) noted.ends.push(Uint8Array.from((parts.at(-1) as Uint8Array).subarray(-trailingBytes)));
 }
 
 /** The header of a response and the field after it fit into this. */
 const leadingBytes = 64;
+/** So do the fields after the keys of a range. */
+const trailingBytes = 64;
 
 /** A line describes this much of a request. Quoting all of a large one would stop the member for seconds. */
 const describedItemsMax = 32;

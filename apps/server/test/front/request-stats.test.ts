@@ -12,7 +12,7 @@ import {
 import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import type { ToCore } from "../../src/core/contract/core-link.js";
-import { logRequestStats } from "../../src/front/request-stats.js";
+import { logRequestStats, notePiece } from "../../src/front/request-stats.js";
 import { FakeUnary } from "../support/fake-call.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -51,6 +51,19 @@ describe("logRequestStats", () => {
       response: [0, 26],
       content: 'key:"k" value_size:6',
     });
+  });
+
+  it("counts the keys of a range whose last piece has been freed", () => {
+    const call = new FakeUnary("/etcdserverpb.KV/Range");
+    const query = rangeQueryFromWire(range);
+    call.context = { kind: "range", serial: 1, caller, query, serializable: true, trace: undefined };
+    const piece = Uint8Array.from([...new Uint8Array(1000), ...RangeResponse.encode({ count: 3000n })]);
+    notePiece(call, [piece], 0);
+    piece.buffer.transfer(0);
+    const lines: LogFields[] = [];
+    const logger = { ...silentLogger, warn: (_: string, fields: LogFields = {}) => lines.push(fields) };
+    logRequestStats({ call, answer: undefined, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
+    expect(lines).toMatchObject([{ "response count": 3000, "response size": 1003 }]);
   });
 
   it("tells of a range what was asked, and how many keys there are", () => {

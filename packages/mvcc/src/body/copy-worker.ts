@@ -10,4 +10,11 @@ lowerThreadPriority();
 const request = workerData as CopyRequest | ScrubRequest;
 const report = (message: unknown): void => parentPort?.postMessage(message);
 if ("scrubbed" in request) report(scrubDatabase(request, report));
-else void copyDatabaseInThread(request).then(report);
+else copyDatabaseInThread(request).then(report, throwUncaught);
+
+/** A rejection would not end the thread with an error under every `--unhandled-rejections` mode. */
+function throwUncaught(error: unknown): void {
+  queueMicrotask(() => {
+    throw error;
+  });
+}

@@ -173,6 +173,8 @@ export class Backups {
       await createEmptyAside(to);
       signal.throwIfAborted();
       await new CopyThread(program.thread, this.#requestFor(to), receive).finished(signal);
+      if (program === ownCopy && checksums === undefined)
+        throw new Error("the thread ended before the copy was verified");
     } else {
       removeFile(to);
       createPrivateFile(to);

@@ -111,10 +111,9 @@ export class Compactions implements BackgroundTask {
       this.#span = this.#telemetry.start("mvcc.compact", { "mvcc.revision": request.to });
       this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
     }
-    if (this.#stage.kind !== "hash" && !this.#pins.mayRewrite()) {
-      this.#turns.refused();
-      return undefined;
-    }
+    const isBlocked = this.#stage.kind !== "hash" && !this.#pins.mayRewrite();
+    this.#turns.noteBlocked(isBlocked);
+    if (isBlocked) return undefined;
     switch (this.#stage.kind) {
       case "hash":
         return this.#hashJob(request, this.#stage);

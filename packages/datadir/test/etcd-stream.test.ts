@@ -7,6 +7,9 @@ import { type Mvcc, type MvccOptions, openMvcc, type StoreCopy } from "@quorate/
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { etcdCopy } from "../src/etcd-copy.js";
 
+/** They take about twice the memory through which a copy is streamed. */
+const changes = 1200;
+
 const begin = (store: Mvcc) => store.begin({ index: (store.applied.index + 1) as LogIndex, term: 1 as Term });
 
 function putMany(store: Mvcc, count: number): void {
@@ -48,7 +51,7 @@ describe("a snapshot for etcd that is streamed", () => {
     const digests = new Set<string>();
     for (const format of [1, 2] as const) {
       const { store, copies } = open({ format });
-      putMany(store, 600);
+      putMany(store, changes);
       const stream = await store.stream(etcdCopy);
       expect(copies()).toEqual([]);
       digests.add(await digestOf(stream)).add(await digestOf(await store.copy(etcdCopy)));
@@ -58,7 +61,7 @@ describe("a snapshot for etcd that is streamed", () => {
 
   it("holds neither checkpoints nor a compaction back while its reader pauses", async () => {
     const { store, directory, copies } = open({ checkpointBytes: 1_000_000, flushBytes: 500_000 });
-    putMany(store, 600);
+    putMany(store, changes);
     const expected = await digestOf(await store.copy(etcdCopy));
     const stream = await store.stream(etcdCopy);
     for (let round = 0; round < 10; round++) {
@@ -77,7 +80,7 @@ describe("a snapshot for etcd that is streamed", () => {
 
   it("ends when its reader leaves", async () => {
     const { store } = open();
-    putMany(store, 600);
+    putMany(store, changes);
     const stream = await store.stream(etcdCopy);
     stream.close();
     const compaction = begin(store);
@@ -89,7 +92,7 @@ describe("a snapshot for etcd that is streamed", () => {
 
   it("fails at a corrupt record", async () => {
     const { store, directory } = open();
-    putMany(store, 600);
+    putMany(store, changes);
     const transaction = begin(store);
     transaction.put({ key: Buffer.from("last"), value: Buffer.from("as it was written"), lease: undefined });
     transaction.commit();

@@ -7,7 +7,7 @@ import { ThreadPace } from "./thread-pace.js";
 
 /** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
 export const ring = {
-  pieces: 4,
+  pieces: 8,
   pieceBytes: checkedPieceBytes,
   headerBytes: 8,
   /** How many pieces the reader has finished with. */

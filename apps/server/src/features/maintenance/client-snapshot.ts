@@ -3,12 +3,15 @@ import { assert, giveAway, type Logger } from "@quorate/common";
 import type { StoreCopy } from "@quorate/mvcc";
 import { SnapshotResponse } from "@quorate/proto";
 import { MessageBuilder } from "@quorate/state-machine";
+import type { Turn } from "../../ports/turn.js";
 
 const field = { remainingBytes: 2, blob: 3 } as const;
 
 /** etcd's size of a message. Those of a large snapshot are larger, since each costs both sides as much as 30 kB do. */
 const chunkBytes = 32_768;
 const large = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
+/** Other requests get the thread after this many bytes. A fast client and a ready copy would never make it wait. */
+const turnBytes = 262_144;
 
 /**
  * A backup on its way to a client: the copy of the database in pieces, then the SHA-256 of all of
@@ -20,10 +23,12 @@ export class ClientSnapshot {
   readonly #digest = createHash("sha256");
   readonly #version: Uint8Array;
   readonly #logger: Logger;
+  readonly #turn: Turn;
   #remaining: number;
+  #bytesInTurn = 0;
   #isClosed = false;
 
-  constructor(backup: StoreCopy, options: { storageVersion: string }, ports: { logger: Logger }) {
+  constructor(backup: StoreCopy, options: { storageVersion: string }, ports: { logger: Logger; turn: Turn }) {
     this.#backup = backup;
     this.#chunks = backup
       .chunks(backup.sizeBytes < large.fromBytes ? chunkBytes : large.chunkBytes)
@@ -31,6 +36,7 @@ export class ClientSnapshot {
     this.#remaining = backup.sizeBytes;
     this.#version = SnapshotResponse.encode({ version: options.storageVersion });
     this.#logger = ports.logger;
+    this.#turn = ports.turn;
     this.#logger.info("sending database snapshot to client", { "total-bytes": backup.sizeBytes });
   }
 
@@ -40,10 +46,15 @@ export class ClientSnapshot {
       this.#logger.info("sending database sha256 checksum to client", { "total-bytes": this.#backup.sizeBytes });
       return { message: this.#encode(this.#digest.digest()), isLast: true };
     }
+    if (this.#bytesInTurn >= turnBytes) {
+      this.#bytesInTurn = 0;
+      await new Promise<void>((resolve) => this.#turn(resolve));
+    }
     const { value, done } = await this.#chunks.next();
     assert(done !== true, "the copy of a database has as many bytes as it says");
     this.#digest.update(value);
     this.#remaining -= value.length;
+    this.#bytesInTurn += value.length;
     return { message: this.#encode(giveAway(value)), isLast: false };
   }
 

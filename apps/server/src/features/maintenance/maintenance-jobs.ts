@@ -9,6 +9,7 @@ import type { Progress } from "../../core/contract/progress.js";
 import type { Requests, RequestOwner } from "../../core/contract/requests.js";
 import type { FrontReport } from "../../core/lead/front-report.js";
 import type { Leadership } from "../../core/lead/leadership.js";
+import type { Turn } from "../../ports/turn.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
 
@@ -37,6 +38,7 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #turn: Turn;
   readonly #observe: CoreObserver;
   readonly #fatal: (error: Error) => void;
   /** Backups that are being sent, and what ends the making of a copy. */
@@ -46,12 +48,13 @@ export class MaintenanceJobs implements RequestOwner {
   constructor(
     parts: MaintenanceParts,
     options: Options,
-    ports: { clock: Clock; logger: Logger; observe: CoreObserver; fatal: (error: Error) => void },
+    ports: { clock: Clock; logger: Logger; turn: Turn; observe: CoreObserver; fatal: (error: Error) => void },
   ) {
     this.#parts = parts;
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
+    this.#turn = ports.turn;
     this.#observe = ports.observe;
     this.#fatal = ports.fatal;
   }
@@ -191,7 +194,7 @@ export class MaintenanceJobs implements RequestOwner {
         },
       );
     }
-    const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger });
+    const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger, turn: this.#turn });
     this.#snapshots.set(serial, job);
     await this.#sendSnapshot(serial);
   }

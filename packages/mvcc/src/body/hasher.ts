@@ -16,6 +16,8 @@ const deletionMark = 0x74;
 const inputBytes = 65_536;
 const gatheredBytesMax = 1024;
 const revisionBytesMax = 18;
+/** A scan reads about 1 MiB at a time. With one such read in each job, the thread would mostly wait for the next job. */
+const scansPerAdvanceMax = 4;
 
 /** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
 export function emptyHash(): number {
@@ -69,15 +71,26 @@ export class Hasher {
       this.#markSeq = to;
       return undefined;
     }
-    const fromSeq = this.#hashSeq;
-    for (const row of this.#scan.slice(fromSeq, this.#endSeq, limit)) {
+    for (let scans = 0, rows = 0; scans < scansPerAdvanceMax && rows < limit; scans++) {
+      const scanned = this.#hashNext(limit - rows);
+      if (scanned === 0) return this.#hash;
+      rows += scanned;
+    }
+    return undefined;
+  }
+
+  /** @returns how many rows it has read. */
+  #hashNext(limit: number): number {
+    let rows = 0;
+    for (const row of this.#scan.slice(this.#hashSeq, this.#endSeq, limit)) {
+      rows++;
       this.#hashSeq = row.seq + 1;
       const isDropped =
         row.seq <= this.#compactedSeq && (row.kind === rowKind.deletion || this.#superseded.has(row.seq));
       if (!isDropped) this.#hashRow(row);
     }
     this.#hashInput();
-    return this.#hashSeq === fromSeq ? this.#hash : undefined;
+    return rows;
   }
 
   /** A compressed record is not decompressed: its trailer has the CRC of the original. */

@@ -3,7 +3,7 @@ import type { DataFormat } from "../mvcc.js";
 import { stateNames } from "./body-state.js";
 import { join, joinedRecord, joinedRecordBytesMax } from "./large-records.js";
 import { rowSqlOf } from "./row-checksums.js";
-import { type Connection, formatOf, givenLimit } from "./schema.js";
+import { type Connection, formatOf, givenLimit, givenValue } from "./schema.js";
 import { prepareProbe, type RowProbe } from "./seq-search.js";
 
 /** A statement over a span, in the form for both kinds of end. Placeholders: start, (end), then the rest. */
@@ -46,7 +46,7 @@ export function prepareReads(db: Connection): ReadStatements {
     ),
     lease: pluck("SELECT lease FROM latest WHERE key = ?").safeIntegers(),
     record: pluck("SELECT record FROM history WHERE seq = ?"),
-    latestOne: pluck(`SELECT iif(${sql.isLatest}, h.record, x'00') FROM ${linked} WHERE key = ?`),
+    latestOne: pluck(`SELECT iif(${sql.isLatest}, h.record, x'00') FROM ${linked} WHERE key = ${givenValue}`),
     row: raw(`SELECT main, kind, coalesce(previous, 0), ${sql.isSound} FROM history h WHERE seq = ?`),
     latest: span(
       `SELECT ${join("r")} FROM (SELECT ${latestRecord} AS r FROM ${linked} WHERE SPAN ORDER BY key ${givenLimit})`,
@@ -59,11 +59,13 @@ export function prepareReads(db: Connection): ReadStatements {
       raw,
     ),
     keys: span(keysOf("latest WHERE SPAN"), raw),
-    leasedKeys: raw(keysOf("latest INDEXED BY leased WHERE lease = ? AND key >= ?")),
+    leasedKeys: raw(keysOf(`latest INDEXED BY leased WHERE lease = ${givenValue} AND key >= ?`)),
     count: span("SELECT count(*) FROM latest WHERE SPAN", pluck),
     volume: span(`${volume} WHERE SPAN`, raw),
     leaseVolume: raw(`${volume} INDEXED BY leased WHERE lease = ?`),
-    signpost: raw(`SELECT seq, ${signpostMatches} FROM versions WHERE key = ? AND main > ? ORDER BY main, seq LIMIT 1`),
+    signpost: raw(
+      `SELECT seq, ${signpostMatches} FROM versions WHERE key = ${givenValue} AND main > ? ORDER BY main, seq LIMIT 1`,
+    ),
     nextSigned: span(
       `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
       raw,

@@ -63,6 +63,9 @@ export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
  */
 export const givenLimit = "LIMIT ? + 0";
 
+/** The same for other parameters whose values SQLite would use in its plan. `statements.test.ts` finds them. */
+export const givenValue = "+?";
+
 /** Settings of the writing connection. */
 export type WriterSettings = Readonly<{
   path: string;

@@ -13,6 +13,29 @@ afterEach(() => {
   removeScratch();
 });
 
+/** Hides the tables after the statement has been prepared, which only a new plan notices. */
+function isPlannedAgain(path: string, sql: string): boolean {
+  const db = new Database(":memory:");
+  db.prepare("ATTACH ? AS store").run(path);
+  const statement = db.prepare(sql);
+  for (const table of ["latest", "history", "versions", "fences", "bucket", "meta"]) {
+    db.exec(`CREATE TABLE main.${table}(hidden)`);
+  }
+  db.exec("BEGIN");
+  try {
+    const named = Object.fromEntries([...sql.matchAll(/@(\w+)/g)].map(([, name]) => [name, 1]));
+    const values = [...sql.matchAll(/\?/g)].map(() => 1);
+    // Some statements keep their first plan for one run.
+    for (let run = 0; run < 2; run++) statement.run(...values, named);
+    return false;
+  } catch (error) {
+    if (!(error instanceof Database.SqliteError)) throw error;
+    return /no such|has \d+ columns/.test(error.message);
+  } finally {
+    db.close();
+  }
+}
+
 /** Counts the statements that run on all connections of this thread: those that write, and those that read. */
 function countStatements(): { take(): { writes: number; reads: number } } {
   const db = new Database(":memory:");
@@ -74,6 +97,21 @@ describe("statements", () => {
     const limits = prepare.mock.calls.flatMap(([sql]) => sql.match(/LIMIT [^)]*/g) ?? []);
     expect(new Set(limits)).toEqual(new Set(["LIMIT 1", "LIMIT ? + 0"]));
     db.close();
+  });
+
+  it("are not planned again for each value of a parameter", async () => {
+    const prepare = vi.spyOn(Database.prototype, "prepare");
+    const path = `${scratchDirectory()}/db`;
+    const mvcc = mustOpen({ path });
+    putAll(mvcc, 100, (i) => `k${i % 10}`);
+    await compactFully(mvcc, 2);
+    await mvcc.scrub({});
+    await mvcc.close();
+    const texts = new Set(prepare.mock.calls.map(([sql]) => sql).filter((sql) => sql.includes("?")));
+    expect(texts.size).toBeGreaterThan(30);
+    // `json_each` belongs to the main schema, so the check itself would have such a statement planned again.
+    expect([...texts].filter((sql) => !sql.includes("json_each") && isPlannedAgain(path, sql))).toEqual([]);
+    expect(isPlannedAgain(path, "SELECT key FROM latest LIMIT ?")).toBe(true);
   });
 
   it("do not grow with the number of keys for a list with a limit and its count", async () => {

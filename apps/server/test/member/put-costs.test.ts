@@ -90,7 +90,7 @@ const putEach = (harness: Harness) => () => inTurns(harness, (i) => harness.begi
 
 const lookUp = "SELECT seq, mod, created, version, lease IS NOT NULL, l.checksum FROM latest l WHERE key = ?";
 const readRecord =
-  "SELECT iif(h.main = l.mod AND ifnull((l.checksum - l.seq) % 251 = 0, 1), h.record, x'00') FROM latest l LEFT JOIN history h ON h.seq = l.seq WHERE key = ?";
+  "SELECT iif(h.main = l.mod AND ifnull((l.checksum - l.seq) % 251 = 0, 1), h.record, x'00') FROM latest l LEFT JOIN history h ON h.seq = l.seq WHERE key = +?";
 
 /** Statements that do not grow with the requests. */
 const othersMax = 50;

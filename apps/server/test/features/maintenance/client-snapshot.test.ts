@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import { ClientSnapshot } from "../../../src/features/maintenance/client-snapshot.js";
 
 /** A copy whose chunks are all ready, so that nothing but the snapshot itself gives up the thread. */
-function readyCopy(sizeBytes) {
+function readyCopy(sizeBytes: number) {
   return {
     sizeBytes,
-    async *chunks(bytes) {
+    async *chunks(bytes: number) {
       for (let at = 0; at < sizeBytes; at += bytes) yield new Uint8Array(Math.min(bytes, sizeBytes - at));
     },
     close() {},
@@ -15,9 +15,9 @@ function readyCopy(sizeBytes) {
 
 describe("a snapshot for a client that takes everything at once", () => {
   it("lets other work run after every 256 KiB", async () => {
-    const messagesAtTurns = [];
+    const messagesAtTurns: number[] = [];
     let messages = 0;
-    const turn = (run) =>
+    const turn = (run: () => void) =>
       setImmediate(() => {
         messagesAtTurns.push(messages);
         run();

@@ -472,13 +472,17 @@ export interface Mvcc {
   flush(): Promise<void>;
   /** Flushes, and waits until that is synced; `durable` says so. */
   checkpoint(): Promise<void>;
-  /** Physical compaction waits while a copy is made. @throws MvccError "mvcc/corrupt" when the store fails verification. */
-  backup(signal?: AbortSignal): Promise<Backup>;
-  /** As `backup`, in a form that the caller knows how to write: see `DatabaseReader`. */
+  /**
+   * Physical compaction waits while a copy is made.
+   * @param options `mayWait`: a compaction that copies have delayed by a minute comes first.
+   * @throws MvccError "mvcc/corrupt" when the store fails verification.
+   */
+  backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup>;
+  /** As `backup` with `mayWait`, in a form that the caller knows how to write: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /**
    * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start.
-   * A file is only written when a slow reader holds a compaction up. It waits for a compaction that copies have delayed by a minute.
+   * A file is only written when a slow reader holds a compaction up.
    */
   stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /** Verifies the whole file in the background. @throws MvccError "mvcc/corrupt", "mvcc/replaced"; the signal's reason. */

@@ -202,8 +202,8 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.checkpoint();
   }
 
-  backup(signal?: AbortSignal): Promise<Backup> {
-    return this.#store.backup(signal);
+  backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup> {
+    return this.#store.backup(signal, options);
   }
 
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {

@@ -470,27 +470,28 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return durable;
   }
 
-  async backup(signal?: AbortSignal): Promise<Backup> {
+  async backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.make(this.#freeze, signal);
+    return this.#parts.backups.make(options?.mayWait === true ? this.#freezeInTurn : this.#freeze, signal);
   }
 
   async copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.copy(program, this.#freeze, signal);
+    return this.#parts.backups.copy(program, this.#freezeInTurn, signal);
   }
 
   async stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    const freezeInTurn: FreezeHistory = async (stopped, awaited) => {
-      await this.#turns.awaitTurn(stopped);
-      return this.#freeze(stopped, awaited);
-    };
-    return this.#parts.backups.stream(program, freezeInTurn, signal);
+    return this.#parts.backups.stream(program, this.#freezeInTurn, signal);
   }
+
+  readonly #freezeInTurn: FreezeHistory = async (stopped, awaited) => {
+    await this.#turns.awaitTurn(stopped);
+    return this.#freeze(stopped, awaited);
+  };
 
   async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
     if (this.#failure !== undefined) throw this.#failure;

@@ -7,7 +7,7 @@ import { compact, put } from "./support/write.js";
 afterEach(removeScratch);
 
 describe("a compaction that copies keep waiting", () => {
-  it("comes before further streamed copies after a minute", async () => {
+  it("comes before further copies for clients after a minute", async () => {
     const clock = new ManualClock();
     const mvcc = mustOpen({ storeThread: true, compactionSleepMs: 0 }, buildPorts({ clock }));
     onTestFinished(() => mvcc.close());
@@ -31,11 +31,15 @@ describe("a compaction that copies keep waiting", () => {
       order.push("copy");
       stream.close();
     });
+    const third = mvcc.backup(undefined, { mayWait: true }).then((backup) => {
+      order.push("copy");
+      backup.close();
+    });
     await new Promise((resolve) => setTimeout(resolve, 500));
     expect(order).toEqual([]);
     first.abort();
-    await Promise.all([copying, compacted, second]);
-    expect(order).toEqual(["compaction", "copy"]);
+    await Promise.all([copying, compacted, second, third]);
+    expect(order).toEqual(["compaction", "copy", "copy"]);
   });
 
   it("does not count the time in which it runs", async () => {

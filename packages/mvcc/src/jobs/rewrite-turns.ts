@@ -1,6 +1,6 @@
 import { type Clock, formatGoDuration, type Logger } from "@quorate/common";
 
-/** After a compaction has waited this long for copies in all, no further streamed copy begins before it ends. */
+/** After a compaction has waited this long for copies in all, no further copy for a client begins before it ends. */
 const starvedMs = 60_000;
 /** A copy waits at most this long, whatever the copies before it and the compaction do. */
 const turnMsMax = 300_000;
@@ -34,7 +34,7 @@ export class RewriteTurns {
     for (const begin of this.#waiting) begin();
   }
 
-  /** Resolves when a new streamed copy may begin, or `signal` aborts. */
+  /** Resolves when a new copy for a client may begin, or `signal` aborts. */
   async awaitTurn(signal: AbortSignal): Promise<void> {
     const waitedMs = this.#waitedMs();
     if (waitedMs < starvedMs || signal.aborted) return;

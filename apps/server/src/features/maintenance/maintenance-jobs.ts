@@ -1,5 +1,4 @@
 import { type Clock, type Logger, type Revision, formatGoDuration } from "@quorate/common";
-import { etcdCopy } from "@quorate/datadir";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
@@ -12,9 +11,7 @@ import type { Leadership } from "../../core/lead/leadership.js";
 import type { Turn } from "../../ports/turn.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
-
-/** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
-type SnapshotFormat = "etcd" | "sqlite";
+import { SnapshotCopies, type SnapshotFormat } from "./snapshot-copies.js";
 
 /** CRC-32C of the three bytes "key": the HashKV of nothing. */
 const emptyHash = 1_084_519_789;
@@ -27,7 +24,12 @@ type MaintenanceParts = Readonly<{
   leadership: Leadership;
   report: FrontReport;
 }>;
-type Options = Readonly<{ version: string; storageVersion: string; quotaShown: number }>;
+type Options = Readonly<{
+  version: string;
+  storageVersion: string;
+  quotaShown: number;
+  memory?: { limitBytes?: number } | undefined;
+}>;
 
 /**
  * Answers what operators ask: status, hashes, backups and defragmentation. The store does the long
@@ -43,6 +45,7 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #fatal: (error: Error) => void;
   /** Backups that are being sent, and what ends the making of a copy. */
   readonly #snapshots = new Map<number, ClientSnapshot | AbortController>();
+  readonly #copies: SnapshotCopies;
   #isStopped = false;
 
   constructor(
@@ -52,6 +55,7 @@ export class MaintenanceJobs implements RequestOwner {
   ) {
     this.#parts = parts;
     this.#options = options;
+    this.#copies = new SnapshotCopies(parts, options);
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#turn = ports.turn;
@@ -76,8 +80,10 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   snapshot(serial: number, format: string): void {
-    if (format === "etcd" || format === "sqlite") this.#runSnapshot(serial, () => this.#openSnapshot(serial, format));
-    else this.#parts.requests.fail(serial, { code: "server/unknown-snapshot-format" });
+    const { requests } = this.#parts;
+    if (format !== "etcd" && format !== "sqlite") requests.fail(serial, { code: "server/unknown-snapshot-format" });
+    else if (this.#copies.isFull) requests.fail(serial, { code: "server/too-many-requests" });
+    else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format));
   }
 
   /** Sends the next piece of a backup. */
@@ -177,9 +183,7 @@ export class MaintenanceJobs implements RequestOwner {
     this.#parts.requests.enter(serial, this);
     const making = new AbortController();
     this.#snapshots.set(serial, making);
-    const { mvcc } = this.#parts.state;
-    const { signal } = making;
-    const backup = await (format === "etcd" ? mvcc.stream(etcdCopy, signal) : mvcc.backup(signal));
+    const backup = await this.#copies.open(format, making.signal);
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
     const { compatibility, membership } = this.#parts.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;

@@ -1,6 +1,6 @@
 // pnpm bench:report [--check]
 //
-// Makes docs/performance.md, its chart, bench/RESULTS.md and the table in README.md from the JSON in bench/results. `--check` changes nothing and ends
+// Makes docs/performance.md, its chart, bench/RESULTS.md and the tables in README.md and docs/sizing.md from the JSON in bench/results. `--check` changes nothing and ends
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +8,7 @@ import { makeChart } from "./report/chart.ts";
 import { makeFullResults } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
 import { podsHeadlines } from "./report/pods.ts";
+import { fillSizing } from "./report/pods-sizing.ts";
 import { fillReadme } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
 
@@ -25,6 +26,7 @@ export function makeReport() {
     release: results("release"),
     failover: results("failover"),
     pods: results("pods"),
+    podsVariants: ["pods-3kb", "pods-random", "pods-three"].map(results),
     micro: results("micro"),
     profile: results("profile"),
     scale: results("scale"),
@@ -34,6 +36,7 @@ export function makeReport() {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
     "bench/RESULTS.md": makeFullResults(data),
+    "docs/sizing.md": fillSizing(read("docs/sizing.md"), results("pods-limited"), results("pods-30gb")),
     "README.md": fillReadme(read("README.md"), data.goClient, `\n${podsHeadlines(data.pods)}\n`),
   };
 }

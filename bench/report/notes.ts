@@ -2,7 +2,8 @@
 
 export const weakPoints = `## Known weak points
 
-- **Large data sets.** A full list, a snapshot and adding a member [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). Three members and more than 4.3 GB are not measured.
+- **Large data sets.** A full list, a snapshot and adding a member [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). With [incompressible values](../bench/RESULTS.md#other-shapes-of-pods),
+  such as encrypted secrets, so do the load and a compaction.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:
@@ -23,3 +24,25 @@ export const designNotes = `## Design notes
   instead of a \`Map\`, whose discarded tables would keep them alive.
 - See also the decisions on [bundling and the code cache](../docs/decisions/0014-bundled-daemon.md), [codecs](../docs/decisions/0001-own-protobuf-codecs.md), the
   [HTTP/2 engine](../docs/decisions/0002-own-http2-engine.md) and the [log format](../docs/decisions/0003-log-format.md).`;
+
+export const podsProfiles = `## Missed targets of the pods workload
+
+The profiles are from \`perf record\` and per-thread CPU times, on two cores that the member shares with the client. Each attempt ran twice, alternating with unchanged runs,
+with 50,000 pods unless stated; one run carried attempts for several steps. None of the listed attempts gained more than the unchanged runs vary, so none is in the product.
+
+| step | profile | unchanged | attempts |
+| --- | --- | --- | --- |
+| load | Both cores are busy. Of their time the client takes 34%, the store thread 20% (mostly zstd), the main thread 18%, V8's helper threads 8% and the WAL thread 5%. | 24.8–26.0 s | write buffer of 48 MiB: 25.3–25.9 s; checkpoints at 256 MiB: 23.9–25.9 s |
+| bytes written | At full size, the WAL takes 4.3 GB, and the compressed records 1.2 GB each in SQLite's log and in the database. Most of the other 1.4 GB is one index page for each updated key. | 2.52–2.53 GB | write buffer of 48 MiB: 2.51–2.53 GB; checkpoints at 256 MiB: 2.53 GB |
+| list | The main thread is saturated. A quarter of its time is decompression, a sixth is SQLite, and two fifths are the concurrent writes and other work outside the list. | 7.0–9.9 s | pieces of 512 KiB: 6.5–9.5 s; no zero-filled buffers while a response is measured: 8.2–8.3 s |
+| snapshot, 60,000 pods | The copy thread takes 49% of the member's CPU time and the main thread 38%. Decompression is 23% of the total and SHA-256 8%. etcd sends its file unchanged. | 8.8–10.8 s | ring of 16 MiB: 8.6–9.1 s; messages of 1 MiB: 7.5–8.3 s |
+| compaction, 150,000 pods in the page cache | The store thread reads the file for the hash, and again to find and remove rows. Half of its time is system calls. | 8.8–9.2 s | SQLite cache of 32 MiB: 10.3–10.8 s; checkpoints at 16 MiB: 10.1–10.4 s |
+| new member | Half of the time, the leader writes and verifies a copy. The transfer, with a sync every 4 MiB, begins after that and takes the other half. | 4.1–4.7 s | copying in slices of 16 MiB: 3.6–4.7 s; reading the copy in pieces of 4 MiB: 3.9–4.2 s |
+
+The test machine evicts idle pages from its page cache, so the list at full size reads most of the file from disk. In one run, that list took 32 s and a second one 18 s.
+
+| rejected despite a gain | gain | reason |
+| --- | --- | --- |
+| pages of 2 KiB | a tenth of the bytes written | the file is 9% larger with pods of 3 kB |
+| mapping the file during a compaction | a quarter of its time | an unreadable sector would end the member with \`SIGBUS\` and no message, again after each restart |
+| sending a copy without verifying it | a quarter of a new member's time | corruption would spread to that member |`;

@@ -1,4 +1,4 @@
-// The results of `pnpm bench pods`, for docs/performance.md and README.md.
+// The comparisons of `pnpm bench pods` with etcd, for docs/performance.md, bench/RESULTS.md and README.md.
 import type { Figures, Shape } from "../pods/workload.ts";
 import { markdownTable } from "../table.mjs";
 import { conditionsOf, type Run } from "./runs.ts";
@@ -26,7 +26,7 @@ const rows: readonly Row[] = [
 ];
 const headlines = ["loadSeconds", "fileGB", "listSeconds", "snapshotSeconds", "snapshotP99Ms", "compactSeconds"];
 
-const shown = (value: number | undefined, unit: string): string =>
+export const shown = (value: number | undefined, unit: string): string =>
   `${Number((value ?? Number.NaN).toPrecision(3)).toLocaleString("en")} ${unit}`.trim();
 
 function cellsOf({ figures: { quorate, peer } }: PodsResult, [figure, title, unit, ratioMax]: Row): string[] {
@@ -47,7 +47,29 @@ export function podsText(result: PodsResult): string {
 One member holds ${dataOf(result)}, loaded through the official Go client. During the later steps it gets 300 pod updates and
 300 small puts a second, and has one watcher. Quorate has \`--memory-limit=1GiB\`. A p99 is the worse of the update's and its watch event's.
 
-${markdownTable(["step", "Quorate", "etcd", "ratio"], lines)}`;
+${markdownTable(["step", "Quorate", "etcd", "ratio"], lines)}
+
+[All results](../bench/RESULTS.md#other-shapes-of-pods) has small pods, incompressible pods and three members, and a profile of each missed target.
+The [sizing guide](sizing.md#large-data-sets) has 30 GB in 1 GiB of memory.`;
+}
+
+function titleOf({ shape }: PodsResult): string {
+  const pods = `${shape.pods.toLocaleString("en")} ${shape.isRandom ? "incompressible " : ""}pods of ${shape.podBytes / 1000} kB`;
+  return shape.members === 1 ? pods : `${pods}, ${shape.members} members`;
+}
+
+/** Runs with other options, one in each column. */
+export function podsVariantsText(results: readonly [PodsResult, ...PodsResult[]]): string {
+  const lines = rows.map(([figure, title, unit]) => [
+    title,
+    ...results.map(({ figures }) => `${shown(figures.quorate[figure], "")} / ${shown(figures.peer[figure], unit)}`),
+  ]);
+  return `## Other shapes of pods
+
+The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) with other options: ${conditionsOf(results[0])}.
+Each cell is Quorate / etcd, from one run of each. With three members, bytes written, the restart and the maintenance steps are those of one member.
+
+${markdownTable(["step", ...results.map(titleOf)], lines)}`;
 }
 
 export function podsHeadlines(result: PodsResult): string {

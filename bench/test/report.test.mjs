@@ -64,6 +64,6 @@ describe("fillReadme", () => {
   });
 
   it("says when the README has no place for the table", () => {
-    assert.throws(() => fillReadme("# Quorate", { rows: [] }), /no place for the table/);
+    assert.throws(() => fillReadme("# Quorate", goRun), /no place for the table/);
   });
 });

@@ -36,7 +36,10 @@ export function makeReport() {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
     "bench/RESULTS.md": makeFullResults(data),
-    "docs/sizing.md": fillSizing(read("docs/sizing.md"), results("pods-limited"), results("pods-30gb")),
+    "docs/sizing.md": fillSizing(
+      read("docs/sizing.md"),
+      ...["pods-limited", "pods-30gb"].map((name) => [1, 2, 3].map((run) => results(`${name}-${run}`))),
+    ),
     "README.md": fillReadme(read("README.md"), data.goClient, `\n${podsHeadlines(data.pods)}\n`),
   };
 }

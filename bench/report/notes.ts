@@ -3,7 +3,8 @@
 export const weakPoints = `## Known weak points
 
 - **Large data sets.** A full list, a snapshot and adding a member [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). With [incompressible values](../bench/RESULTS.md#other-shapes-of-pods),
-  such as encrypted secrets, so do the load and a compaction.
+  such as encrypted secrets, so does a compaction, and each value is written to disk three times instead of twice.
+- **Defragmentation of gigabytes.** SQLite searches its whole list of free pages for each free page at the end of the file, so the time grows faster than the free space.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:
@@ -38,8 +39,24 @@ with 50,000 pods unless stated; one run carried attempts for several steps. None
 | snapshot, 60,000 pods | The copy thread takes 49% of the member's CPU time and the main thread 38%. Decompression is 23% of the total and SHA-256 8%. etcd sends its file unchanged. | 8.8–10.8 s | ring of 16 MiB: 8.6–9.1 s; messages of 1 MiB: 7.5–8.3 s |
 | compaction, 150,000 pods in the page cache | The store thread reads the file for the hash, and again to find and remove rows. Half of its time is system calls. | 8.8–9.2 s | SQLite cache of 32 MiB: 10.3–10.8 s; checkpoints at 16 MiB: 10.1–10.4 s |
 | new member | Half of the time, the leader writes and verifies a copy. The transfer, with a sync every 4 MiB, begins after that and takes the other half. | 4.1–4.7 s | copying in slices of 16 MiB: 3.6–4.7 s; reading the copy in pieces of 4 MiB: 3.9–4.2 s |
+| write p99 during the list | Writes wait for the list's steps on the saturated main thread. | 21–42 ms | pieces of 512 KiB: 21–23 ms; no zero-filled buffers: 23–24 ms |
+| write p99 during the compaction | See the compaction. The store thread shares the disk with the WAL's syncs. | 24–158 ms | checkpoints at 32 MiB: 43–44 ms; batches of 4,000 rows: 24–32 ms |
+| list in 1 GiB of memory, 500,000 pods, cold cache | The main thread is busy three quarters of the time: 30% in the kernel, with one read for each pod, 27% in Node and zstd, 17% in libc and 7% in SQLite. | 120–145 s | reading ahead in the store thread: 128–137 s; eight malloc arenas: 128–136 s |
 
 The test machine evicts idle pages from its page cache, so the list at full size reads most of the file from disk. In one run, that list took 32 s and a second one 18 s.
+In the runs for the [sizing guide](../docs/sizing.md#large-data-sets), the list took 20–31 s for the small data set and 237–317 s for the large one, so the ratio of the medians misses
+its target of 1.5 by less than the runs vary. With a cold cache for both, 150,000 pods took 0.26 ms each and 500,000 pods 0.24–0.29 ms.
+
+With incompressible values, the target is to be within a tenth of etcd. The second attempt combines checkpoints at 256 MiB, list pieces of 512 KiB, compaction batches of 4,000 rows,
+copy slices of 16 MiB and a transfer window of 4 MiB.
+
+| step, 50,000 incompressible pods | profile | unchanged | pages of 16 KiB | larger batches |
+| --- | --- | --- | --- | --- |
+| bytes written | Each value goes to the WAL, to SQLite's log and to the database. etcd writes it twice. | 4.5–4.6 GB | 5.1 GB | 4.6 GB |
+| list | The main thread is saturated. It reads each record twice, to measure the response and to send it. | 5.0–9.4 s | 7.0–9.7 s | 6.9–12.5 s |
+| compaction | The store thread is busy three quarters of the time. It reads all values for the hash. | 5.4–6.8 s | 10.6–15.7 s | 5.5–8.3 s |
+| new member | Not profiled separately: the leader copies and verifies a file of 3.5 times the compressed size before it sends it. | 11.5–13.5 s | 14.8–20.2 s | 12.4–14.2 s |
+| defragmentation | The store thread spends two fifths of its time in SQLite's search of the list of free pages. | 12.3–13.9 s | 11.7–19.1 s | 13.7–16.0 s |
 
 | rejected despite a gain | gain | reason |
 | --- | --- | --- |

@@ -41,7 +41,7 @@ with 50,000 pods unless stated; one run carried attempts for several steps. None
 | new member | Half of the time, the leader writes and verifies a copy. The transfer, with a sync every 4 MiB, begins after that and takes the other half. | 4.1–4.7 s | copying in slices of 16 MiB: 3.6–4.7 s; reading the copy in pieces of 4 MiB: 3.9–4.2 s |
 | write p99 during the list | Writes wait for the list's steps on the saturated main thread. | 21–42 ms | pieces of 512 KiB: 21–23 ms; no zero-filled buffers: 23–24 ms |
 | write p99 during the compaction | See the compaction. The store thread shares the disk with the WAL's syncs. | 24–158 ms | checkpoints at 32 MiB: 43–44 ms; batches of 4,000 rows: 24–32 ms |
-| list in 1 GiB of memory, 500,000 pods, cold cache | The main thread is busy three quarters of the time: 30% in the kernel, with one read for each pod, 27% in Node and zstd, 17% in libc and 7% in SQLite. | 120–145 s | reading ahead in the store thread: 128–137 s; eight malloc arenas: 128–136 s |
+| list in 1 GiB of memory, 500,000 pods, cold cache | With 1,100,000 pods, the main thread is busy three quarters of the time: 30% in the kernel, with one read for each pod, 27% in Node and zstd, 17% in libc and 7% in SQLite. | 120–145 s | reading ahead in the store thread: 128–137 s; eight malloc arenas: 128–136 s |
 
 The test machine evicts idle pages from its page cache, so the list at full size reads most of the file from disk. In one run, that list took 32 s and a second one 18 s.
 In the runs for the [sizing guide](../docs/sizing.md#large-data-sets), the list took 20–31 s for the small data set and 237–317 s for the large one, so the ratio of the medians misses

@@ -1,5 +1,5 @@
 // The table of large data sets in docs/sizing.md, from runs of `pnpm bench pods --limited --backup`.
-import { markdownTable } from "../table.mjs";
+import { markdownTable, median } from "../table.mjs";
 import { type PodsResult, shown } from "./pods.ts";
 import { replaceBetween } from "./readme.ts";
 
@@ -26,8 +26,8 @@ type Runs = readonly [PodsResult, ...PodsResult[]];
 
 /** The median, or the sum of a count. */
 function summaryOf(runs: Runs, figure: string, unit: string): number {
-  const values = runs.map(({ figures }) => figures.quorate[figure] ?? Number.NaN).sort((a, b) => a - b);
-  return unit === "" ? values.reduce((sum, value) => sum + value) : (values[values.length >> 1] as number);
+  const values = runs.map(({ figures }) => figures.quorate[figure] ?? Number.NaN);
+  return unit === "" ? values.reduce((sum, value) => sum + value) : median(values);
 }
 
 export function fillSizing(text: string, small: Runs, large: Runs): string {

@@ -128,6 +128,7 @@ export const floors = {
     "core/watch",
     "core/respond",
     "core/access",
+    "core/schedule",
     "core/contract",
     "core/tracing",
     "core/wire",

@@ -177,6 +177,7 @@ export class ClientSide {
     this.#front?.recorder.ended(call, code, startedMs, endedMs);
     this.calls.ended(call, code, tookMs / 1000);
     if (code !== 0 && this.#front?.isAbandonedProposal(call) === true) this.calls.proposalAbandoned();
+    if (code !== 0) this.#front?.abandon(call);
     const { limits, http } = this.#config;
     if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
     const level = http.isDebug ? "debug" : "warn";

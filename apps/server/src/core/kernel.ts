@@ -8,7 +8,7 @@ import { ChangeWitness } from "./condition/change-witness.js";
 import { MemberConditions } from "./condition/member-condition.js";
 import { AnswerHeaders } from "./contract/answer-headers.js";
 import type { FromCore } from "./contract/core-link.js";
-import type { CoreOptions, CorePorts } from "./contract/core-options.js";
+import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-options.js";
 import { Inbox } from "./contract/inbox.js";
 import { Progress } from "./contract/progress.js";
 import { Requests } from "./contract/requests.js";
@@ -28,6 +28,9 @@ import { PeerQuestions } from "./peers/peer-questions.js";
 import { VoteDelay } from "./peers/vote-delay.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { Proposals } from "./propose/proposals.js";
+import { Flows } from "./schedule/flows.js";
+import { QueueWaits } from "./schedule/queue-waits.js";
+import { Scheduler } from "./schedule/scheduler.js";
 import { CopyGate } from "./snapshot/copy-gate.js";
 import { layerTracer } from "./tracing/layer-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
@@ -70,6 +73,9 @@ export type Kernel = CoreParts &
     spans: ProposalSpans;
     readSpans: ReadSpans;
     stages: Stages;
+    flows: Flows;
+    waits: QueueWaits;
+    scheduler: Scheduler;
     report: FrontReport;
     gate: ReadGate;
     leadership: Leadership;
@@ -115,6 +121,8 @@ export function openKernel(
   );
   const readSpans = new ReadSpans(ports, spans.raft);
   const stages = new Stages(ports);
+  const waits = new QueueWaits(stages, ports);
+  const scheduler = new Scheduler(schedulingOf(options), { ...ports, waited: waits.record });
 
   const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
   const transferring = (): void => leaseExpiry.transferring();
@@ -169,6 +177,9 @@ export function openKernel(
     spans,
     readSpans,
     stages,
+    flows: new Flows(state),
+    waits,
+    scheduler,
     report,
     gate,
     leadership,

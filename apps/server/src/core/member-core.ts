@@ -8,7 +8,9 @@ import type { Kernel } from "./kernel.js";
 import type { StallCause } from "./lead/disk-stall.js";
 import { type LogParts, openLogParts } from "./log-parts.js";
 import type { LeaveCluster } from "./members/leave-cluster.js";
+import type { WriteRequest } from "./propose/write-queue.js";
 import { openRequestParts, type RequestParts } from "./request-parts.js";
+import { scheduleRequest } from "./schedule/request-queue.js";
 
 /**
  * The heart of a member: takes requests from its fronts, gets them through the log, applies them,
@@ -34,7 +36,10 @@ export class MemberCore implements CoreLink {
     this.#features = new FeatureSet(features.all);
     this.#logGuard = features.logGuard;
     this.#changes = features.changes;
-    this.#served = openRequestParts(kernel, this.#features, this);
+    this.#served = openRequestParts(kernel, this.#features, {
+      send: (message) => this.#schedule(message),
+      propose: (request) => this.#admitWrite(request),
+    });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
     this.#ready = features.origins.passedAfter(kernel.publishMember.published);
     this.cluster = this.#served.leaveCluster;
@@ -99,22 +104,48 @@ export class MemberCore implements CoreLink {
     this.#features.start();
   }
 
-  /**
-   * Takes a message of a front. Once its caller may ask that, each kind of request goes to the part
-   * that works on it.
-   */
-  send(given: ToCore): void {
+  /** Takes a message of a front. */
+  send(message: ToCore): void {
+    this.#schedule(message);
+  }
+
+  /** Decides what waits for its client's share. Reads and watch requests queue later, once they can be served. */
+  #schedule(message: ToCore): void {
     if (this.#isStopped) return;
-    const admitted = this.#served.admission.admit(given);
-    const message = admitted && this.#logGuard.admit(admitted);
+    const { flows } = this.#kernel;
+    switch (message.kind) {
+      case "propose":
+        return this.#served.writes.add(flows.of(message.caller), message);
+      case "lease-time-to-live":
+      case "lease-list":
+      case "rpc":
+        return scheduleRequest(this.#kernel, "request", flows.of(message.caller), message, this.#dispatch);
+      default:
+        return this.#dispatch(message);
+    }
+  }
+
+  /** @returns undefined when the message has been refused, or has to wait. */
+  #admit<Message extends ToCore>(given: Message): Message | undefined {
+    const admitted = this.#isStopped ? undefined : this.#served.admission.admit(given);
+    return admitted && (this.#logGuard.admit(admitted) as Message | undefined);
+  }
+
+  /** @returns true when it has been proposed. */
+  #admitWrite(given: WriteRequest): boolean {
+    const message = this.#admit(given);
+    if (message === undefined) return false;
+    const verdict = this.#kernel.deletions.admits(message.serial, message.entry);
+    if (verdict === true) this.#propose(message);
+    else if (verdict === "ask") this.#proposeAfterAsking(message);
+    return verdict !== false;
+  }
+
+  /** Once its caller may ask that, each kind of request goes to the part that works on it. */
+  readonly #dispatch = (given: Exclude<ToCore, WriteRequest>): void => {
+    const message = this.#admit(given);
     if (message === undefined) return;
     switch (message.kind) {
-      case "propose": {
-        const verdict = this.#kernel.deletions.admits(message.serial, message.entry);
-        if (verdict === true) this.#propose(message);
-        else if (verdict === "ask") this.#proposeAfterAsking(message);
-        return;
-      }
       case "login":
         return this.#served.logins.request(message);
       case "set-password":
@@ -152,12 +183,14 @@ export class MemberCore implements CoreLink {
       case "cancel":
         if (!this.#kernel.requests.cancel(message.serial)) this.#kernel.proposals.cancel(message.serial);
         return;
+      case "abandon":
+        return this.#kernel.requests.abandon(message.serial);
       case "give-up":
         return this.#giveUp(message.serial, message.waitedMs);
       default:
         return assertNever(message, "message of a front");
     }
-  }
+  };
 
   /**
    * Lets another voter lead, if this member does, so that the others need not wait for an election.
@@ -197,6 +230,7 @@ export class MemberCore implements CoreLink {
       parts.forwarded,
       parts.stalledLeader,
       parts.gate,
+      parts.reads,
       parts.responses.pacer,
       parts.leaseForwarding,
       parts.progress,
@@ -264,6 +298,7 @@ export class MemberCore implements CoreLink {
     this.#kernel.conditions.ticked();
     this.#kernel.inbox.push({ kind: "tick" });
     this.#kernel.proposals.release();
+    this.#served.writes.ticked();
     this.#kernel.report.tell();
     this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#tick());
   }

@@ -17,6 +17,7 @@ import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { SpaceAlarm } from "./propose/space-alarm.js";
+import type { WriteQueue } from "./propose/write-queue.js";
 import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
@@ -35,6 +36,7 @@ type MilestoneParts = Readonly<{
   firstElection: FirstElection;
   report: FrontReport;
   proposals: Proposals;
+  writes: WriteQueue;
   forwarded: ForwardedProposals;
   spaceAlarm: SpaceAlarm;
   leaseExpiry: LeaseExpiry;
@@ -85,6 +87,7 @@ export class Milestones {
       gate.leaderChanged();
       spans.leaderChanged();
       proposals.release();
+      this.#parts.writes.leaderChanged();
     }
     this.#lookWhetherUpToDate();
     report.tell();
@@ -132,6 +135,7 @@ export class Milestones {
     gate.applied();
     this.#parts.forwarded.applied(progress.applied.term);
     progress.tell();
+    this.#parts.writes.advance();
     report.tell();
   }
 

@@ -13,6 +13,7 @@ import { LeaveCluster } from "./members/leave-cluster.js";
 import { PromoteLearner } from "./members/promote-learner.js";
 import { Logins } from "./propose/logins.js";
 import { SpaceAlarm } from "./propose/space-alarm.js";
+import { WriteQueue, type WriteRequest } from "./propose/write-queue.js";
 import { Reads } from "./read/reads.js";
 import { Pacer } from "./respond/pacer.js";
 import { ResponseMemory } from "./respond/response-memory.js";
@@ -28,6 +29,7 @@ export type RequestParts = Readonly<{
   leaseRequests: LeaseRequests;
   watches: WatchStreams;
   reads: Reads;
+  writes: WriteQueue;
   changeMembers: ChangeMembers;
   promoteLearner: PromoteLearner;
   leaveCluster: LeaveCluster;
@@ -36,13 +38,18 @@ export type RequestParts = Readonly<{
 }>;
 
 /** Builds what takes the requests of clients. @param core takes those that have had to wait. */
-export function openRequestParts(kernel: Kernel, features: FeatureSet, core: CoreLink): RequestParts {
+export function openRequestParts(
+  kernel: Kernel,
+  features: FeatureSet,
+  core: CoreLink & { propose(request: WriteRequest): boolean },
+): RequestParts {
   const { state, raft, log, hub, ids, options, ports, emit, progress, requests, headers, readSpans, stages } = kernel;
   const { gate, leadership, leaderLease, stall, proposals, forwarded, questions, leaseExpiry } = kernel;
+  const { scheduler, flows, waits } = kernel;
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
-  const pacer = new Pacer({ memory, mvcc: state.mvcc }, ports);
+  const pacer = new Pacer({ memory, scheduler, mvcc: state.mvcc }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
   const admission = new Admission({ access, progress, requests, core }, options);
@@ -85,12 +92,21 @@ export function openRequestParts(kernel: Kernel, features: FeatureSet, core: Cor
     ports,
   );
   const leaseRequests = new LeaseRequests(
-    { state, progress, requests, headers, leaseForwarding, access, responses },
+    { state, progress, requests, headers, leaseForwarding, access, responses, flows },
     ports,
   );
-  const watches = new WatchStreams({ hub, state, headers, access, memory, pacer, emit }, options.limits, ports);
+  const watches = new WatchStreams(
+    { hub, state, headers, access, memory, pacer, scheduler, flows, emit },
+    options.limits,
+    ports,
+  );
   const reads = new Reads(
-    { state, gate, requests, responses, headers, access, stages, spans: readSpans },
+    { state, gate, progress, requests, responses, headers, access, stages, scheduler, flows, spans: readSpans },
+    options,
+    ports,
+  );
+  const writes = new WriteQueue(
+    { scheduler, waits, requests, progress, proposals, propose: core.propose },
     options,
     ports,
   );
@@ -104,6 +120,7 @@ export function openRequestParts(kernel: Kernel, features: FeatureSet, core: Cor
     leaseRequests,
     watches,
     reads,
+    writes,
     changeMembers,
     promoteLearner,
     leaveCluster,

@@ -60,7 +60,14 @@ export function registerAuth(services: GrpcServices, front: Front): void {
     if (request === undefined) return;
     const serial = expectPatiently(front, call);
     const trace = call.span?.spanContext();
-    front.link.send({ kind: "login", serial, user: request.name, password: request.password, trace });
+    front.link.send({
+      kind: "login",
+      serial,
+      caller: callerOf(front, call),
+      user: request.name,
+      password: request.password,
+      trace,
+    });
   });
   services.unary(`${service}UserAdd`, (call, message) => {
     const request = decodeRequest(call, AuthUserAddRequest, message);

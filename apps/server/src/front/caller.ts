@@ -1,6 +1,7 @@
 import type { CallInfo, PeerInfo } from "@quorate/transport";
+import { encodeConnection } from "../core/contract/client-connection.js";
 import { clientText } from "../core/contract/client-text.js";
-import { anybody, type Caller } from "../core/contract/core-link.js";
+import type { Caller } from "../core/contract/core-link.js";
 import type { Front } from "./front.js";
 
 /**
@@ -8,33 +9,55 @@ import type { Front } from "./front.js";
  * on. A front that may not know yet that it is on looks always.
  */
 export function callerOf(front: Front, call: CallInfo): Caller {
-  return front.state.needsCallers || front.isRemote ? readCaller(front, call) : anybody;
+  return front.state.needsCallers || front.isRemote ? readCaller(front, call) : describe(call).anonymous;
 }
 
 /**
  * The same, also while authorization is off: for a stream, which may still be open when it is
  * turned on.
  */
-export function readCaller(front: Front, { metadata, peer }: CallInfo): Caller {
+export function readCaller(front: Front, call: CallInfo): Caller {
+  const { metadata, peer } = call;
+  const { connection } = describe(call);
   const token = metadata.get("token") ?? metadata.get("authorization");
-  if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined };
+  if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined, connection };
   // A gateway shows its own certificate, whoever has sent the call.
   const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
-  return { token: undefined, certifiedName: isNamed ? peer.commonName : undefined };
+  return { token: undefined, certifiedName: isNamed ? peer.commonName : undefined, connection };
 }
 
+type Description = Readonly<{ client: string; connection: string; anonymous: Caller }>;
+
 /** Programs call themselves the same on all calls of a connection, so it is read once. */
-const clients = new WeakMap<PeerInfo, string>();
+const descriptions = new WeakMap<PeerInfo, Description>();
+/** Unix sockets have no port, and get negative numbers instead. */
+let lastUnixId = 0;
 
 /** The client's address and program, for the history of keys. */
-export function clientOf({ metadata, peer }: CallInfo): string {
-  let client = clients.get(peer);
-  if (client === undefined) {
+export function clientOf(call: CallInfo): string {
+  return describe(call).client;
+}
+
+/** The encoded `ClientConnection` of a peer. Its user agent is unknown before its first call. */
+export function connectionOf(peer: PeerInfo): string {
+  return descriptions.get(peer)?.connection ?? encodePeer(peer, "");
+}
+
+function describe({ metadata, peer }: CallInfo): Description {
+  let description = descriptions.get(peer);
+  if (description === undefined) {
     const program = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
-    client = clientText(peer.remoteAddress, program);
-    clients.set(peer, client);
+    const connection = encodePeer(peer, program);
+    const anonymous = { token: undefined, certifiedName: undefined, connection };
+    description = { client: clientText(peer.remoteAddress, program), connection, anonymous };
+    descriptions.set(peer, description);
   }
-  return client;
+  return description;
+}
+
+function encodePeer({ remoteAddress, remotePort, commonName = "" }: PeerInfo, userAgent: string): string {
+  const id = remotePort === 0 ? --lastUnixId : remotePort;
+  return encodeConnection({ id, address: remoteAddress, certificateName: commonName, userAgent });
 }
 
 function withoutScheme(token: string): string {

@@ -144,6 +144,13 @@ export class Front {
     return serial !== undefined && this.#calls.has(serial);
   }
 
+  /** A call has ended with an error. If its client has given up, the core drops what it has not done yet. */
+  abandon({ context }: Pick<UnaryCall, "context">): void {
+    const serial = (context as Readonly<{ serial?: number }> | undefined)?.serial;
+    if (serial === undefined || !this.#calls.has(serial) || this.#largeReplies.has(serial)) return;
+    this.link.send({ kind: "abandon", serial });
+  }
+
   /** Streams that have to be ended when the member stops, but for watches. */
   get openStreams(): number {
     return this.#streams.size;

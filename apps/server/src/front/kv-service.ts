@@ -1,4 +1,11 @@
-import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  type RequestOp,
+  TxnRequest,
+} from "@quorate/proto";
 import {
   checkDeleteRange,
   checkPut,
@@ -77,7 +84,7 @@ function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
   if (request === undefined) return;
   const fault = checkDeleteRange(request);
   if (fault !== undefined) return front.fail(call, fault);
-  propose(front, call, EntryField.deleteRange, message);
+  propose(front, call, EntryField.deleteRange, message, 0, request.rangeEnd.length > 0);
 }
 
 function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
@@ -86,12 +93,22 @@ function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
   const fault: ServerFault | undefined =
     findQuotaFault(front, txnCost(request)) ?? checkTxn(request, front.limits.txnOperationsMax);
   if (fault !== undefined) return front.fail(call, fault);
-  if (!isReadOnly(request)) return propose(front, call, EntryField.txn, message, call.roomAroundMessage);
+  if (!isReadOnly(request))
+    return propose(front, call, EntryField.txn, message, call.roomAroundMessage, hasRange(request));
   const serializable = isSerializable(request);
   const trace = call.span?.spanContext();
   const newestRevision = serializable ? newestRevisionOf(request) : undefined;
   const asked = { request: new Uint8Array(message), serializable, newestRevision, trace };
   ask(front, call, { kind: "read-txn", serial: front.expect(call), caller: callerOf(front, call), ...asked });
+}
+
+function hasRange({ compare, success, failure }: TxnRequest): boolean {
+  return compare.some(({ rangeEnd }) => rangeEnd.length > 0) || success.some(isRange) || failure.some(isRange);
+}
+
+function isRange({ request }: RequestOp): boolean {
+  if (request === undefined || request.kind === "requestPut") return false;
+  return request.kind === "requestTxn" ? hasRange(request.value) : request.value.rangeEnd.length > 0;
 }
 
 function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
@@ -105,7 +122,14 @@ function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
  * @param field which request it is, a number of `EntryField`.
  * @param room bytes on either side of `body` that belong to it.
  */
-export function propose(front: Front, call: UnaryCall, field: number, body: Uint8Array, room = 0): void {
+export function propose(
+  front: Front,
+  call: UnaryCall,
+  field: number,
+  body: Uint8Array,
+  room = 0,
+  coversRange = false,
+): void {
   if (front.state.applyBacklog > applyBacklogMax) return front.fail(call, { code: "server/too-many-requests" });
   const serial = front.ids.next();
   const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
@@ -114,7 +138,8 @@ export function propose(front: Front, call: UnaryCall, field: number, body: Uint
     return front.fail(call, { code: "server/request-too-large" } satisfies Fault);
   front.expectAs(serial, call);
   const trace = call.span?.spanContext();
-  ask(front, call, { kind: "propose", serial, caller: callerOf(front, call), entry, trace, client: clientOf(call) });
+  const caller = callerOf(front, call);
+  ask(front, call, { kind: "propose", serial, caller, entry, trace, client: clientOf(call), coversRange });
 }
 
 /**

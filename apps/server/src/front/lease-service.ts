@@ -40,7 +40,7 @@ function grant(front: Front, call: UnaryCall, message: Uint8Array): void {
 
 function revoke(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, LeaseRevokeRequest, message);
-  if (request !== undefined) propose(front, call, EntryField.leaseRevoke, message);
+  if (request !== undefined) propose(front, call, EntryField.leaseRevoke, message, 0, true);
 }
 
 function timeToLive(front: Front, call: UnaryCall, message: Uint8Array): void {

@@ -10,14 +10,19 @@ import { NumberedTexts, TextNumbers } from "./repeated-texts.js";
 const Kind = { other: 0, propose: 1, range: 2, leaseRenew: 3, pull: 4, watchDrained: 5, storeNews: 6 } as const;
 
 /** What a question has beside its kind. */
-const Has = { token: 1, certifiedName: 2, trace: 4, traceState: 8, client: 16 } as const;
+const Has = { token: 1, certifiedName: 2, trace: 4, traceState: 8, client: 16, connection: 32, range: 64 } as const;
 
 /** What is said of a range. */
 const Range = { serializable: 1, keysOnly: 2, countOnly: 4, revision: 8, limit: 16, span: 32, end: 64 } as const;
 
 const byKey = { order: "none", target: "key" } as const;
 
-type Asked = Readonly<{ caller?: Caller; trace?: SpanContext | undefined; client?: string | undefined }>;
+type Asked = Readonly<{
+  caller?: Caller;
+  trace?: SpanContext | undefined;
+  client?: string | undefined;
+  coversRange?: boolean | undefined;
+}>;
 
 /** Packs what a front says to its core. */
 export class QuestionPacker {
@@ -93,9 +98,9 @@ export class QuestionPacker {
     this.#packer.bytes(serialize(trace === undefined ? message : { ...message, trace: undefined }));
   }
 
-  #begin(kind: number, { caller = anybody, trace, client }: Asked): void {
+  #begin(kind: number, { caller = anybody, trace, client, coversRange }: Asked): void {
     const packer = this.#packer;
-    const { token, certifiedName } = caller;
+    const { token, certifiedName, connection } = caller;
     const traceState = trace?.traceState?.serialize();
     packer.byte(kind);
     packer.byte(
@@ -103,10 +108,13 @@ export class QuestionPacker {
         (certifiedName === undefined ? 0 : Has.certifiedName) |
         (trace === undefined ? 0 : Has.trace) |
         (traceState === undefined ? 0 : Has.traceState) |
-        (client === undefined ? 0 : Has.client),
+        (client === undefined ? 0 : Has.client) |
+        (connection === undefined ? 0 : Has.connection) |
+        (coversRange === true ? Has.range : 0),
     );
     if (token !== undefined) packer.text(token);
     if (certifiedName !== undefined) packer.text(certifiedName);
+    if (connection !== undefined) this.#clients.pack(connection, packer);
     if (trace !== undefined) {
       packer.text(trace.traceId);
       packer.text(trace.spanId);
@@ -136,13 +144,23 @@ export class QuestionUnpacker {
     }
     if (kind === Kind.storeNews) return readStoreNews(unpacker);
     const has = unpacker.byte();
-    const caller = has & (Has.token | Has.certifiedName) ? readCaller(unpacker, has) : anybody;
+    const caller =
+      has & (Has.token | Has.certifiedName | Has.connection) ? readCaller(unpacker, has, this.#clients) : anybody;
     const trace = has & Has.trace ? readTrace(unpacker, has) : undefined;
     const client = has & Has.client ? this.#clients.unpack(unpacker) : undefined;
     switch (kind) {
       case Kind.propose: {
         const serial = unpacker.number();
-        return { kind: "propose", serial, caller, entry: this.#keep(unpacker.bytes(), packedBytes), trace, client };
+        const entry = this.#keep(unpacker.bytes(), packedBytes);
+        return {
+          kind: "propose",
+          serial,
+          caller,
+          entry,
+          trace,
+          client,
+          coversRange: has & Has.range ? true : undefined,
+        };
       }
       case Kind.range:
         return readRange(unpacker, caller, trace);
@@ -205,10 +223,10 @@ function readRange(unpacker: ByteUnpacker, caller: Caller, trace: SpanContext | 
   return { kind: "range", serial, caller, query, serializable: (says & Range.serializable) !== 0, trace };
 }
 
-function readCaller(unpacker: ByteUnpacker, has: number): Caller {
+function readCaller(unpacker: ByteUnpacker, has: number, texts: NumberedTexts): Caller {
   const token = has & Has.token ? unpacker.text() : undefined;
   const certifiedName = has & Has.certifiedName ? unpacker.text() : undefined;
-  return { token, certifiedName };
+  return { token, certifiedName, connection: has & Has.connection ? texts.unpack(unpacker) : undefined };
 }
 
 function readTrace(unpacker: ByteUnpacker, has: number): SpanContext {

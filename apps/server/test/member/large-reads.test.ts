@@ -70,7 +70,7 @@ describe("Range over many keys", () => {
 
   it("is not cut off while it gets on, and ends when its caller has gone", async () => {
     let turnMs = 0;
-    const harness = await mustStart({ turnMs: () => turnMs });
+    const harness = await mustStart({ turnMs: () => turnMs, options: { scheduling: { budgetMs: 0.2 } } });
     await fill(harness, "x".repeat(2000));
     turnMs = 1000;
     const begin = () => harness.begin("KV/Range", { ...everything, serializable: true });
@@ -103,7 +103,7 @@ describe("Range over many keys", () => {
   });
 
   it("is given up with the member", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart({ options: { scheduling: { budgetMs: 0.1 } } });
     await fill(harness, "x".repeat(1000));
     const reading = harness.begin("KV/Range", { ...everything, serializable: true });
     await harness.stop();

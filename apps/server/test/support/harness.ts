@@ -117,6 +117,8 @@ export const defaultOptions: Omit<MemberOptions, "databasePath"> = {
   compactionSleepMs: 10,
   // Allocating the default caches would take a third of the time of most tests.
   cacheBytes: 4_000_000,
+  // Simulated work takes no time, so the default budget would never interleave the steps of responses.
+  scheduling: { budgetMs: 0.4 },
   unsafeNoSync: false,
   hasLogThread: false,
   hasStoreThread: false,

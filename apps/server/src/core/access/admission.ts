@@ -49,6 +49,7 @@ export class Admission {
       case "login":
       case "pull":
       case "cancel":
+      case "abandon":
       case "give-up":
       case "raise-no-space":
       case "store-news":

@@ -29,7 +29,10 @@ import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { Logins } from "../propose/logins.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { SpaceAlarm } from "../propose/space-alarm.js";
+import type { Write, WriteQueue } from "../propose/write-queue.js";
 import { type ResponseParts, respond } from "../respond/responses.js";
+import type { Flows } from "../schedule/flows.js";
+import type { Scheduler } from "../schedule/scheduler.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { Stages } from "../tracing/stages.js";
 import { quotaUsage } from "../contract/quota-usage.js";
@@ -65,6 +68,9 @@ type ApplierParts = Readonly<{
   progress: Progress;
   requests: Requests;
   responses: ResponseParts;
+  scheduler: Scheduler;
+  flows: Flows;
+  writes: WriteQueue;
   proposals: Proposals;
   forwarded: ForwardedProposals;
   spans: ProposalSpans;
@@ -98,6 +104,8 @@ export class Applier {
   readonly #lastOfStart: number;
   /** The serial of the last entry of this member's own in the run that is being applied. */
   #lastOwn: number | undefined;
+  /** The local client's write that has just been applied. */
+  #finishedWrite: Write | undefined;
   readonly #onPart: ApplyContext["onPart"] = (changes) => {
     this.#parts.watches.announce(changes);
     this.#ports.observe.changedPart?.(changes);
@@ -113,6 +121,10 @@ export class Applier {
     this.#queue = new ApplyQueue(
       {
         apply: (entry) => this.#apply(entry),
+        finished: (ms, nowMs) => {
+          if (this.#finishedWrite !== undefined) parts.writes.applied(this.#finishedWrite, ms, nowMs);
+          this.#finishedWrite = undefined;
+        },
         damaged: (error) => this.#damaged(error),
         hasRoom: () => !mvcc.isHeadFull(),
         onRoom: (run) => mvcc.onHeadDrained(run),
@@ -123,6 +135,7 @@ export class Applier {
           parts.milestones.applied(entry);
         },
       },
+      parts.scheduler,
       ports,
     );
   }
@@ -259,6 +272,7 @@ export class Applier {
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
       this.#lastOwn = view.serial;
+      this.#finishedWrite = this.#parts.writes.find(view.serial);
       progress.ownBufferedBytes += Math.max(0, state.mvcc.headBytes() - bufferedBefore);
     }
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs);
@@ -292,7 +306,8 @@ export class Applier {
     } else if (reply instanceof Uint8Array) this.#answer(view, entry.data, { reply });
     else {
       if (span?.call !== undefined) reply.traceNext?.(span.call);
-      respond(responses, { serial: view.serial, body: reply, isApplied: true });
+      const account = this.#finishedWrite ?? { flow: this.#parts.flows.internal, request: undefined };
+      respond(responses, { serial: view.serial, account, body: reply, isApplied: true });
     }
   }
 

@@ -1,19 +1,19 @@
 import type { Clock, WaitingSteps } from "@quorate/common";
 import { isDamage } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
-import type { Turn } from "../../ports/turn.js";
+import type { Scheduler } from "../schedule/scheduler.js";
 
-/**
- * How long applying may keep the thread, in milliseconds, and after how many entries the clock is
- * read.
- */
-const sliceMs = 8;
-const lookEvery = 64;
+/** A step of a large entry counts at least this much, also under a simulated clock. */
+const stepMsMin = 1;
+
+type Budget = Pick<Scheduler, "mayApply" | "applied" | "continueApply">;
 
 /** Applies the entries that the queue hands out, one after the other. */
 export interface ApplyTarget {
   /** @returns the steps that are left of an entry which takes more than one. */
   apply(entry: Entry): WaitingSteps<void> | undefined;
+  /** An entry has been applied, and has had the thread for `ms` in all its steps. */
+  finished(ms: number, nowMs: number): void;
   /** False while the store's head is full: apply has to wait for the disk. */
   hasRoom(): boolean;
   /** Runs `run` once there may be room again. */
@@ -25,24 +25,25 @@ export interface ApplyTarget {
 }
 
 /**
- * Hands out committed entries to be applied, in order: in slices, so that ticks and reads stay on
- * time behind a long queue, and no faster than the store can take them.
+ * Hands out committed entries to be applied, in order: within the scheduler's budget,
+ * and no faster than the store can take them.
  */
 export class ApplyQueue {
   readonly #target: ApplyTarget;
   readonly #clock: Clock;
-  readonly #turn: Turn;
+  readonly #budget: Budget;
   #queue: Entry[] = [];
   #next = 0;
   /** The steps of the entry at `#next`, once it has begun. */
   #steps: WaitingSteps<void> | undefined;
+  #entryMs = 0;
   #isWaiting = false;
   #isStopped = false;
 
-  constructor(target: ApplyTarget, ports: { clock: Clock; turn: Turn }) {
+  constructor(target: ApplyTarget, budget: Budget, ports: { clock: Clock }) {
     this.#target = target;
     this.#clock = ports.clock;
-    this.#turn = ports.turn;
+    this.#budget = budget;
   }
 
   /** Entries that are committed and not yet applied. */
@@ -78,6 +79,7 @@ export class ApplyQueue {
     const steps = this.#steps;
     if (steps === undefined) return;
     this.#steps = undefined;
+    this.#entryMs = 0;
     this.#isWaiting = false;
     steps.return();
   }
@@ -96,38 +98,53 @@ export class ApplyQueue {
   #applySlice(): void {
     this.#isWaiting = false;
     if (this.#isStopped) return;
-    const start = this.#clock.monotonicMs();
+    let nowMs = this.#clock.monotonicMs();
     let last: Entry | undefined;
-    while (this.#next < this.#queue.length && (this.#steps !== undefined || this.#target.hasRoom())) {
+    while (this.backlog > 0 && !this.#isWaiting && this.#budget.mayApply && this.#hasRoom) {
       const entry = this.#queue[this.#next] as Entry;
       this.#steps ??= this.#target.apply(entry);
-      if (this.#steps !== undefined && !this.#step(this.#steps)) break;
+      const isDone = this.#steps === undefined || this.#step(this.#steps);
+      const startMs = nowMs;
+      nowMs = this.#clock.monotonicMs();
+      this.#entryMs += nowMs - startMs;
+      this.#budget.applied(Math.max(nowMs - startMs, isDone ? 0 : stepMsMin));
+      if (!isDone) continue;
+      this.#target.finished(this.#entryMs, nowMs);
+      this.#entryMs = 0;
+      this.#next++;
       last = entry;
-      if (++this.#next % lookEvery === 0 && this.#clock.monotonicMs() - start >= sliceMs) break;
     }
-    if (last !== undefined) this.#target.applied(last);
-    if (this.#steps !== undefined) return;
     if (this.backlog === 0) {
       this.#queue = [];
       this.#next = 0;
-      return;
+    } else if (!this.#isWaiting) {
+      this.#isWaiting = true;
+      if (this.#hasRoom) this.#budget.continueApply(this.#resumption());
+      else this.#target.onRoom(this.#resumption());
     }
-    this.#isWaiting = true;
-    if (this.#target.hasRoom()) this.#turn(() => this.#work());
-    else this.#target.onRoom(() => this.#work());
+    if (last !== undefined) this.#target.applied(last);
   }
 
-  /** @returns true when the entry has been applied. Otherwise its next step has been arranged for. */
+  get #hasRoom(): boolean {
+    return this.#steps !== undefined || this.#target.hasRoom();
+  }
+
+  /** @returns true when the entry has been applied. If its next step has to wait, that has been arranged for. */
   #step(steps: WaitingSteps<void>): boolean {
     const step = steps.next();
-    if (step.done === true) {
-      this.#steps = undefined;
-      return true;
+    if (step.done === true) this.#steps = undefined;
+    else if (step.value !== undefined) {
+      this.#isWaiting = true;
+      step.value(this.#resumption());
     }
-    this.#isWaiting = true;
-    (step.value ?? this.#turn)(() => {
+    return step.done === true;
+  }
+
+  /** Continues, unless the entry that has begun is abandoned meanwhile. */
+  #resumption(): () => void {
+    const steps = this.#steps;
+    return () => {
       if (this.#steps === steps) this.#work();
-    });
-    return false;
+    };
   }
 }

@@ -11,9 +11,11 @@ export type Caller = Readonly<{
   certifiedName: string | undefined;
   /** The member asks itself, for its pages. It may know everything. */
   isMember?: true;
+  /** The encoded `ClientConnection`. It decides whose share of the member is used, and grants nothing. */
+  connection?: string | undefined;
 }>;
 
-/** Somebody without credentials; also what fronts say of everybody while authorization is off. */
+/** Somebody without credentials or a connection. */
 export const anybody: Caller = { token: undefined, certifiedName: undefined };
 /** The member itself. */
 export const memberItself: Caller = { token: undefined, certifiedName: undefined, isMember: true };
@@ -33,6 +35,8 @@ export type ToCore =
       entry: Uint8Array;
       trace: SpanContext | undefined;
       client?: string | undefined;
+      /** It names a range or revokes a lease, so its size says nothing about its cost. */
+      coversRange?: boolean | undefined;
     }
   /**
    * Asks what a mirror of the store has to know before it may be read for clients: a front thread reads there by itself. Refused while
@@ -40,10 +44,12 @@ export type ToCore =
    */
   | { kind: "store-news"; serial: number; serializable: boolean; seen: MirrorState }
   /** Asks for a token. The answer is that of `Authenticate`. */
-  | { kind: "login"; serial: number; user: string; password: string; trace?: SpanContext | undefined }
+  | { kind: "login"; serial: number; caller?: Caller; user: string; password: string; trace?: SpanContext | undefined }
   /** More of a stream that the core answers piece by piece may be sent. */
   | { kind: "pull"; serial: number }
   | { kind: "cancel"; serial: number }
+  /** The client has gone. If work can be saved, the request fails now; otherwise it is answered as usual. */
+  | { kind: "abandon"; serial: number }
   /**
    * The caller has waited this long, in milliseconds, which is as long as it may. Answered by a
    * failure that says why.

@@ -199,6 +199,21 @@ export type CallerOptions = Readonly<{
   takesCertificateNames: boolean;
 }>;
 
+/** The bounds of the scheduler. They are no settings; tests shrink them. */
+export type SchedulingOptions = Readonly<{
+  /** Time for apply and client work in one event loop iteration. */
+  budgetMs: number;
+  /** With so many tasks queued, connections that have more than `flowQueuedMin` of them are not read. */
+  queuedMax: number;
+  flowQueuedMin: number;
+  /** The smallest `WriteWindow`. */
+  writeWindowMs: number;
+}>;
+
+export function schedulingOf({ scheduling }: Pick<CoreOptions, "scheduling">): SchedulingOptions {
+  return { budgetMs: 4, queuedMax: 20_000, flowQueuedMin: 16, writeWindowMs: 4, ...scheduling };
+}
+
 /** Settings of a core. */
 export type CoreOptions = Readonly<{
   /** The name and client URLs this member tells the cluster. */
@@ -217,6 +232,7 @@ export type CoreOptions = Readonly<{
   limits: Limits;
   /** Absent: each part has its default bounds. */
   memory?: MemoryOptions | undefined;
+  scheduling?: Partial<SchedulingOptions> | undefined;
   bootstrap: ReconfigOptions;
   /** Absent: the leader does nothing by itself. */
   maintenance?: MaintenanceOptions | undefined;

@@ -4,6 +4,8 @@ import type { FromCore } from "./core-link.js";
 
 /** The part of the core that works on a request, and what it can do before the answer is there. */
 export interface RequestOwner {
+  /** True when `cancel` ends all work on the request. */
+  readonly isAbandonable?: boolean;
   /** The caller has gone: the answer is not wanted any more. */
   cancel?(serial: number): void;
   /** The caller has taken the last piece of a streamed answer and can take the next one. */
@@ -33,6 +35,18 @@ export class Requests {
   /** Enters a request, or hands it to the next part that works on it. */
   enter(serial: number, owner: RequestOwner): void {
     this.#owners.set(serial, owner);
+  }
+
+  /** The part that has entered a request is done with it, and has not responded. */
+  leave(serial: number): void {
+    this.#owners.delete(serial);
+  }
+
+  /** The client has gone. */
+  abandon(serial: number): void {
+    if (this.#owners.get(serial)?.isAbandonable !== true) return;
+    this.cancel(serial);
+    this.fail(serial, { code: "server/deadline" });
   }
 
   /** The whole answer. */

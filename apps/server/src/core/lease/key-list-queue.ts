@@ -3,6 +3,7 @@ import { lengthOf } from "@quorate/state-machine";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { ResponseParts } from "../respond/responses.js";
 import { SentBytes } from "../respond/sent-bytes.js";
+import type { Account } from "../schedule/scheduler.js";
 
 /** After a large list, the next one waits so long at most for clients to take what was sent. */
 const fullMsMax = 5000;
@@ -49,7 +50,7 @@ export class KeyListQueue {
   }
 
   /** Sends a response. A large one ends the oldest of those that have kept it waiting in vain. */
-  send(serial: number, parts: Uint8Array[]): void {
+  send(serial: number, account: Account, parts: Uint8Array[]): void {
     const bytes = lengthOf(parts);
     if (bytes <= smallListBytes) return this.#responses.requests.reply(serial, parts);
     for (const oldest of this.#unsent) {
@@ -60,7 +61,7 @@ export class KeyListQueue {
       this.#unsent.delete(list);
       this.#unsentBytes -= bytes;
     };
-    const list = new SentBytes(this.#responses, serial, { parts, ended });
+    const list = new SentBytes(this.#responses, serial, { account, parts, ended });
     this.#unsent.add(list);
     this.#unsentBytes += bytes;
     list.start();

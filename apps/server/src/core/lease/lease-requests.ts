@@ -7,6 +7,7 @@ import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { ResponseParts } from "../respond/responses.js";
+import type { Flows } from "../schedule/flows.js";
 import { KeyListQueue } from "./key-list-queue.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
@@ -25,6 +26,7 @@ export class LeaseRequests {
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
   readonly #keyLists: KeyListQueue;
+  readonly #flows: Flows;
   readonly #clock: Clock;
 
   constructor(
@@ -36,11 +38,13 @@ export class LeaseRequests {
       leaseForwarding: LeaseForwarding;
       access: Access;
       responses: ResponseParts;
+      flows: Flows;
     },
     ports: { clock: Clock },
   ) {
     this.#clock = ports.clock;
     this.#keyLists = new KeyListQueue(parts.responses, ports.clock);
+    this.#flows = parts.flows;
     this.#state = parts.state;
     this.#progress = parts.progress;
     this.#requests = parts.requests;
@@ -96,7 +100,10 @@ export class LeaseRequests {
         const refusal = this.#access.findKeysRefusal(caller, keysIn(answer.result));
         if (refusal !== undefined) return this.#requests.fail(serial, refusal);
       }
-      this.#keyLists.send(serial, [this.#headers.now(), answer.result]);
+      this.#keyLists.send(serial, { flow: this.#flows.of(caller), request: undefined }, [
+        this.#headers.now(),
+        answer.result,
+      ]);
     });
   }
 }

@@ -138,6 +138,12 @@ export class Proposals {
     this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
   }
 
+  /** As `giveUp`, for a write that was still queued. */
+  timedOutUnproposed(serial: number, waitedMs: number): void {
+    if (this.#parts.leadership.leader === undefined) this.#fail(serial, { code: "server/deadline" });
+    else this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
+  }
+
   /** A request went to a leader that has been replaced. It may still be applied. */
   lost(serial: number): void {
     this.#parts.requests.cancel(serial);

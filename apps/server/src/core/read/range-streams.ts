@@ -4,6 +4,7 @@ import { encodeRangeReply, type Fault, lengthOf, MessageBuilder } from "@quorate
 import type { RequestOwner } from "../contract/requests.js";
 import type { PacedJob } from "../respond/pacer.js";
 import type { ResponseParts } from "../respond/responses.js";
+import type { Account } from "../schedule/scheduler.js";
 
 /** Keys in the first chunk. */
 const firstChunkKeys = 10;
@@ -11,6 +12,7 @@ const firstChunkKeys = 10;
 /** A `RangeStream` call. */
 export type StreamedRange = Readonly<{
   serial: number;
+  account: Account;
   query: RangeQuery;
   snapshot: Snapshot;
   /** Field 1 of the last chunk. */
@@ -47,6 +49,10 @@ export class RangeStream implements PacedJob, RequestOwner {
     this.#call = call;
     this.isCostly = call.query.sort !== undefined && call.query.sort.target !== "key";
     this.#steps = this.#read();
+  }
+
+  get account(): Account {
+    return this.#call.account;
   }
 
   get oldestRevision(): Revision {

@@ -16,9 +16,13 @@ import { ReadTxnBody } from "./read-txn-body.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
+import type { Progress } from "../contract/progress.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import { type ResponseParts, respond } from "../respond/responses.js";
+import type { Flow, Flows } from "../schedule/flows.js";
+import { scheduleRequest } from "../schedule/request-queue.js";
+import type { Scheduler } from "../schedule/scheduler.js";
 import type { ReadSpan, ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
@@ -30,15 +34,18 @@ type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn"
 type ReadParts = Readonly<{
   state: MemberState;
   gate: ReadGate;
+  progress: Progress;
   requests: Requests;
   responses: ResponseParts;
   headers: AnswerHeaders;
   access: Access;
   spans: ReadSpans;
   stages: Stages;
+  scheduler: Scheduler;
+  flows: Flows;
 }>;
 
-/** Reads that may wait for the leader's answer at once; more are refused. */
+/** Reads that may wait for the leader's answer, or for their share, at once; more are refused. */
 const waitingMax = 100_000;
 
 /** How long a serializable read waits at most for a revision that is not here yet. */
@@ -55,6 +62,7 @@ export class Reads {
   readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
   readonly #timeouts: RefusalLog;
   readonly #chunkBytes: number;
+  #isStopped = false;
 
   constructor(parts: ReadParts, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
     this.#parts = parts;
@@ -79,26 +87,42 @@ export class Reads {
     gate.wait(read);
   }
 
+  /** A read may be answered from now on, and waits only for its client's share. Probes do not. */
+  serve(request: ReadRequest): void {
+    const { flows, scheduler, requests } = this.#parts;
+    if (request.kind === "store-news" || request.caller.isMember) return this.#answer(request, flows.internal);
+    const flow = flows.of(request.caller);
+    // Only API threads get this far: the main thread stops reading from such a connection long before.
+    if (scheduler.size >= waitingMax && scheduler.isFlooding(flow))
+      return requests.fail(request.serial, { code: "server/too-many-requests" });
+    const isOneKey = request.kind === "range" && request.query.range.kind === "key";
+    scheduleRequest(this.#parts, isOneKey ? "key" : "request", flow, request, this.#answer);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   /**
    * Answers from what this member has now. Rights are checked only here, after the wait, as in
    * etcd: a caller without the right to read learns first that there is no leader.
    */
-  serve(request: ReadRequest): void {
+  readonly #answer = (request: ReadRequest, flow: Flow): void => {
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return this.#parts.requests.fail(request.serial, refusal);
     switch (request.kind) {
       case "range":
-        return this.#range(request);
+        return this.#range(request, flow);
       case "range-stream":
-        return this.#rangeStream(request);
+        return this.#rangeStream(request, flow);
       case "read-txn":
-        return this.#readTxn(request);
+        return this.#readTxn(request, flow);
       case "member-list":
         return this.#parts.requests.reply(request.serial, [this.#memberList()]);
       case "store-news":
         return this.#parts.requests.reply(request.serial, this.#news(request.seen));
     }
-  }
+  };
 
   /** The wait of a read at the gate is over. */
   waited({ serial }: ReadRequest): void {
@@ -135,7 +159,9 @@ export class Reads {
   }
 
   #findRefusal(request: ReadRequest): Fault | undefined {
-    const { access } = this.#parts;
+    const { access, progress } = this.#parts;
+    if (this.#isStopped) return { code: "server/stopped" };
+    if (progress.halt?.refusesReads === true && request.kind !== "member-list") return progress.halt.fault;
     if (!access.isEnabled) return undefined;
     return request.kind === "store-news" ? { code: "auth/permission-denied" } : access.findRefusal(request);
   }
@@ -146,7 +172,8 @@ export class Reads {
     return [Uint8Array.of(header.length), header, ...state.mvcc.news(seen)];
   }
 
-  #range({ serial, query, trace }: Extract<ReadRequest, { kind: "range" }>): void {
+  #range(request: Extract<ReadRequest, { kind: "range" }>, flow: Flow): void {
+    const { serial, query, trace } = request;
     const { state, requests, responses, headers, spans, stages, access } = this.#parts;
     const { clock } = this.#ports;
     const startMs = clock.monotonicMs();
@@ -172,7 +199,7 @@ export class Reads {
         this.#ranged(span, startMs, fault);
         return fault;
       };
-      respond(responses, { serial, body: { snapshot, write }, isApplied: false, read });
+      respond(responses, { serial, account: { flow, request }, body: { snapshot, write }, isApplied: false, read });
     } catch (error) {
       this.#fail(serial, error, (fault) => this.#ranged(span, startMs, fault));
     }
@@ -190,21 +217,22 @@ export class Reads {
     return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
   }
 
-  #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>): void {
+  #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>, flow: Flow): void {
     const { responses, headers } = this.#parts;
     const { serial, query } = request;
     // The check is repeated for each chunk; only the first one has spans.
     const findRefusal = () => this.#findRefusal({ ...request, trace: undefined });
     try {
       const snapshot = this.#openSnapshot(query);
-      const call = { serial, query, snapshot, findRefusal, chunkBytes: this.#chunkBytes };
+      const call = { serial, account: { flow, request }, query, snapshot, findRefusal, chunkBytes: this.#chunkBytes };
       new RangeStream(responses, { ...call, header: headers.now(), trace: ifSampled(request.trace) }).start();
     } catch (error) {
       this.#fail(serial, error);
     }
   }
 
-  #readTxn({ serial, request: encoded, trace: caller }: Extract<ReadRequest, { kind: "read-txn" }>): void {
+  #readTxn(asked: Extract<ReadRequest, { kind: "read-txn" }>, flow: Flow): void {
+    const { serial, request: encoded, trace: caller } = asked;
     const { state, responses, headers, spans, stages, access } = this.#parts;
     stages.served(serial, this.#ports.clock.monotonicMs(), 0);
     const span = spans.readTxn(caller);
@@ -220,7 +248,7 @@ export class Reads {
       span?.end(fault);
       return fault;
     };
-    respond(responses, { serial, body, isApplied: false, read });
+    respond(responses, { serial, account: { flow, request: asked }, body, isApplied: false, read });
   }
 
   #openSnapshot({ revision }: RangeQuery): Snapshot {

@@ -1,12 +1,18 @@
+import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
+import type { Account } from "../schedule/scheduler.js";
+
+type Waiter<Job> = Readonly<{ job: Job; admitted: () => void }>;
+
 /**
  * Admits responses that hold memory between their steps however small their pieces are, up to a total
- * weight. The others wait in order of arrival.
+ * weight. The others wait, and are admitted fairly by client.
  */
-export class CostlyPlaces<Job> {
+export class CostlyPlaces<Job extends Readonly<{ account: Account }>> {
   readonly #weightMax: number;
   readonly #weightOf: (job: Job) => number;
   readonly #holders = new Set<Job>();
-  readonly #waiting = new Map<Job, () => void>();
+  readonly #waiting = new Map<Job, Ticket<Waiter<Job>>>();
+  readonly #queue = new FairQueue<Waiter<Job>>(1);
   #weight = 0;
 
   /** @param weightOf is the same for a job each time, and at most `weightMax`. */
@@ -35,17 +41,25 @@ export class CostlyPlaces<Job> {
 
   /** `admitted` is called when the job has been given a place. */
   wait(job: Job, admitted: () => void): void {
-    this.#waiting.set(job, admitted);
+    this.#stopWaiting(job);
+    this.#waiting.set(job, this.#queue.push(job.account.flow, 0, { job, admitted }));
   }
 
   leave(job: Job): void {
     if (this.#holders.delete(job)) this.#weight -= this.#weightOf(job);
-    else if (!this.#waiting.delete(job)) return;
-    for (const [next, admitted] of this.#waiting) {
-      if (!this.#admit(next)) return;
-      this.#waiting.delete(next);
-      admitted();
+    else if (!this.#stopWaiting(job)) return;
+    for (let next = this.#queue.peek(); next !== undefined; next = this.#queue.peek()) {
+      if (!this.#admit(next.item.job)) return;
+      this.#stopWaiting(next.item.job);
+      this.#queue.charge(next, 1);
+      next.item.admitted();
     }
+  }
+
+  #stopWaiting(job: Job): boolean {
+    const ticket = this.#waiting.get(job);
+    if (ticket !== undefined) this.#queue.remove(ticket);
+    return this.#waiting.delete(job);
   }
 
   #admit(job: Job): boolean {

@@ -2,12 +2,14 @@ import type { Clock, Revision, Timer } from "@quorate/common";
 import { MvccError, isDamage } from "@quorate/mvcc";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
-import type { Turn } from "../../ports/turn.js";
+import type { Ticket } from "../schedule/fair-queue.js";
+import type { Account, Queued, Scheduler } from "../schedule/scheduler.js";
 import { CostlyPlaces } from "./costly-places.js";
 import type { ResponseMemory } from "./response-memory.js";
 
 /** A response that is produced in steps. */
 export interface PacedJob {
+  readonly account: Account;
   /** The oldest revision that it keeps from physical compaction, if any. */
   readonly oldestRevision: Revision | undefined;
   /** True when a refusal now would leave the client with a plain error, and nothing applied. */
@@ -30,8 +32,8 @@ const costlyMax = 4;
 /** A transaction with more operations is costly. The smaller ones in progress have at most the second number together. */
 export const operationsCostlyFrom = 1000;
 const operationsHeldMax = 16_000;
-/** Steps that run before other work gets the thread. */
-const stepsPerTurn = 4;
+/** A step counts at least this much, also under a simulated clock. */
+const stepMsMin = 0.1;
 /** While memory for responses is full, it is looked at again this often. */
 const retryMs = 5;
 /**
@@ -46,31 +48,36 @@ const placeIdleMsMax = 250;
 /** A client that takes nothing for this long loses its response, if that delays a compaction. */
 const stalledMsMax = 30_000;
 
-type PacerPorts = Readonly<{ clock: Clock; turn: Turn }> & Pick<CorePorts, "fatal" | "damaged">;
+type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damaged">;
 
-/** Runs the steps of all large responses in turn, so that each delays other work by one step at most. */
+/** Hands the next step of a large response to the scheduler when there is memory for it. */
 export class Pacer {
   readonly #memory: ResponseMemory;
   readonly #store: Readonly<{ compactedRevision: Revision | undefined }>;
   readonly #ports: PacerPorts;
-  /** Those whose next step sends nothing, and those whose next step needs memory for a piece. */
-  readonly #reading = new Set<PacedJob>();
+  readonly #scheduler: Scheduler;
+  /** Those whose next step is with the scheduler, and those whose next step waits for memory for a piece. */
+  readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
   readonly #sending = new Set<PacedJob>();
   /** Those that wait for their clients, and since when. */
   readonly #stalled = new Map<PacedJob, number>();
   readonly #costly = new CostlyPlaces<PacedJob>(costlyMax, () => 1);
   readonly #transactions = new CostlyPlaces<PacedJob>(operationsHeldMax, ({ operations = 0 }) => operations);
   #placesLook: Timer | undefined;
-  #isDue = false;
   #fullSinceMs: number | undefined;
   #retry: Timer | undefined;
   #sweep: Timer | undefined;
 
   constructor(
-    parts: { memory: ResponseMemory; mvcc: Readonly<{ compactedRevision: Revision | undefined }> },
+    parts: {
+      memory: ResponseMemory;
+      scheduler: Scheduler;
+      mvcc: Readonly<{ compactedRevision: Revision | undefined }>;
+    },
     ports: PacerPorts,
   ) {
     this.#memory = parts.memory;
+    this.#scheduler = parts.scheduler;
     this.#store = parts.mvcc;
     this.#ports = ports;
   }
@@ -86,7 +93,7 @@ export class Pacer {
     }
   }
 
-  /** Runs the next step at a later turn. If it `sends`, it also waits for memory. */
+  /** Runs the next step when its client is due. If it `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
     this.#stalled.delete(job);
     const mayGoOn = this.mayGoOn(job);
@@ -97,8 +104,7 @@ export class Pacer {
       (job.isCostly === true ? this.#costly : this.#transactions).wait(job, () => this.schedule(job, { sends }));
       return;
     }
-    (sends ? this.#sending : this.#reading).add(job);
-    this.#wake();
+    this.#enqueue(job, sends);
   }
 
   /** False for a job that has to wait for a place. It should hold nothing meanwhile. */
@@ -122,7 +128,9 @@ export class Pacer {
 
   /** The job has ended. */
   forget(job: PacedJob): void {
-    this.#reading.delete(job);
+    const ticket = this.#scheduled.size === 0 ? undefined : this.#scheduled.get(job);
+    if (ticket !== undefined) this.#scheduler.cancel(ticket);
+    this.#scheduled.delete(job);
     this.#sending.delete(job);
     this.#stalled.delete(job);
     this.leavePlace(job);
@@ -130,7 +138,7 @@ export class Pacer {
 
   stop(): void {
     const waiting = [...this.#costly.waiting, ...this.#transactions.waiting];
-    for (const job of [...waiting, ...this.#reading, ...this.#sending, ...this.#stalled.keys()]) {
+    for (const job of [...waiting, ...this.#scheduled.keys(), ...this.#sending, ...this.#stalled.keys()]) {
       job.abort({ code: "server/stopped" });
     }
     this.#placesLook?.cancel();
@@ -138,33 +146,30 @@ export class Pacer {
     this.#sweep?.cancel();
   }
 
-  #wake(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#ports.turn(() => this.#work());
+  #enqueue(job: PacedJob, sends: boolean): void {
+    if (this.#scheduled.has(job) || this.#sending.has(job)) return;
+    const run = (): void => {
+      const mayRun = !sends || this.#maySend();
+      // Looking for memory can drop this job's connection.
+      if (!this.#scheduled.delete(job)) return;
+      if (mayRun) return this.run(job);
+      this.#sending.add(job);
+      this.#awaitMemory();
+    };
+    const { flow, request } = job.account;
+    this.#scheduled.set(job, this.#scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run }));
   }
 
-  #work(): void {
-    this.#isDue = false;
-    this.#runSome(this.#sending, () => this.#maySend());
-    this.#runSome(this.#reading, () => true);
-    if (this.#sending.size === 0 && !this.#memory.isFull) this.#fullSinceMs = undefined;
-    if (this.#reading.size > 0 || (this.#sending.size > 0 && this.#maySend())) this.#wake();
-    else if (this.#sending.size > 0) {
-      this.#retry ??= this.#ports.clock.after(retryMs, () => {
-        this.#retry = undefined;
-        this.#wake();
-      });
-    }
-  }
-
-  /** A job that schedules itself again goes to the end, and gets no second step in this turn. */
-  #runSome(jobs: Set<PacedJob>, mayRun: () => boolean): void {
-    let left = Math.min(jobs.size, stepsPerTurn);
-    for (const job of jobs) {
-      if (left-- === 0 || !mayRun()) return;
-      if (jobs.delete(job)) this.run(job);
-    }
+  /** It keeps looking while memory is full, so that a later shortage does not count as a continuation of this one. */
+  #awaitMemory(): void {
+    this.#retry ??= this.#ports.clock.after(retryMs, () => {
+      this.#retry = undefined;
+      if (!this.#memory.isFull) this.#fullSinceMs = undefined;
+      if (this.#sending.size > 0 && this.#maySend()) {
+        for (const job of [...this.#sending]) if (this.#sending.delete(job)) this.#enqueue(job, true);
+      }
+      if (this.#fullSinceMs !== undefined) this.#awaitMemory();
+    });
   }
 
   #maySend(): boolean {

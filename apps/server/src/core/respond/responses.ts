@@ -2,12 +2,14 @@ import { assert, type Revision, type Steps } from "@quorate/common";
 import { type Fault, lengthOf, publicError, type ResponseBody, ResponseWriter } from "@quorate/state-machine";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
+import type { Account } from "../schedule/scheduler.js";
 import { operationsCostlyFrom, type PacedJob, type Pacer } from "./pacer.js";
 import type { ResponseMemory } from "./response-memory.js";
 
 /** A response to a unary call, and what its request needs to know of it. */
 export type Response = Readonly<{
   serial: number;
+  account: Account;
   body: ResponseBody;
   /** The request has changed the store, so no error may suggest that it was refused. */
   isApplied: boolean;
@@ -29,12 +31,14 @@ export function respond(parts: ResponseParts, response: Response): void {
 }
 
 class ResponseJob implements PacedJob, RequestOwner {
+  readonly account: Account;
+  readonly isAbandonable = true;
   isCostly: boolean;
   /** Set once the first step has not been the last, as it is for most. */
   operations = 0;
   suspensions = 0;
   readonly #parts: ResponseParts;
-  readonly #response: Omit<Response, "body">;
+  readonly #response: Omit<Response, "body" | "account">;
   /** Undefined once nothing more has to be read. */
   #body: ResponseBody | undefined;
   #writer = new ResponseWriter();
@@ -49,7 +53,8 @@ class ResponseJob implements PacedJob, RequestOwner {
   /** After a suspension: bytes that are written again, and were sent before. */
   #repeatedBytes = 0;
 
-  constructor(parts: ResponseParts, { serial, isApplied, read, body }: Response) {
+  constructor(parts: ResponseParts, { serial, account, isApplied, read, body }: Response) {
+    this.account = account;
     this.#parts = parts;
     this.#response = { serial, isApplied, read };
     this.#body = body;

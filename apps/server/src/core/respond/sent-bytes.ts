@@ -1,5 +1,6 @@
 import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
+import type { Account } from "../schedule/scheduler.js";
 import type { PacedJob } from "./pacer.js";
 import type { ResponseParts } from "./responses.js";
 
@@ -7,6 +8,7 @@ import type { ResponseParts } from "./responses.js";
 export class SentBytes implements PacedJob, RequestOwner {
   readonly oldestRevision = undefined;
   readonly isRefusable = false;
+  readonly account: Account;
   readonly bytes: number;
   readonly #parts: ResponseParts;
   readonly #serial: number;
@@ -14,7 +16,12 @@ export class SentBytes implements PacedJob, RequestOwner {
   #rest: Uint8Array[];
   #restBytes: number;
 
-  constructor(parts: ResponseParts, serial: number, response: Readonly<{ parts: Uint8Array[]; ended: () => void }>) {
+  constructor(
+    parts: ResponseParts,
+    serial: number,
+    response: Readonly<{ account: Account; parts: Uint8Array[]; ended: () => void }>,
+  ) {
+    this.account = response.account;
     this.#parts = parts;
     this.#serial = serial;
     this.#ended = response.ended;

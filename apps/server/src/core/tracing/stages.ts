@@ -37,6 +37,9 @@ export type EntryStages = Readonly<{
 /** The moment at which a request of this member was served, and its entry; 0 for a read. */
 export type Served = Readonly<{ atMs: number; index: LogIndex | 0 }>;
 
+/** A request's first wait in the scheduler's queues, and the sum of all its waits. */
+export type QueueTime = Readonly<{ startMs: number; endMs: number; totalMs: number }>;
+
 /** Entries whose apply is remembered; a power of two. Some seconds at full speed. */
 const entriesKept = 65_536;
 /** Requests of this member that are remembered; a power of two. They are looked up when they end. */
@@ -62,6 +65,10 @@ export class Stages {
   readonly #servedSerial = new Float64Array(requestsKept);
   readonly #servedMs = new Float64Array(requestsKept);
   readonly #servedIndex = new Float64Array(requestsKept);
+  readonly #queuedSerial = new Float64Array(requestsKept);
+  readonly #queuedSinceMs = new Float64Array(requestsKept);
+  readonly #queuedFirstMs = new Float32Array(requestsKept);
+  readonly #queuedTotalMs = new Float32Array(requestsKept);
   readonly #writes: LogWrite[] = [];
   #writeCount = 0;
   #firstWrite: LogWrite | undefined;
@@ -161,6 +168,26 @@ export class Stages {
     const slot = serial & (requestsKept - 1);
     if (this.#servedSerial[slot] !== serial) return undefined;
     return { atMs: this.#servedMs[slot] as number, index: this.#servedIndex[slot] as LogIndex | 0 };
+  }
+
+  /** A request of this member has waited in a queue. */
+  queued(serial: number, sinceMs: number, ms: number): void {
+    const slot = serial & (requestsKept - 1);
+    const isFirst = this.#queuedSerial[slot] !== serial;
+    this.#queuedTotalMs[slot] = isFirst ? ms : ms + (this.#queuedTotalMs[slot] as number);
+    if (!isFirst) return;
+    this.#queuedSerial[slot] = serial;
+    this.#queuedSinceMs[slot] = sinceMs;
+    this.#queuedFirstMs[slot] = ms;
+  }
+
+  /** Undefined when it has not waited, or too long ago. */
+  findQueued(serial: number): QueueTime | undefined {
+    const slot = serial & (requestsKept - 1);
+    if (this.#queuedSerial[slot] !== serial) return undefined;
+    const startMs = this.#queuedSinceMs[slot] as number;
+    const totalMs = this.#queuedTotalMs[slot] as number;
+    return { startMs, endMs: startMs + (this.#queuedFirstMs[slot] as number), totalMs };
   }
 
   /** What is still known of an entry. */

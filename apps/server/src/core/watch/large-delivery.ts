@@ -3,9 +3,11 @@ import type { LargeBatch } from "@quorate/mvcc";
 import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { PacedJob, Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
+import type { Account } from "../schedule/scheduler.js";
 
 /** The watch stream that a large revision has to itself until all its events are sent. */
 export interface LargeOutlet {
+  readonly account: Account;
   /** False while the client has not taken enough of what was sent. `LargeDelivery.resume` follows. */
   readonly hasRoom: boolean;
   /** Sends the next events; those of `restBytes` more follow. */
@@ -33,6 +35,10 @@ export class LargeDelivery implements PacedJob {
     this.#outlet = outlet;
     this.#restBytes = batch.byteLength;
     this.oldestRevision = (batch.firstRevision - 1) as Revision;
+  }
+
+  get account(): Account {
+    return this.#outlet.account;
   }
 
   start(): void {

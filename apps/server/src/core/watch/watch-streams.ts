@@ -37,6 +37,8 @@ import {
 import { HeapShare } from "../contract/heap-share.js";
 import type { Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
+import type { Flow, Flows } from "../schedule/flows.js";
+import type { Scheduler } from "../schedule/scheduler.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
 import { LargeDelivery } from "./large-delivery.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
@@ -73,6 +75,7 @@ export type Watch = {
 type Stream = {
   readonly id: number;
   readonly caller: Caller;
+  readonly flow: Flow;
   readonly watches: Map<bigint, Watch>;
   readonly sink: WatchSink<Watch>;
   /** The call's span, when it is traced. */
@@ -101,6 +104,8 @@ export class WatchStreams {
   readonly #heap: HeapShare;
   readonly #memory: ResponseMemory;
   readonly #pacer: Pacer;
+  readonly #scheduler: Scheduler;
+  readonly #flows: Flows;
   readonly #refusals: RefusalLog;
   readonly #streams = new Map<number, Stream>();
   #watcherBytes = 0;
@@ -127,6 +132,8 @@ export class WatchStreams {
       access: Access;
       memory: ResponseMemory;
       pacer: Pacer;
+      scheduler: Scheduler;
+      flows: Flows;
       emit(message: FromCore): void;
     },
     options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes">,
@@ -135,6 +142,8 @@ export class WatchStreams {
     this.#damaged = ports.damaged;
     this.#memory = parts.memory;
     this.#pacer = parts.pacer;
+    this.#scheduler = parts.scheduler;
+    this.#flows = parts.flows;
     this.#inFlightTotalMax = parts.memory.bounds.watchBytes;
     this.#inFlightBytesMin = watchStreamBytesMin(parts.memory.bounds);
     this.#hub = parts.hub;
@@ -160,7 +169,7 @@ export class WatchStreams {
       case "watch-open":
         return this.#open(message.stream, message.caller);
       case "watch-request":
-        return this.#request(message.stream, message.request, message.trace);
+        return this.#schedule(message);
       case "watch-drained":
         return this.#drained(message.stream, message.bytes);
       case "watch-close":
@@ -173,6 +182,7 @@ export class WatchStreams {
     const stream: Stream = {
       id,
       caller,
+      flow: this.#flows.of(caller),
       watches: new Map(),
       sink: {
         get isFull() {
@@ -207,6 +217,15 @@ export class WatchStreams {
     if (!watch.stream.watches.delete(watch.id)) return;
     this.#watcherBytes -= heapBytesOf(watch.range);
     if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
+  }
+
+  /** The requests of a stream are in one lane, so they keep their order. */
+  #schedule(request: Extract<ToCore, { kind: "watch-request" }>): void {
+    const flow = this.#streams.get(request.stream)?.flow;
+    if (flow === undefined) return;
+    const task = { flow, request, run: () => this.#request(request.stream, request.request, request.trace) };
+    if (this.#scheduler.isFree) this.#scheduler.runNow(task);
+    else this.#scheduler.enqueue("watch", task);
   }
 
   /** One message of a client. */
@@ -403,6 +422,7 @@ export class WatchStreams {
     const head = [this.#replies.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;
     stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
+      account: { flow: stream.flow, request: undefined },
       get hasRoom() {
         return stream.inFlightBytes < bytesMin;
       },

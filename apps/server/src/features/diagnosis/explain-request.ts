@@ -29,8 +29,24 @@ function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): S
   const { work } = request;
   if (work.kind === "none") return undefined;
   const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, self, nameOf);
-  const stretches = attributeWaits(waits, request.interruptions, nameOf);
+  const stretches = attributeWaits(withQueueTime(waits, request, nameOf(self)), request.interruptions, nameOf);
   return stretches.reduce<Stretch | undefined>((best, one) => (best && best.ms >= one.ms ? best : one), undefined);
+}
+
+/** Takes a request's time in the queue out of the stage in which it first waited, and the rest out of its last stage. */
+function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, name: string): readonly Wait[] {
+  if (queued === undefined) return waits;
+  const firstMs = queued.endMs - queued.startMs;
+  const first = waits.find(({ endMs }) => endMs >= queued.endMs);
+  const shortened = waits.map((wait) => {
+    const ms = (wait === first ? firstMs : 0) + (wait === waits.at(-1) ? queued.totalMs - firstMs : 0);
+    return { ...wait, endMs: Math.max(wait.startMs, wait.endMs - ms) };
+  });
+  const what = `queued behind other requests on member ${name}`;
+  return [
+    ...shortened,
+    { members: [], ...first, what, startMs: queued.startMs, endMs: queued.startMs + queued.totalMs },
+  ];
 }
 
 function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {

@@ -1,5 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Interruption } from "../../core/tracing/interruptions.js";
+import type { QueueTime } from "../../core/tracing/stages.js";
 import type { MemberPart } from "./entry-part.js";
 
 /** A request that is remembered, with what is known of its way. Times are monotonic milliseconds. */
@@ -21,6 +22,8 @@ export type KeptRequest = {
   /** Why, in the words that the client got. */
   readonly refusal: string;
   readonly work: Work;
+  /** Absent when it has not waited for its client's share of the member. */
+  readonly queued?: QueueTime | undefined;
   /** What members did for its entry, this one first. */
   parts: readonly MemberPart[];
   /** Members that have not said what they did for it. */

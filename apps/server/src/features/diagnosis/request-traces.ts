@@ -170,6 +170,7 @@ export class RequestTraces {
     return {
       ...request,
       hasFailed: code !== 0,
+      queued: this.#parts.stages.findQueued(serial),
       parts: own === undefined ? [] : [own],
       silent: [],
       interruptions: new Map(),

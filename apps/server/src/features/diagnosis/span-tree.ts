@@ -14,11 +14,16 @@ export type NameOf = (member: MemberId) => string;
  */
 export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
-  const { work, startMs, endMs } = request;
+  const { work, queued, startMs, endMs } = request;
   const root = tree.add("", self, { name: request.path.slice(1), startMs, endMs });
+  if (queued !== undefined) {
+    const facts = [{ name: "queue.total_ms", value: queued.totalMs.toFixed(1) }];
+    tree.add(root, self, { name: "core.queue", startMs: queued.startMs, endMs: queued.endMs, facts });
+  }
   if (work.kind === "read") {
     const { isLinearizable, isTxn, servedMs } = work;
-    if (isLinearizable) tree.add(root, self, { name: "core.read-index", startMs, endMs: servedMs ?? endMs });
+    const allowedMs = Math.min(servedMs ?? endMs, queued?.startMs ?? endMs);
+    if (isLinearizable) tree.add(root, self, { name: "core.read-index", startMs, endMs: allowedMs });
     const name = isTxn ? "core.read-txn" : "core.range";
     if (servedMs !== undefined) tree.add(root, self, { name, startMs: servedMs, endMs });
   }

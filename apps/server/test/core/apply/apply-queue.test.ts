@@ -2,6 +2,8 @@ import type { LogIndex, Term } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { describe, expect, it } from "vitest";
 import { ApplyQueue } from "../../../src/core/apply/apply-queue.js";
+import { schedulingOf } from "../../../src/core/contract/core-options.js";
+import { Scheduler } from "../../../src/core/schedule/scheduler.js";
 
 function buildEntries(from: number, count: number): Entry[] {
   return Array.from({ length: count }, (_, i) => ({
@@ -19,9 +21,11 @@ function buildQueue(options: { costMs?: number } = {}) {
   const applied: number[] = [];
   const runs: number[] = [];
   const world = { room: Number.POSITIVE_INFINITY };
+  const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs, after: () => ({ cancel: () => {} }) };
   const queue = new ApplyQueue(
     {
       damaged: () => {},
+      finished: () => {},
       apply: (entry) => {
         applied.push(entry.index);
         world.room--;
@@ -31,10 +35,8 @@ function buildQueue(options: { costMs?: number } = {}) {
       onRoom: (run) => waiting.push(run),
       applied: (entry) => runs.push(entry.index),
     },
-    {
-      clock: { monotonicMs: () => nowMs, wallMs: () => nowMs, after: () => ({ cancel: () => {} }) },
-      turn: (run) => turns.push(run),
-    },
+    new Scheduler(schedulingOf({}), { clock, turn: (run) => turns.push(run), waited: () => {} }),
+    { clock },
   );
   return { queue, turns, waiting, applied, runs, world };
 }
@@ -51,9 +53,9 @@ describe("ApplyQueue", () => {
   it("lets others have the thread behind a slow run, and keeps the order", () => {
     const { queue, turns, applied, runs } = buildQueue({ costMs: 1 });
     queue.push(buildEntries(1, 200));
-    expect(applied).toHaveLength(64);
+    expect(applied).toHaveLength(4);
     queue.push(buildEntries(201, 10));
-    expect(applied).toHaveLength(64);
+    expect(applied).toHaveLength(4);
     while (turns.length > 0) turns.shift()?.();
     expect(applied).toEqual(buildEntries(1, 210).map((entry) => entry.index));
     expect(runs.at(-1)).toBe(210);

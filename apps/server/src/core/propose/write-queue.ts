@@ -1,0 +1,228 @@
+import { type Clock, IdMap } from "@quorate/common";
+import type { ToCore } from "../contract/core-link.js";
+import { type CoreOptions, schedulingOf } from "../contract/core-options.js";
+import type { Progress } from "../contract/progress.js";
+import type { RequestOwner, Requests } from "../contract/requests.js";
+import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
+import type { Flow } from "../schedule/flows.js";
+import type { QueueWaits } from "../schedule/queue-waits.js";
+import type { Scheduler } from "../schedule/scheduler.js";
+import type { Proposals } from "./proposals.js";
+import { WriteWindow } from "./write-window.js";
+
+export type WriteRequest = Extract<ToCore, { kind: "propose" }>;
+
+export type Write = {
+  readonly flow: Flow;
+  readonly request: WriteRequest;
+  readonly sinceMs: number;
+  /** Its estimated cost, and that of the writes that were in flight before it. */
+  costMs: number;
+  aheadMs: number;
+  proposedMs: number;
+  /** The next write in flight. */
+  next: Write | undefined;
+};
+
+type Parts = Readonly<{
+  scheduler: Scheduler;
+  waits: Pick<QueueWaits, "record">;
+  requests: Requests;
+  progress: Pick<Progress, "backlog">;
+  proposals: Pick<Proposals, "timedOutUnproposed">;
+  /** Checks and proposes a write. @returns false when it was refused, or waits for something else. */
+  propose(request: WriteRequest): boolean;
+}>;
+
+/** What replicating and storing a write is assumed to cost, beside its apply. */
+const entryMs = 0.01;
+const bytesPerMs = 400_000;
+/** The parts of the minimum window that a write over a range is assumed to take: at first, and at least. */
+const rangeShare = { first: 1 / 4, min: 1 / 32 };
+/** How much one write weighs in its flow's average apply time. */
+const weight = { key: 1 / 16, range: 1 / 2 };
+/** A larger estimate would only keep the window closed for longer if the write is lost. */
+const applyMsMax = 64;
+const quantumMs = 0.25;
+/** Memory of a waiting call, beside its entry. */
+const callBytes = 256;
+const bytesMaxDefault = 256 * 1024 * 1024;
+/** While apply is idle, the window is at least this part of the time that the oldest write has waited. */
+const waitShare = 1 / 8;
+
+/**
+ * Queues the writes of this member's clients fairly, and proposes only as many as fit into the `WriteWindow`.
+ * The log is first in, first out, so this is the last place where one write can pass another. Every member does
+ * this for its own clients, which also bounds what followers forward to the leader.
+ */
+export class WriteQueue implements RequestOwner {
+  readonly isAbandonable = true;
+  readonly #parts: Parts;
+  readonly #clock: Clock;
+  readonly #queue = new FairQueue<Write>(quantumMs);
+  readonly #tickets = new IdMap<Ticket<Write>>();
+  readonly #inFlight = new IdMap<Write>();
+  readonly #window: WriteWindow;
+  readonly #windowMsMin: number;
+  readonly #bytesMax: number;
+  readonly #lostAfterMs: number;
+  #oldest: Write | undefined;
+  #newest: Write | undefined;
+  #inFlightMs = 0;
+  #inFlightBytes = 0;
+  #queuedBytes = 0;
+  #isResuming = false;
+
+  constructor(
+    parts: Parts,
+    options: Pick<CoreOptions, "raft" | "limits" | "memory" | "scheduling">,
+    ports: { clock: Clock },
+  ) {
+    this.#parts = parts;
+    this.#clock = ports.clock;
+    this.#windowMsMin = schedulingOf(options).writeWindowMs;
+    this.#window = new WriteWindow(this.#windowMsMin);
+    this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
+    this.#lostAfterMs = options.limits.requestTimeoutMs;
+  }
+
+  /** Writes that have not been proposed yet. */
+  get size(): number {
+    return this.#queue.size;
+  }
+
+  add(flow: Flow, request: WriteRequest): void {
+    const nowMs = this.#clock.monotonicMs();
+    const write: Write = { flow, request, sinceMs: nowMs, costMs: 0, aheadMs: 0, proposedMs: 0, next: undefined };
+    if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
+    // The rest is kept for the flows that have not filled the queue.
+    if (
+      this.#queuedBytes >= this.#bytesMax &&
+      (this.#queue.sizeOf(flow) > 0 || this.#queuedBytes >= 1.5 * this.#bytesMax)
+    )
+      return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
+    this.#queuedBytes += request.entry.length + callBytes;
+    this.#tickets.set(request.serial, this.#queue.push(flow, 0, write));
+    this.#parts.requests.enter(request.serial, this);
+  }
+
+  /** The write with this serial, while it is in flight. */
+  find(serial: number): Write | undefined {
+    return this.#inFlight.get(serial);
+  }
+
+  /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
+  applied(write: Write, applyMs: number, nowMs: number): void {
+    const { flow, request } = write;
+    if (request.coversRange !== true) flow.keyWriteMs += (applyMs - flow.keyWriteMs) * weight.key;
+    else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
+    this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
+    this.#window.sample(write, nowMs, this.#queue.size > 0);
+    while (this.#inFlight.has(request.serial)) this.#releaseOldest();
+  }
+
+  /** Proposes what fits into the window now. */
+  advance(): void {
+    if (this.#queue.size === 0) return void this.#queue.peek();
+    const { requests, waits } = this.#parts;
+    const nowMs = this.#clock.monotonicMs();
+    let refusedMs = 0;
+    for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
+      if (!this.#isOpen(nowMs)) return;
+      const write = ticket.item;
+      if (refusedMs >= this.#windowMsMin) return this.#resumeLater(write.flow);
+      this.cancel(write.request.serial);
+      requests.leave(write.request.serial);
+      waits.record(write, write.sinceMs, nowMs);
+      if (!this.#propose(write, nowMs)) refusedMs += write.costMs;
+      this.#queue.charge(ticket, write.costMs);
+    }
+  }
+
+  /** A write whose time is over has been lost, unless apply is still busy with it. */
+  ticked(): void {
+    if (this.#parts.progress.backlog === 0) this.#releaseUntil(this.#clock.monotonicMs() - this.#lostAfterMs);
+  }
+
+  leaderChanged(): void {
+    this.#releaseUntil(Number.POSITIVE_INFINITY);
+  }
+
+  cancel(serial: number): void {
+    const ticket = this.#tickets.get(serial);
+    if (ticket === undefined) return;
+    this.#tickets.delete(serial);
+    this.#queue.remove(ticket);
+    this.#queuedBytes -= ticket.item.request.entry.length + callBytes;
+  }
+
+  giveUp(serial: number, waitedMs: number): void {
+    const write = this.#tickets.get(serial)?.item;
+    if (write !== undefined) this.#parts.waits.record(write, write.sinceMs, this.#clock.monotonicMs());
+    this.cancel(serial);
+    this.#parts.proposals.timedOutUnproposed(serial, waitedMs);
+  }
+
+  /**
+   * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them. That also gets past
+   * proposals that the network has lost. The bytes stay well below those at which Raft refuses proposals.
+   */
+  #isOpen(nowMs: number): boolean {
+    if (this.#oldest === undefined) return true;
+    if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
+    if (this.#inFlightMs < this.#window.sizeAt(nowMs)) return true;
+    return this.#parts.progress.backlog === 0 && this.#inFlightMs < (nowMs - this.#oldest.proposedMs) * waitShare;
+  }
+
+  #propose(write: Write, nowMs: number): boolean {
+    const { flow, request } = write;
+    const applyMs = request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs;
+    write.costMs = transferMs(request) + Math.min(applyMs, applyMsMax);
+    if (!this.#parts.propose(request)) return false;
+    write.aheadMs = this.#inFlightMs;
+    write.proposedMs = nowMs;
+    this.#inFlightMs += write.costMs;
+    this.#inFlightBytes += request.entry.length;
+    this.#inFlight.set(request.serial, write);
+    if (this.#newest === undefined) this.#oldest = write;
+    else this.#newest.next = write;
+    this.#newest = write;
+    return true;
+  }
+
+  #rangeWriteMs({ rangeWriteMs = rangeShare.first * this.#windowMsMin }: Flow): number {
+    return Math.max(rangeWriteMs, rangeShare.min * this.#windowMsMin);
+  }
+
+  /** Refused writes do not fill the window, so a long run of them is divided over iterations. */
+  #resumeLater(flow: Flow): void {
+    if (this.#isResuming) return;
+    this.#isResuming = true;
+    const run = (): void => {
+      this.#isResuming = false;
+      this.advance();
+    };
+    this.#parts.scheduler.enqueue("input", { flow, request: undefined, run });
+  }
+
+  #releaseUntil(proposedMs: number): void {
+    while (this.#oldest !== undefined && this.#oldest.proposedMs <= proposedMs) this.#releaseOldest();
+    this.advance();
+  }
+
+  #releaseOldest(): void {
+    const write = this.#oldest as Write;
+    this.#inFlight.delete(write.request.serial);
+    this.#oldest = write.next;
+    write.next = undefined;
+    this.#inFlightMs -= write.costMs;
+    this.#inFlightBytes -= write.request.entry.length;
+    if (this.#oldest !== undefined) return;
+    this.#newest = undefined;
+    this.#inFlightMs = 0; // Drops the rounding errors.
+  }
+}
+
+function transferMs({ entry }: WriteRequest): number {
+  return entryMs + entry.length / bytesPerMs;
+}

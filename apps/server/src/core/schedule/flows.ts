@@ -1,0 +1,59 @@
+import type { MemberState } from "@quorate/state-machine";
+import { type ClientConnection, decodeConnection } from "../contract/client-connection.js";
+import type { Caller } from "../contract/core-link.js";
+
+/** The requests of one user on one connection. */
+export type Flow = {
+  /** Flows with the same name and address belong to one client, and divide its share among them. */
+  readonly client: string;
+  /** The user, or else the name in the certificate, or empty. */
+  readonly name: string;
+  readonly connection: ClientConnection;
+  /** The valid token from which `name` was taken. */
+  readonly token: string | undefined;
+  /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
+  keyWriteMs: number;
+  rangeWriteMs: number | undefined;
+};
+
+/** Beyond this, all flows are forgotten and created again on demand. */
+const flowsMax = 16_384;
+
+/** Finds out to which flow a request belongs. */
+export class Flows {
+  /** Work that no local client has asked for: the member's own, and that of other members. */
+  readonly internal: Flow = createFlow({ id: 0, address: "internal", certificateName: "", userAgent: "" });
+  readonly #state: Pick<MemberState, "auth">;
+  readonly #flows = new Map<string, Flow>();
+
+  constructor(state: Pick<MemberState, "auth">) {
+    this.#state = state;
+  }
+
+  of({ connection, token }: Caller): Flow {
+    if (connection === undefined) return this.internal;
+    const latest = this.latestOf(connection);
+    const { auth } = this.#state;
+    if (token === latest.token || token === undefined || !auth.isEnabled) return latest;
+    const user = auth.identify(token)?.user;
+    if (user === undefined) return latest;
+    const flow = user === latest.name ? { ...latest, token } : createFlow(latest.connection, user, token);
+    this.#flows.set(connection, flow);
+    return flow;
+  }
+
+  /** The flow of a connection's last authenticated request. Work without credentials counts toward it. */
+  latestOf(connection: string): Flow {
+    let flow = this.#flows.get(connection);
+    if (flow === undefined) {
+      if (this.#flows.size >= flowsMax) this.#flows.clear();
+      flow = createFlow(decodeConnection(connection));
+      this.#flows.set(connection, flow);
+    }
+    return flow;
+  }
+}
+
+export function createFlow(connection: ClientConnection, name = connection.certificateName, token?: string): Flow {
+  return { client: `${connection.address} ${name}`, name, connection, token, keyWriteMs: 0, rangeWriteMs: undefined };
+}

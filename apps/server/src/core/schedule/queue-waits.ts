@@ -1,0 +1,36 @@
+import { ROOT_CONTEXT, type Tracer, trace } from "@opentelemetry/api";
+import type { Clock } from "@quorate/common";
+import { ifSampled } from "../tracing/sampled.js";
+import type { Stages } from "../tracing/stages.js";
+import type { Account } from "./scheduler.js";
+
+/** A shorter wait is just the rest of an event loop iteration. */
+const waitMsMin = 1;
+/** A large response waits before each of its steps. Only the first waits get spans. */
+const spansMax = 64;
+
+/** Shows in a request's traces how long it has waited for its share of the member. */
+export class QueueWaits {
+  readonly #stages: Stages;
+  readonly #ports: { clock: Clock; tracer?: Tracer | undefined };
+  readonly #spanCounts = new WeakMap<object, number>();
+
+  constructor(stages: Stages, ports: { clock: Clock; tracer?: Tracer | undefined }) {
+    this.#stages = stages;
+    this.#ports = ports;
+  }
+
+  readonly record = ({ request }: Account, sinceMs: number, nowMs: number): void => {
+    const ms = nowMs - sinceMs;
+    if (ms < waitMsMin || request === undefined) return;
+    if ("serial" in request) this.#stages.queued(request.serial, sinceMs, ms);
+    const { tracer, clock } = this.#ports;
+    const parent = tracer !== undefined && "trace" in request ? ifSampled(request.trace) : undefined;
+    if (parent === undefined) return;
+    const count = this.#spanCounts.get(request) ?? 0;
+    if (count >= spansMax) return;
+    this.#spanCounts.set(request, count + 1);
+    const endMs = clock.wallMs();
+    tracer?.startSpan("core.queue", { startTime: endMs - ms }, trace.setSpanContext(ROOT_CONTEXT, parent)).end(endMs);
+  };
+}

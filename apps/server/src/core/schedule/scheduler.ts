@@ -1,0 +1,188 @@
+import type { Clock } from "@quorate/common";
+import type { Turn } from "../../ports/turn.js";
+import type { ToCore } from "../contract/core-link.js";
+import type { SchedulingOptions } from "../contract/core-options.js";
+import { FairQueue, type Ticket } from "./fair-queue.js";
+import type { Flow } from "./flows.js";
+
+/** For whom work is done, and for which request. */
+export type Account = Readonly<{ flow: Flow; request: ToCore | undefined }>;
+
+/** A short piece of client work. */
+export interface Task extends Account {
+  /** It is charged at least this much. For work that continues after `run` has returned. */
+  readonly costMsMin?: number | undefined;
+  run(): void;
+}
+
+/**
+ * The kinds of work of one connection, which share its time equally. So a get passes the lists on its own
+ * connection, and lists that have begun finish while more arrive.
+ */
+export type Lane = "input" | "key" | "request" | "step" | "watch";
+
+export type Queued = Readonly<{ task: Task; sinceMs: number }>;
+
+/** Time that a client, a connection or a lane gets before the next one is served. */
+const quantumMs = 0.25;
+/** Nothing is free, also under a simulated clock. */
+const taskMsMin = 0.001;
+/** The part of the budget that clients get even if apply has used all of it. */
+const clientShareMin = 0.25;
+
+/**
+ * Divides the main thread among apply and clients, with one budget per event loop iteration. Raft's messages and
+ * ticks, lease renewals and probes do not queue here, so they wait for about one budget at most.
+ *
+ * Apply draws on the budget first. Client work runs at once while there is budget and nobody waits; otherwise it
+ * runs at the end of this or a later iteration, in fair order. docs/decisions/0055-fair-scheduling.md has the reasons.
+ */
+export class Scheduler {
+  /** Told of all time that is spent for an account. Called several times for each request. */
+  onWork: ((account: Account, ms: number) => void) | undefined = undefined;
+  readonly #options: SchedulingOptions;
+  readonly #clock: Clock;
+  readonly #turn: Turn;
+  readonly #waited: (account: Account, sinceMs: number, nowMs: number) => void;
+  readonly #queue = new FairQueue<Queued>(quantumMs);
+  /** Input of connections that have too much work queued already. */
+  #blockedInput: Task[] = [];
+  #resumeApply: (() => void) | undefined;
+  /** Time spent since the budget was last renewed. */
+  #clientMs = 0;
+  #applyMs = 0;
+  /** Whose work is running, and since when that has not been counted. */
+  #current: Account | undefined;
+  #sinceMs = 0;
+  #isDue = false;
+
+  /** @param ports `waited` is told when a task leaves the queue. */
+  constructor(
+    options: SchedulingOptions,
+    ports: { clock: Clock; turn: Turn; waited(account: Account, sinceMs: number, nowMs: number): void },
+  ) {
+    this.#options = options;
+    this.#clock = ports.clock;
+    this.#turn = ports.turn;
+    this.#waited = ports.waited;
+  }
+
+  /** Tasks that wait. */
+  get size(): number {
+    return this.#queue.size;
+  }
+
+  /** True when new client work need not queue. */
+  get isFree(): boolean {
+    return this.#queue.size === 0 && this.#hasClientBudget;
+  }
+
+  /** True for a flow that has more than a few tasks in a queue that is full. */
+  isFlooding(flow: Flow): boolean {
+    const { queuedMax, flowQueuedMin } = this.#options;
+    return this.#queue.size >= queuedMax && this.#queue.sizeOf(flow) > flowQueuedMin;
+  }
+
+  /** Runs a task whatever the budget, and counts its time. A task that it runs in turn is counted separately. */
+  runNow(task: Task): void {
+    const outer = this.#current;
+    this.#switchTo(task, 0);
+    try {
+      task.run();
+    } finally {
+      this.#switchTo(outer, task.costMsMin ?? taskMsMin);
+    }
+  }
+
+  /** Runs a task when its flow is due, and never before this call returns. */
+  enqueue(lane: Lane, task: Task): Ticket<Queued> {
+    this.#wake();
+    return this.#queue.push(task.flow, lane, { task, sinceMs: this.#clock.monotonicMs() });
+  }
+
+  /** As `enqueue`, for a task that reads more requests. It waits while its flow floods the queue. */
+  enqueueInput(task: Task): void {
+    if (this.isFlooding(task.flow)) this.#blockedInput.push(task);
+    else this.enqueue("input", task);
+  }
+
+  cancel(ticket: Ticket<Queued>): void {
+    this.#queue.remove(ticket);
+  }
+
+  get mayApply(): boolean {
+    return this.#applyMs < this.#options.budgetMs;
+  }
+
+  /** Counts time that apply has spent. */
+  applied(ms: number): void {
+    this.#applyMs += ms;
+    this.#sinceMs += ms;
+    this.#renewSoon();
+  }
+
+  /** Continues apply before any queued task, once it has budget. It replaces an earlier such request. */
+  continueApply(resume: () => void): void {
+    this.#resumeApply = resume;
+    this.#wake();
+  }
+
+  get #hasClientBudget(): boolean {
+    const { budgetMs } = this.#options;
+    return this.#clientMs < Math.max(budgetMs - this.#applyMs, budgetMs * clientShareMin);
+  }
+
+  #switchTo(next: Account | undefined, msMin: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#current !== undefined) {
+      const ms = Math.max(nowMs - this.#sinceMs, msMin);
+      this.#clientMs += ms;
+      this.onWork?.(this.#current, ms);
+      this.#renewSoon();
+    }
+    this.#current = next;
+    this.#sinceMs = nowMs;
+  }
+
+  /** A callback in every iteration would slow a single client, so small amounts add up over several. */
+  #renewSoon(): void {
+    if (this.#clientMs + this.#applyMs >= this.#options.budgetMs / 4) this.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#turn(this.#endIteration);
+  }
+
+  readonly #endIteration = (): void => {
+    try {
+      const resumeApply = this.#resumeApply;
+      if (resumeApply !== undefined && this.mayApply) {
+        this.#resumeApply = undefined;
+        resumeApply();
+      }
+      this.#runQueued();
+    } finally {
+      this.#clientMs = 0;
+      this.#applyMs = 0;
+      this.#isDue = false;
+      if (this.#blockedInput.length > 0) for (const task of this.#blockedInput.splice(0)) this.enqueueInput(task);
+      if (this.#queue.size > 0 || this.#resumeApply !== undefined) this.#wake();
+    }
+  };
+
+  /** The queue gets its minimum even when work that does not queue has used the whole budget. */
+  #runQueued(): void {
+    const guaranteedUntilMs = this.#clientMs + this.#options.budgetMs * clientShareMin;
+    for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
+      if (this.#clientMs >= guaranteedUntilMs && !this.#hasClientBudget) return;
+      const { task, sinceMs } = ticket.item;
+      const beforeMs = this.#clientMs;
+      this.#queue.remove(ticket);
+      this.#waited(task, sinceMs, this.#clock.monotonicMs());
+      this.runNow(task);
+      this.#queue.charge(ticket, this.#clientMs - beforeMs);
+    }
+  }
+}

@@ -54,6 +54,14 @@ const storeChecks: Checks<Mvcc> = {
     checkNumber(limits.bytesMax, "limits.bytesMax");
     if (limits.range !== undefined) checkRange(limits.range, "limits.range");
   },
+  searchHistory(range, from, limits) {
+    checkRange(range);
+    checkRevision(from);
+    checkType(limits, "limits", "object");
+    checkInteger(limits.stepRows, "limits.stepRows", 1);
+    checkInteger(limits.changesMax, "limits.changesMax", 1);
+    checkType(limits.workMax, "limits.workMax", "function");
+  },
   recordAt(key, revision) {
     checkKey(key);
     checkRevision(revision);

@@ -32,6 +32,8 @@ export type {
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  HistorySearch,
+  HistorySearchLimits,
   KeyMeta,
   KeyPut,
   KeyVolume,

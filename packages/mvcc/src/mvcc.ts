@@ -291,9 +291,36 @@ export type HistoryLimits = Readonly<{
   bytesMax: number;
   /** The read ends before a revision that takes more memory, even before the first: `next` is `from` then. */
   revisionBytesMax?: number | undefined;
+  /** No further revision is begun after this many changes, those outside `range` included. Default 10,000. */
+  rowsMax?: number | undefined;
   /** Undefined: all keys. */
   range?: KeyRange | undefined;
 }>;
+
+/** Bounds of a `HistorySearch`. Work is counted in rows that are looked at. */
+export type HistorySearchLimits = Readonly<{
+  /** Work of one step. */
+  stepRows: number;
+  /** If there are more changes, the search finds only the first ones, and its `end` is lower. */
+  changesMax: number;
+  /** The work above which the search is abandoned, given the rows that `history` would read instead. */
+  workMax(scannedRows: number): number;
+}>;
+
+/** A search for the changes of one range. The store may change between its steps. It needs no closing. */
+export interface HistorySearch {
+  /** Rows that it has looked at. */
+  readonly work: number;
+  /** The first revision that it does not cover. */
+  readonly end: Revision;
+  /**
+   * "abandoned": use `history`, because that is cheaper or a compaction has reached the first revision.
+   * @throws MvccError "mvcc/corrupt", "mvcc/replaced", "mvcc/closed".
+   */
+  step(): "searching" | "found" | "abandoned";
+  /** As `history`, for revisions before `end`. Call it right after a `step` that returned "found". */
+  read(from: Revision, limits: Omit<HistoryLimits, "range">): HistoryBatch;
+}
 
 /** What `put` replaced. `previous` is read when asked for, until the transaction ends. */
 export interface PutResult {
@@ -439,6 +466,8 @@ export interface Mvcc {
   count(range: KeyRange, revision?: Revision): number;
   /** @throws MvccError "mvcc/compacted" when `from` is below the compacted revision. */
   history(from: Revision, limits: HistoryLimits): HistoryBatch;
+  /** Finds the changes of a range from a revision on, at the cost of its own keys and changes. `history` reads those of all keys. */
+  searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch;
   /** The key's record as of `revision`; undefined when it did not exist or that has been compacted. */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
   /** What a `Mirror` in another thread is opened with. */

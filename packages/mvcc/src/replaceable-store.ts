@@ -20,6 +20,8 @@ import type {
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  HistorySearch,
+  HistorySearchLimits,
   MirrorPlace,
   MirrorState,
   Mvcc,
@@ -133,6 +135,10 @@ export class ReplaceableStore implements Mvcc {
 
   history(from: Revision, limits: HistoryLimits): HistoryBatch {
     return this.#store.history(from, limits);
+  }
+
+  searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch {
+    return this.#store.searchHistory(range, from, limits);
   }
 
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {

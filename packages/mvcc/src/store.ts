@@ -31,6 +31,7 @@ import { Hashes } from "./jobs/hashes.js";
 import { Head } from "./head/head.js";
 import type { HeadLayer, LayerState } from "./head/head-layer.js";
 import { readHistory } from "./read/history.js";
+import { IndexSearch } from "./read/history-search.js";
 import { type KeyRange, latin1FromBytes, textSpanOf } from "./record/key-range.js";
 import type {
   Attachment,
@@ -41,6 +42,8 @@ import type {
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  HistorySearch,
+  HistorySearchLimits,
   MirrorState,
   Mvcc,
   MvccPorts,
@@ -396,6 +399,15 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       from,
       limits,
     );
+  }
+
+  searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch {
+    const bounds = (): ReadBounds => {
+      this.#checkReplaced();
+      return this.bounds;
+    };
+    const host = { view: this.view, reader: this.#parts.reader, head: this.head, bounds, source: this };
+    return new IndexSearch(host, textSpanOf(range), from, limits);
   }
 
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {

@@ -11,8 +11,8 @@ export type SpanStatement = Readonly<{ bounded: Statement; open: Statement }>;
 
 export type ReadStatements = Readonly<
   Record<"meta" | "lease" | "record" | "latestOne" | "row" | "leasedKeys" | "leaseVolume" | "signpost", Statement> &
-    Record<"history" | "changes" | "bounds" | "unconverted", Statement> &
-    Record<"latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned", SpanStatement> & {
+    Record<"history" | "historyAt" | "changes" | "bounds" | "unconverted", Statement> &
+    Record<"latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "nextSignpost", SpanStatement> & {
       format: DataFormat;
       mainAt: RowProbe;
     }
@@ -37,6 +37,16 @@ export function prepareReads(db: Connection): ReadStatements {
        group_concat(concat(size, ',', seq, ',', created, ',', mod, ',', version, ',', lease, ',', ${sql.latestChecksum}))
      FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN 0 ELSE length(key) END AS size
            FROM ${rows} ORDER BY key ${givenLimit}) l`;
+  const historyOf = (rows: string): Statement =>
+    raw(
+      `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
+       FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE ${rows})`,
+    );
+  const nextSignpost = (end: string): Statement =>
+    raw(
+      `SELECT key, main, seq, ${signpostMatches} FROM versions
+       WHERE (key, main, seq) > (${givenValue}, ${givenValue}, ${givenValue}) ${end} ORDER BY key, main, seq LIMIT 1`,
+    );
   const volume = "SELECT count(*), total(length(key)) FROM latest";
   const meta = (name: string): string => `(SELECT value FROM meta WHERE name = '${name}')`;
   return {
@@ -70,10 +80,9 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
       raw,
     ),
-    history: raw(
-      `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
-       FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE seq >= ? ORDER BY seq ${givenLimit})`,
-    ),
+    nextSignpost: { bounded: nextSignpost(`AND key < ${givenValue}`), open: nextSignpost("") },
+    history: historyOf(`seq >= ? ORDER BY seq ${givenLimit}`),
+    historyAt: historyOf(`seq IN (SELECT value FROM json_each(?)) ORDER BY seq ${givenLimit}`),
     changes: raw(
       `SELECT ${join("r")}, group_concat(kind)
        FROM (SELECT kind, ${soundRecord} AS r FROM history h

@@ -22,7 +22,18 @@ export type BodyMeta = Readonly<{
 }>;
 
 /** One row of the history, without its record. */
-export type BodyRow = Readonly<{ seq: number; revision: number; isDeletion: boolean; previous: number }>;
+export type BodyRow = Readonly<{
+  seq: number;
+  revision: number;
+  isDeletion: boolean;
+  hasSignpost: boolean;
+  previous: number;
+}>;
+
+/** A position in the order of table `versions`. */
+export type SignpostPosition = Readonly<{ key: Uint8Array; revision: number; seq: number }>;
+
+type Signpost = SignpostPosition & Readonly<{ matches: number }>;
 
 /** A key with its numbers, value unread. */
 export type BodyKey = Readonly<{
@@ -139,7 +150,13 @@ export class BodyReader {
     const row = this.#sql.row.get(seq) as [number, number, number, number] | undefined;
     if (row === undefined) return undefined;
     if (row[3] === 0) throw corruption(this.#db.name, unsoundRow);
-    return { seq, revision: row[0], isDeletion: row[1] === rowKind.deletion, previous: row[2] };
+    return {
+      seq,
+      revision: row[0],
+      isDeletion: row[1] === rowKind.deletion,
+      hasSignpost: row[1] !== rowKind.put,
+      previous: row[2],
+    };
   }
 
   /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
@@ -236,6 +253,21 @@ export class BodyReader {
     return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: this.#verifiedSignpost(...row) };
   }
 
+  /** The signpost that follows a position, if its key is below `end`. It has not been verified. */
+  nextSignpost({ key, revision, seq }: SignpostPosition, end: Uint8Array | undefined): Signpost | undefined {
+    const { bounded, open } = this.#sql.nextSignpost;
+    const found = end === undefined ? open.get(key, revision, seq) : bounded.get(key, revision, seq, end);
+    const row = found as [Uint8Array, number, number, number] | undefined;
+    if (row === undefined) return undefined;
+    const order = row[0] instanceof Uint8Array ? Buffer.compare(row[0], key) || row[1] - revision || row[2] - seq : 0;
+    if (order > 0) return { key: row[0], revision: row[1], seq: row[2], matches: row[3] };
+    throw corruption(this.#db.name, "the index of old versions is out of order", key);
+  }
+
+  verifySignpost({ key, seq, matches }: Signpost): void {
+    this.#verifiedSignpost(key, seq, matches);
+  }
+
   /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
   #verifiedSignpost(key: Uint8Array, seq: number, matches: number): number {
     if (matches === 1) return seq;
@@ -262,7 +294,19 @@ export class BodyReader {
 
   /** Up to `limit` rows of the history from `seq` on. */
   history(seq: number, limit: number, options?: DecodeOptions): HistoryRow[] {
-    const [bytes, text] = this.#sql.history.get(seq, limit) as [Uint8Array | null, string | null];
+    return this.#historyRows(this.#sql.history.get(seq, limit), limit, options);
+  }
+
+  /** The rows of the history with these ascending numbers, which an index has named. */
+  historyAt(seqs: readonly number[], options?: DecodeOptions): HistoryRow[] {
+    const rows = this.#historyRows(this.#sql.historyAt.get(JSON.stringify(seqs), seqs.length), seqs.length, options);
+    const lost = seqs.find((seq, i) => rows[i]?.seq !== seq);
+    if (lost !== undefined) throw this.lostRows(lost - 1);
+    return rows;
+  }
+
+  #historyRows(joined: unknown, limit: number, options: DecodeOptions | undefined): HistoryRow[] {
+    const [bytes, text] = joined as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return [];
     const places = text.split(";");
     return this.#decoder

@@ -263,10 +263,20 @@ export class HeadLayer {
     return this.#order.countChange(span);
   }
 
+  /** Versions that the next lookup has to put in order first. */
+  get unordered(): number {
+    return this.log.length - this.#orderedVersions;
+  }
+
+  /** Does a part of that work now. */
+  order(versions: number): void {
+    this.#catchUp(Math.min(this.#orderedVersions + versions, this.log.length));
+  }
+
   /** Orders what was appended since someone last asked: writers that nobody reads after pay nothing. */
-  #catchUp(): void {
+  #catchUp(end = this.log.length): void {
     const { log } = this;
-    for (; this.#orderedVersions < log.length; this.#orderedVersions++) {
+    for (; this.#orderedVersions < end; this.#orderedVersions++) {
       const version = log[this.#orderedVersions] as HeadVersion;
       const key = version.keyLatin1;
       let entry = this.#order.find(key);

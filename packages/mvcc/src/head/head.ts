@@ -1,4 +1,4 @@
-import { assert, type LeaseId, type Revision } from "@quorate/common";
+import { assert, type LeaseId, type Revision, type Steps } from "@quorate/common";
 import { CountLog } from "./count-log.js";
 import {
   HeadLayer,
@@ -16,6 +16,8 @@ import { RunMemory } from "../record/run.js";
 const layerBytesMax = 8 * 1024 * 1024;
 /** A flush takes no further layer beyond this: larger ones visit fewer pages per change, but take longer. */
 const flushBytesMax = 24 * 1024 * 1024;
+/** Versions that are put in key order in one step. */
+const orderedPerStep = 1024;
 
 /**
  * The changes that are not in the body yet: layers, newest last. Only the last takes writes; the first may be on its way to the
@@ -157,6 +159,16 @@ export class Head {
     for (const { state } of this.#layers) if (state.lastSeq >= seq) ends.push(state.lastSeq);
     ends.pop(); // the active one's
     return ends;
+  }
+
+  /** Puts a backlog of versions in key order, which the next lookup would do all at once. It ends however fast new ones arrive. */
+  *order(): Steps<void> {
+    for (const layer of [...this.#layers]) {
+      for (let left = layer.unordered; Math.min(left, layer.unordered) > orderedPerStep; left -= orderedPerStep) {
+        layer.order(orderedPerStep);
+        yield;
+      }
+    }
   }
 
   /** The newest version of a key in the head. */

@@ -1,17 +1,19 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { isProbableBug } from "../body/corruption.js";
 import type { BodyReader, HistoryRow } from "../body/reader.js";
+import type { DecodeOptions } from "../body/record-decoder.js";
 import type { Head } from "../head/head.js";
 import { type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
-import { spanHas, textSpanOf } from "../record/key-range.js";
+import { spanHas, type TextSpan, textSpanOf } from "../record/key-range.js";
 import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "./range.js";
 import type { ReadView } from "./read-view.js";
-import { encodeDeletion, isBlank, keyLatin1Of, keyOf, valueBytesOf } from "../record/record.js";
+import { encodeDeletion, isBlank, keyLatin1Of, keyOf, modRevisionOf, valueBytesOf } from "../record/record.js";
 
-/** Rows of the body's history read at a time. */
-const pieceRows = 256;
+/** Rows of the body's history read at a time at most, and about how many bytes. */
+const pieceRowsMax = 256;
+const pieceBytes = 256 * 1024;
 /** Rows looked at in one call, those of other keys included: a few milliseconds. Whole revisions, so it may be a little more. */
 const rowsMax = 10_000;
 
@@ -23,6 +25,8 @@ export type HistorySource = Readonly<{
   bounds: ReadBounds;
   source: PreviousRecords;
 }>;
+
+type RowSource = Omit<HistorySource, "bounds">;
 
 /** A change with its place in the history, and that of the row which it supersedes. */
 export type StoredChange = Change & Readonly<{ seq: number; previousSeq: number }>;
@@ -37,10 +41,10 @@ class PastChange implements Change {
   readonly seq: number;
   readonly previousSeq: number;
   readonly record: Uint8Array;
-  readonly #source: PreviousRecords;
+  readonly #store: RowSource;
 
   /** @param record as it is given to watchers, not as it is stored. */
-  constructor(row: HistoryRow, record: Uint8Array, source: PreviousRecords) {
+  constructor(row: HistoryRow, record: Uint8Array, store: RowSource) {
     this.kind = row.isDeletion ? "delete" : "put";
     this.key = keyOf(record);
     this.keyLatin1 = keyLatin1Of(record);
@@ -49,7 +53,7 @@ class PastChange implements Change {
     this.seq = row.seq;
     this.previousSeq = row.previous;
     this.record = record;
-    this.#source = source;
+    this.#store = store;
   }
 
   get valueBytes(): number {
@@ -57,15 +61,21 @@ class PastChange implements Change {
   }
 
   get previous(): Uint8Array | undefined {
-    return this.#source.recordAt(this.key, (this.revision - 1) as Revision);
+    const { source, reader } = this.#store;
+    if (this.previousSeq > 0 && this.revision > (source.compactedRevision ?? 0)) {
+      const superseded = reader.recordOf(this.key, this.previousSeq);
+      // Otherwise the key has changed twice in this revision.
+      if (modRevisionOf(superseded) < this.revision) return superseded;
+    }
+    return source.recordAt(this.key, (this.revision - 1) as Revision);
   }
 }
 
 /** A put whose value does not decode. It fails only those who want its record. */
 class UndecodableChange extends PastChange {
   /** @param placeholder the record, with zeros for its value. */
-  constructor(row: HistoryRow, placeholder: Uint8Array, source: PreviousRecords, error: unknown) {
-    super(row, placeholder, source);
+  constructor(row: HistoryRow, placeholder: Uint8Array, store: RowSource, error: unknown) {
+    super(row, placeholder, store);
     Object.defineProperty(this, "record", {
       get: () => {
         throw error;
@@ -86,13 +96,18 @@ export function readHistory(store: HistorySource, from: Revision, limits: Histor
   if (compacted !== undefined && from < compacted) {
     throw new MvccError({ code: "mvcc/compacted", requested: from, compacted });
   }
+  return collectBatch(changesFrom(store, from), current, limits);
+}
+
+/** Takes whole revisions up to `last` from ascending changes, within the limits. */
+export function collectBatch(changes: Iterable<Change>, last: Revision, limits: HistoryLimits): HistoryBatch {
   const span = limits.range === undefined ? undefined : textSpanOf(limits.range);
   const batch = new BatchBuilder(limits);
-  for (const change of changesFrom(store, from)) {
-    if (change.revision > current || !batch.look(change)) break;
+  for (const change of changes) {
+    if (change.revision > last || !batch.look(change)) break;
     if (span === undefined || spanHas(span, change.keyLatin1)) batch.add(change);
   }
-  return batch.finish(current);
+  return batch.finish(last);
 }
 
 /** Gathers changes up to the limits. */
@@ -126,7 +141,9 @@ class BatchBuilder {
     // A single change is never too large: reading it in pieces would take no less.
     this.#revisionBytes = 0;
     const isFull =
-      this.#rows > rowsMax || this.#revisions >= this.#limits.revisionsMax || this.#bytes >= this.#limits.bytesMax;
+      this.#rows > (this.#limits.rowsMax ?? rowsMax) ||
+      this.#revisions >= this.#limits.revisionsMax ||
+      this.#bytes >= this.#limits.bytesMax;
     if (isFull && this.#looked !== undefined) {
       this.#next = revision;
       return false;
@@ -155,44 +172,65 @@ function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
 }
 
 /** The changes of the body whose `seq` lies from `firstSeq` to `last`. */
-export function* bodyChanges(
-  store: Omit<HistorySource, "bounds">,
-  firstSeq: number,
-  last: number,
-): Generator<StoredChange> {
+export function* bodyChanges(store: RowSource, firstSeq: number, last: number): Generator<StoredChange> {
   const slab = new ByteSlab();
   const lastSeq = Math.min(last, store.view.body.lastSeq);
   // Compaction leaves gaps only up to its revision.
   let keptSeq: number | undefined;
   for (let seq = firstSeq; seq <= lastSeq; ) {
-    const { rows, hasValues } = readPiece(store.reader, seq, Math.min(pieceRows, lastSeq + 1 - seq));
+    const limit = Math.min(pieceRowsOf(store), lastSeq + 1 - seq);
+    const { rows, hasValues } = readPiece((options) => store.reader.history(seq, limit, options));
     if (rows.length === 0 && keptSeq !== undefined) throw store.reader.lostRows(keptSeq);
     if (rows.length === 0) return;
     for (const row of rows) {
       if (keptSeq !== undefined && row.seq !== keptSeq + 1) throw store.reader.lostRows(keptSeq);
       keptSeq = row.main > (store.source.compactedRevision ?? 0) ? row.seq : undefined;
-      if (isBlank(row.record)) continue;
-      let stored: Uint8Array;
-      try {
-        stored = hasValues ? store.reader.whole(row.record) : store.reader.record(row.seq);
-      } catch (error) {
-        if (!isProbableBug(error)) throw error;
-        yield new UndecodableChange(row, store.reader.record(row.seq, { lengthsOnly: true }), store.source, error);
-        continue;
-      }
-      const record = row.isDeletion ? encodeDeletion(slab, keyOf(stored), row.main as Revision) : stored;
-      yield new PastChange(row, record, store.source);
+      if (!isBlank(row.record)) yield changeOf(store, row, { hasValues, slab });
     }
     seq = (rows[rows.length - 1] as HistoryRow).seq + 1;
   }
 }
 
-/** If one value does not decode, the piece comes without values. */
-function readPiece(reader: BodyReader, seq: number, limit: number): { rows: HistoryRow[]; hasValues: boolean } {
+/** The changes with these ascending numbers, which an index has named for a span. */
+export function* changesAt(store: RowSource, seqs: readonly number[], span: TextSpan): Generator<Change> {
+  const slab = new ByteSlab();
+  const flushed = seqs.filter((seq) => seq <= store.view.body.lastSeq);
+  const pieceRows = pieceRowsOf(store);
+  for (let at = 0; at < flushed.length; at += pieceRows) {
+    const { rows, hasValues } = readPiece((options) =>
+      store.reader.historyAt(flushed.slice(at, at + pieceRows), options),
+    );
+    for (const row of rows) {
+      const change = changeOf(store, row, { hasValues, slab });
+      if (!spanHas(span, change.keyLatin1)) store.reader.verifyInSpan(change.record, span);
+      yield change;
+    }
+  }
+  for (const seq of seqs.slice(flushed.length)) yield store.head.change(seq) as Change;
+}
+
+function changeOf(store: RowSource, row: HistoryRow, piece: { hasValues: boolean; slab: ByteSlab }): StoredChange {
+  let stored: Uint8Array;
   try {
-    return { rows: reader.history(seq, limit), hasValues: true };
+    stored = piece.hasValues ? store.reader.whole(row.record) : store.reader.record(row.seq);
   } catch (error) {
     if (!isProbableBug(error)) throw error;
-    return { rows: reader.history(seq, limit, { lengthsOnly: true }), hasValues: false };
+    return new UndecodableChange(row, store.reader.record(row.seq, { lengthsOnly: true }), store, error);
+  }
+  const record = row.isDeletion ? encodeDeletion(piece.slab, keyOf(stored), row.main as Revision) : stored;
+  return new PastChange(row, record, store);
+}
+
+function pieceRowsOf({ view }: RowSource): number {
+  return Math.min(pieceRowsMax, Math.ceil(pieceBytes / view.body.averageRecordBytes));
+}
+
+/** If one value does not decode, the piece comes without values. */
+function readPiece(read: (options?: DecodeOptions) => HistoryRow[]): { rows: HistoryRow[]; hasValues: boolean } {
+  try {
+    return { rows: read(), hasValues: true };
+  } catch (error) {
+    if (!isProbableBug(error)) throw error;
+    return { rows: read({ lengthsOnly: true }), hasValues: false };
   }
 }

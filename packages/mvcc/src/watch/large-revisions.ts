@@ -7,6 +7,8 @@ import type { Measured, WatcherState } from "./watcher-state.js";
 
 /** What looking at a change costs, in bytes of work. */
 const changeBytes = 128;
+/** Changes that one step looks at, at most. */
+const stepChanges = 1024;
 
 /** A watcher as the survey sees it, so that the hub can remove the watcher itself at any time. */
 type Entry<Handle> = Pick<WatcherState<Handle>, "interest" | "place"> & {
@@ -40,7 +42,7 @@ export class Survey<Handle> {
   /** Reads about `bytesMax` more. @returns true when the whole revision has been read. */
   advance(bytesMax: number): boolean {
     const { hasPrevious } = this.reader;
-    let bytes = 0;
+    let [bytes, changes] = [0, 0];
     const count = (encoded: number): void => {
       bytes += encoded;
     };
@@ -59,7 +61,7 @@ export class Survey<Handle> {
       });
       this.#nextSeq = seq + 1;
       bytes += change.record.length + changeBytes;
-      if (bytes >= bytesMax) return false;
+      if (bytes >= bytesMax || ++changes === stepChanges) return false;
     }
     return true;
   }
@@ -91,7 +93,7 @@ export class MeasuredBatch<Handle> implements LargeBatch {
   next(bytesMax: number): { parts: Uint8Array[]; isLast: boolean } {
     const watcher = this.#watcher;
     const parts: Uint8Array[] = [];
-    let bytes = 0;
+    let [bytes, changes] = [0, 0];
     for (const change of this.#reader.changes(this.#nextSeq, this.#lastSeq)) {
       if (isInterested(watcher.interest, change.keyLatin1) && !isFiltered(watcher, change)) {
         const part = new WatchEvent(change, () => {}).bytes(watcher.previous);
@@ -99,7 +101,7 @@ export class MeasuredBatch<Handle> implements LargeBatch {
         bytes += part.length + changeBytes;
       } else bytes += change.record.length + changeBytes;
       this.#nextSeq = change.seq + 1;
-      if (bytes >= bytesMax) return { parts, isLast: change.seq === this.#lastSeq };
+      if (bytes >= bytesMax || ++changes === stepChanges) return { parts, isLast: change.seq === this.#lastSeq };
     }
     return { parts, isLast: true };
   }

@@ -1,11 +1,13 @@
 import { assert, type Revision } from "@quorate/common";
 import { isDamage } from "../body/failures.js";
-import type { Change, Committed, HistoryBatch, LargeCommit, RevisionReader } from "../mvcc.js";
+import type { Change, Committed, HistoryBatch, HistorySearch, LargeCommit, RevisionReader } from "../mvcc.js";
+import { CatchUpQueue } from "./catch-up-queue.js";
 import type { EventList } from "./event-list.js";
 import { gatherRevisions, newGathering } from "./gathering.js";
 import { MeasuredBatch, Survey } from "./large-revisions.js";
+import { Searches } from "./searches.js";
 import type { Watcher, WatchProgress, WatchRequest, WatchSink, WatchSource, WatchStats } from "./watch-types.js";
-import { WatcherIndex } from "./watcher-index.js";
+import { isSameInterest, WatcherIndex } from "./watcher-index.js";
 import { after, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
 
 /** Bounds of the catching up. */
@@ -16,6 +18,8 @@ export type WatchHubOptions = Readonly<{
   bytesMax: number;
   /** A revision with more bytes of changes or events goes to the sinks' `deliverLarge`. Default: none does. */
   revisionBytesMax?: number;
+  /** Changes after which a history read begins no further revision. It sets the length of a step. Default 1000. */
+  rowsMax?: number;
   /** Watchers that share one history read. Default 512. */
   watchersMax: number;
 }>;
@@ -26,10 +30,12 @@ export const defaultWatchHubOptions: WatchHubOptions = { revisionsMax: 1000, byt
 /**
  * Brings the changes of a store to those who watch it. Each watcher gets every matching change from its start revision on, in order,
  * once, whole revisions at a time. Those that are up to date get a revision right after its commit (`publish`); the others read
- * history in bounded slices (`advance`), outside of the commit path, many of them sharing one read.
+ * history in bounded slices (`advance`), outside of the commit path, many of them sharing one read. A watcher of few keys
+ * finds their changes through the indexes instead, where that costs less.
  *
  * Synchronous and without timers: the owner calls `publish` after each commit, and `advance` while it says "more", each 100 ms or so,
- * and when a full sink has room again. A full sink costs a position per watcher, no data.
+ * and when a full sink has room again. A full sink costs a position per watcher, no data. An owner that schedules its consumers
+ * itself uses `WatchSink.fellBehind` and `advanceSink` in place of `advance`.
  */
 export class WatchHub<Handle> {
   #source: WatchSource;
@@ -38,7 +44,8 @@ export class WatchHub<Handle> {
   #published: Revision;
   readonly #live = new WatcherIndex<WatcherState<Handle>>();
   /** Those that are behind, in turn. */
-  readonly #behind = new Set<WatcherState<Handle>>();
+  readonly #behind = new CatchUpQueue<Handle>();
+  readonly #searches: Searches<Handle>;
   /** Those that wait for a survey, by revision, and the survey in progress. */
   readonly #large = new Map<Revision, Set<WatcherState<Handle>>>();
   #survey: Survey<Handle> | undefined;
@@ -63,7 +70,13 @@ export class WatchHub<Handle> {
   constructor(source: WatchSource, options: Partial<WatchHubOptions> = {}) {
     this.#source = source;
     this.#published = source.revision;
-    this.#options = { revisionBytesMax: Number.POSITIVE_INFINITY, ...defaultWatchHubOptions, ...options };
+    this.#options = {
+      revisionBytesMax: Number.POSITIVE_INFINITY,
+      rowsMax: 1000,
+      ...defaultWatchHubOptions,
+      ...options,
+    };
+    this.#searches = new Searches(this.#options.rowsMax);
   }
 
   /** Begins a watch. Nothing is delivered before this returns, so that the caller can announce it first. */
@@ -73,6 +86,7 @@ export class WatchHub<Handle> {
     this.#watchers += 1;
     watcher.outlet.watchers += 1;
     this.#placeByPosition(watcher, revision);
+    if (watcher.at === "behind") watcher.sink.fellBehind?.();
     return watcher;
   }
 
@@ -86,6 +100,7 @@ export class WatchHub<Handle> {
     this.#watchers -= 1;
     state.outlet.watchers -= 1;
     if (state.outlet.watchers === 0) this.#outlets.delete(state.sink);
+    if (!this.#isBusy && this.#large.size === 0) this.#endSurvey();
   }
 
   /** True when it has had all events up to the present revision, and a start in the future has been reached. */
@@ -109,7 +124,7 @@ export class WatchHub<Handle> {
   /** Revisions that the watcher furthest behind has not had. It looks at all that are behind: for metrics, not for each event. */
   lag(): number {
     let oldest = this.#published + 1;
-    for (const { next } of this.#behind) oldest = Math.min(oldest, next);
+    for (const { next } of this.#behind.all) oldest = Math.min(oldest, next);
     for (const { blocked } of this.#blockedOutlets) for (const { next } of blocked) oldest = Math.min(oldest, next);
     for (const revision of this.#large.keys()) oldest = Math.min(oldest, revision);
     return this.#published + 1 - oldest;
@@ -153,7 +168,8 @@ export class WatchHub<Handle> {
     this.#source = source;
     // Places in the history belong to one file.
     this.#endSurvey();
-    for (const watcher of this.#behind) watcher.measured = undefined;
+    this.#searches.clear();
+    for (const watcher of this.#behind.all) watcher.measured = undefined;
     for (const { blocked } of this.#blockedOutlets) for (const watcher of blocked) watcher.measured = undefined;
     this.#concerned = undefined;
     this.#readFromHistory(this.#live.members());
@@ -170,6 +186,7 @@ export class WatchHub<Handle> {
       this.#live.remove(watcher);
       watcher.next = Math.max(watcher.next, from) as Revision;
       this.#placeByPosition(watcher, this.#source.revision);
+      if (watcher.at === "behind") watcher.sink.fellBehind?.();
     }
   }
 
@@ -181,14 +198,44 @@ export class WatchHub<Handle> {
   advance(slices = 1, bytesMax: number = this.#options.bytesMax): WatchProgress {
     if (this.#isBusy) return "more";
     this.#enter();
-    this.#unblock();
+    for (const outlet of this.#blockedOutlets) this.#unblock(outlet);
     for (let i = 0; i < slices && this.#behind.size + this.#large.size > 0; i++) {
-      if (this.#behind.size > 0) this.#advanceSlice(bytesMax);
+      this.#advanceFirst(this.#behind.all, bytesMax);
       if (this.#large.size > 0) this.#advanceSurvey(bytesMax);
     }
     if (this.#large.size === 0) this.#endSurvey();
     this.#exit();
     return this.progress;
+  }
+
+  /**
+   * Does one step of catching up for the watchers of one sink, which take turns: at most one history read of `rowsMax` changes or
+   * one step of a search, and one step through a large revision. How many watchers other sinks have does not delay them.
+   * Those that need the same read get its events too, so a sink may receive events, or become idle, in another sink's step.
+   *
+   * Start calling it when `WatchSink.fellBehind` is called. It may be mixed with `advance`.
+   * @param bytesMax as in `advance`.
+   * @returns for this sink, "more": call it again; "waiting": call it when the sink has room; "idle": wait for `fellBehind`.
+   */
+  advanceSink(sink: WatchSink<Handle>, bytesMax: number = this.#options.bytesMax): WatchProgress {
+    const outlet = this.#outlets.get(sink);
+    if (outlet === undefined) return "idle";
+    if (this.#isBusy) return "more";
+    this.#enter();
+    this.#unblock(outlet);
+    this.#advanceFirst(outlet.behind, bytesMax);
+    if (outlet.atLarge > 0) this.#advanceSurvey(bytesMax);
+    if (this.#large.size === 0) this.#endSurvey();
+    this.#exit();
+    return this.progressOf(sink);
+  }
+
+  /** What `advanceSink` has left to do. */
+  progressOf(sink: WatchSink<Handle>): WatchProgress {
+    const outlet = this.#outlets.get(sink);
+    if (outlet === undefined) return "idle";
+    if (outlet.behind.size + outlet.atLarge > 0) return "more";
+    return outlet.blocked.size > 0 ? "waiting" : "idle";
   }
 
   /** What `advance` has left to do. A `publish` of a large revision leaves "more". */
@@ -208,7 +255,11 @@ export class WatchHub<Handle> {
       watcher.list = undefined;
       if (watcher.at !== "synced") continue; // A sink removed it meanwhile.
       if (watcher.failure !== undefined) this.#fail([watcher], watcher.failure);
-      else if (!this.#deliver(watcher, list)) this.#block(watcher, list.firstRevision, list.count);
+      else if (this.#deliver(watcher, list)) watcher.next = after(revision);
+      else {
+        this.#block(watcher, list.firstRevision, list.count);
+        watcher.sink.fellBehind?.();
+      }
     }
   }
 
@@ -218,19 +269,52 @@ export class WatchHub<Handle> {
     return [...groups].flat();
   }
 
-  /** One history read, from about where the first in the queue is, for all in the round whose position lies in what was read. */
-  #advanceSlice(bytesMax: number): void {
-    const { revision } = this.#source;
-    const round = this.#takeRound();
-    const [first] = round;
+  /** One step for the first watcher of a queue. It keeps its turn until it has read what its search has found. */
+  #advanceFirst(queue: Iterable<WatcherState<Handle>>, bytesMax: number): void {
+    const first = this.#firstReader(queue);
     if (first === undefined) return;
-    const { revisionsMax, revisionBytesMax } = this.#options;
-    // A little earlier, if that takes others along that are close behind the first.
-    const nearby = round.map((watcher) => watcher.next).filter((position) => position > first.next - revisionsMax);
-    const from = Math.min(...nearby) as Revision;
+    const round = [...this.#behind.round(first, this.#options.watchersMax)]
+      .filter((watcher) => watcher === first || (!this.#searches.has(watcher) && this.#needsRead(watcher)))
+      .filter((watcher) => watcher.at === "behind");
+    if (first.at !== "behind") return; // A sink removed it meanwhile.
+    let search: ReturnType<Searches<Handle>["step"]>;
+    try {
+      search = this.#searches.step(this.#source, first, round);
+    } catch (error) {
+      return this.#fail([first], error);
+    }
+    if (search === "scan") this.#scan(first, round, bytesMax);
+    else if (search !== "searching") {
+      const peers = round.filter((watcher) => isSameInterest(watcher.interest, first.interest));
+      this.#read(first.next, peers, bytesMax, search);
+    }
+  }
+
+  #scan(first: WatcherState<Handle>, round: readonly WatcherState<Handle>[], bytesMax: number): void {
+    const { next } = first;
+    // A little earlier, if that takes others along that are close behind the first. New ones may
+    // keep arriving there, so it does not wait for them twice in a row.
+    const reach = first.hasWaited ? 1 : this.#options.revisionsMax;
+    const nearby = round.map((watcher) => watcher.next).filter((position) => position > next - reach);
+    this.#read(Math.min(...nearby) as Revision, round, bytesMax, undefined);
+    first.hasWaited = first.next === next;
+    // Behind those that it took along, so that each gets to try a search.
+    if (first.at === "behind") this.#continueFrom(first, first.next);
+  }
+
+  /** One history read, for all in the round whose position lies in what was read. */
+  #read(
+    from: Revision,
+    round: readonly WatcherState<Handle>[],
+    bytesMax: number,
+    search: HistorySearch | undefined,
+  ): void {
+    const { revision } = this.#source;
+    const { revisionsMax, revisionBytesMax, rowsMax } = this.#options;
+    const limits = { revisionsMax, bytesMax, revisionBytesMax, rowsMax };
     let read: HistoryBatch;
     try {
-      read = this.#source.history(from, { revisionsMax, bytesMax, revisionBytesMax });
+      read = search?.read(from, limits) ?? this.#source.history(from, limits);
     } catch (error) {
       // The others may begin behind the corrupt record.
       return this.#fail(
@@ -249,9 +333,10 @@ export class WatchHub<Handle> {
       reader.list = undefined;
       if (reader.failure !== undefined) this.#fail([reader], reader.failure);
       if (reader.at !== "behind" || reader.next >= next) continue; // A sink may have removed it meanwhile.
-      const isDone = list === undefined || this.#deliver(reader, list);
-      if (isDone) this.#continueFrom(reader, next);
-      else this.#block(reader, list.firstRevision, list.count);
+      if (reader.scansDue > 0) reader.scansDue -= 1;
+      if (list !== undefined && !this.#deliver(reader, list)) this.#block(reader, list.firstRevision, list.count);
+      else if (search !== undefined && next < search.end && this.#searches.has(reader)) this.#behind.move(reader, next);
+      else this.#continueFrom(reader, next);
     }
     if (next === from) this.#awaitSurvey(from);
   }
@@ -259,11 +344,12 @@ export class WatchHub<Handle> {
   /** All that are behind at a revision which is too large for memory wait for one survey of it. */
   #awaitSurvey(revision: Revision): void {
     const waiting = this.#large.get(revision) ?? new Set();
-    for (const watcher of this.#behind) {
-      if (watcher.next !== revision || watcher.measured !== undefined) continue;
+    for (const watcher of this.#behind.at(revision)) {
+      if (watcher.measured !== undefined) continue;
       this.#leavePlace(watcher);
       watcher.at = "large";
       this.#atLarge += 1;
+      watcher.outlet.atLarge += 1;
       waiting.add(watcher);
       this.#large.set(revision, waiting);
     }
@@ -342,32 +428,34 @@ export class WatchHub<Handle> {
     return reader.hasPrevious === measured.hasPrevious;
   }
 
-  /** The first ones in the queue, without those whose revisions are gone: they are told so. */
-  #takeRound(): WatcherState<Handle>[] {
-    const { compactedRevision } = this.#source;
-    const round: WatcherState<Handle>[] = [];
+  #firstReader(queue: Iterable<WatcherState<Handle>>): WatcherState<Handle> | undefined {
     let looked = 0;
-    for (const watcher of this.#behind) {
-      if (looked === this.#options.watchersMax) break;
-      if (compactedRevision === undefined || watcher.next >= compactedRevision) {
-        looked += 1;
-        if (watcher.measured === undefined || !this.#deliverMeasured(watcher, watcher.measured)) round.push(watcher);
-        continue;
-      }
-      this.#leavePlace(watcher);
-      this.#setPending(watcher, 0);
-      watcher.at = "compacted";
-      this.#compacted += 1;
-      this.#touch(watcher.outlet);
-      watcher.sink.compacted(watcher, compactedRevision);
+    for (const watcher of queue) {
+      if (this.#needsRead(watcher)) return watcher;
+      if (++looked === this.#options.watchersMax) break;
     }
-    return round.filter((watcher) => watcher.at === "behind");
+    return undefined;
+  }
+
+  /** False for a watcher that is served without a read: its revisions are gone, or its next one has been surveyed. */
+  #needsRead(watcher: WatcherState<Handle>): boolean {
+    if (watcher.at !== "behind") return false;
+    const { compactedRevision } = this.#source;
+    if (compactedRevision === undefined || watcher.next >= compactedRevision) {
+      return watcher.measured === undefined || !this.#deliverMeasured(watcher, watcher.measured);
+    }
+    this.#leavePlace(watcher);
+    this.#setPending(watcher, 0);
+    watcher.at = "compacted";
+    this.#compacted += 1;
+    this.#touch(watcher.outlet);
+    watcher.sink.compacted(watcher, compactedRevision);
+    return false;
   }
 
   #deliver(watcher: WatcherState<Handle>, list: EventList): boolean {
     if (!watcher.sink.deliver(watcher, list)) return false;
     this.#noteDelivered(watcher, list.count);
-    watcher.next = after(list.lastRevision);
     return true;
   }
 
@@ -395,21 +483,20 @@ export class WatchHub<Handle> {
     this.#blockedOutlets.add(watcher.outlet);
   }
 
-  /** Puts those back into the queue whose sinks have room again. */
-  #unblock(): void {
-    for (const outlet of this.#blockedOutlets) {
-      if (outlet.sink.isFull) continue;
-      for (const watcher of outlet.blocked) {
-        this.#leavePlace(watcher);
-        watcher.at = "behind";
-        this.#behind.add(watcher);
-      }
+  /** Puts the watchers of a sink back into the queue if it has room again. */
+  #unblock(outlet: Outlet<Handle>): void {
+    if (outlet.sink.isFull) return;
+    for (const watcher of outlet.blocked) {
+      this.#leavePlace(watcher);
+      watcher.at = "behind";
+      this.#behind.add(watcher);
     }
   }
 
   #placeByPosition(watcher: WatcherState<Handle>, revision: Revision): void {
     if (watcher.next > revision) {
       watcher.at = "synced";
+      watcher.scansDue = 0;
       this.#live.add(watcher);
       this.#concerned?.add(watcher); // It has missed the earlier parts.
     } else {
@@ -431,6 +518,7 @@ export class WatchHub<Handle> {
         break;
       case "behind":
         this.#behind.delete(watcher);
+        this.#searches.end(watcher);
         break;
       case "blocked":
         this.#blocked -= 1;
@@ -442,6 +530,7 @@ export class WatchHub<Handle> {
         waiting?.delete(watcher);
         if (waiting?.size === 0) this.#large.delete(watcher.next);
         this.#atLarge -= 1;
+        watcher.outlet.atLarge -= 1;
         break;
       }
       case "compacted":
@@ -454,7 +543,14 @@ export class WatchHub<Handle> {
   #outletOf(sink: WatchSink<Handle>): Outlet<Handle> {
     const known = this.#outlets.get(sink);
     if (known !== undefined) return known;
-    const outlet: Outlet<Handle> = { sink, watchers: 0, blocked: new Set(), isTouched: false };
+    const outlet: Outlet<Handle> = {
+      sink,
+      watchers: 0,
+      behind: new Set(),
+      atLarge: 0,
+      blocked: new Set(),
+      isTouched: false,
+    };
     this.#outlets.set(sink, outlet);
     return outlet;
   }

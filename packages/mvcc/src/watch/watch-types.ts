@@ -4,7 +4,7 @@ import type { Mvcc } from "../mvcc.js";
 
 /** What the hub reads of the store. */
 export type WatchSource = Pick<Mvcc, "revision" | "compactedRevision" | "history"> &
-  Partial<Pick<Mvcc, "openRevision">>;
+  Partial<Pick<Mvcc, "openRevision" | "searchHistory">>;
 
 /** What to watch. */
 export type WatchRequest<Handle> = Readonly<{
@@ -48,6 +48,11 @@ export interface WatchSink<Handle> {
   compacted(watcher: Watcher<Handle>, compactedRevision: Revision): void;
   /** The watcher needs a corrupt record, and has been removed. Without this method, the hub throws the error. */
   failed?(watcher: Watcher<Handle>, error: Error): void;
+  /**
+   * A watcher was added with a past revision, or is no longer up to date: this sink needs `advanceSink`. Called once for each
+   * such watcher, from inside `add`, `publish` and `restore`. It must only schedule that work, and not call the hub.
+   */
+  fellBehind?(): void;
   /** Called once at the end of a `publish` or `advance` that delivered something here: the moment for one write of it all. */
   flush?(): void;
 }

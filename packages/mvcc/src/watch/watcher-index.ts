@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
 import type { KeyRange } from "../record/key-range.js";
-import { latin1FromBytes, spanHas } from "../record/key-range.js";
+import { bytesFromLatin1, latin1FromBytes, spanHas } from "../record/key-range.js";
 import { type Interval, IntervalTree } from "./interval-tree.js";
 
 /** Something that watches a range. Owned by one index while it is in it. */
@@ -20,6 +20,18 @@ export function interestOf(range: KeyRange): Interest {
   if (range.kind === "key") return { kind: "key", key: latin1FromBytes(range.key) };
   const end = range.end === undefined ? undefined : latin1FromBytes(range.end);
   return { kind: "span", start: latin1FromBytes(range.start), end };
+}
+
+/** The inverse of `interestOf`. */
+export function rangeOf(interest: Interest): KeyRange {
+  if (interest.kind === "key") return { kind: "key", key: bytesFromLatin1(interest.key) };
+  const end = interest.end === undefined ? undefined : bytesFromLatin1(interest.end);
+  return { kind: "span", start: bytesFromLatin1(interest.start), end };
+}
+
+export function isSameInterest(a: Interest, b: Interest): boolean {
+  if (a.kind === "key") return b.kind === "key" && a.key === b.key;
+  return b.kind === "span" && a.start === b.start && a.end === b.end;
 }
 
 export function isInterested(interest: Interest, key: string): boolean {

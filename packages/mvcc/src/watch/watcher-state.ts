@@ -23,10 +23,13 @@ export type Measured = {
   byteLength: number;
 };
 
-/** A sink and those of its watchers that it had no room for. */
+/** A sink and those of its watchers that are not up to date. */
 export type Outlet<Handle> = {
   readonly sink: WatchSink<Handle>;
   watchers: number;
+  readonly behind: Set<WatcherState<Handle>>;
+  /** How many wait for a survey. */
+  atLarge: number;
   readonly blocked: Set<WatcherState<Handle>>;
   /** True while it waits for its `flush`. */
   isTouched: boolean;
@@ -54,6 +57,10 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   measured: Measured | undefined = undefined;
   /** Events its sink refused. */
   pendingEvents = 0;
+  /** Scan steps that it takes before it tries a search of the indexes again. */
+  scansDue = 0;
+  /** True when its last turn only moved watchers that were further behind. */
+  hasWaited = false;
 
   constructor(request: WatchRequest<Handle>, outlet: Outlet<Handle>, present: Revision) {
     this.handle = request.handle;

@@ -1,6 +1,7 @@
 import type { Revision } from "@quorate/common";
 import type { KeyRange } from "../../src/record/key-range.js";
 import { bytesFromLatin1 } from "../../src/record/key-range.js";
+import type { WatchHub } from "../../src/watch/watch-hub.js";
 import type { Watcher, WatchBatch, WatchRequest, WatchSink } from "../../src/watch/watch-types.js";
 
 /** One event as a client sees it. */
@@ -11,6 +12,7 @@ export class FakeSink implements WatchSink<string> {
   room = Number.POSITIVE_INFINITY;
   refused = 0;
   flushes = 0;
+  isScheduled = false;
   readonly batches: { handle: string; batch: WatchBatch; events: SeenEvent[] }[] = [];
   readonly compactions: { handle: string; revision: number }[] = [];
   onDeliver: ((watcher: Watcher<string>, batch: WatchBatch) => void) | undefined;
@@ -32,6 +34,15 @@ export class FakeSink implements WatchSink<string> {
 
   compacted(watcher: Watcher<string>, revision: Revision): void {
     this.compactions.push({ handle: watcher.handle, revision });
+  }
+
+  fellBehind(): void {
+    this.isScheduled = true;
+  }
+
+  /** One step of catching up, if the hub has asked for it. */
+  step(hub: WatchHub<string>): void {
+    if (this.isScheduled) this.isScheduled = hub.advanceSink(this) !== "idle";
   }
 
   flush(): void {

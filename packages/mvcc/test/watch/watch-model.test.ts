@@ -117,6 +117,7 @@ const step = fc.oneof(
     }),
   },
   { weight: 4, arbitrary: fc.record({ do: fc.constant("advance" as const), slices: fc.nat(3) }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constant("advance-sink" as const), sink: fc.nat(2) }) },
 );
 /** Most histories cross a revision at which a varint grows. */
 const firstRevision = fc.constantFrom(1, 120, 16_375, 2 ** 35 - 8);
@@ -147,6 +148,8 @@ class Run {
     if (step.do === "remove") this.#remove(step.which);
     if (step.do === "room") (this.sinks[step.sink] as FakeSink).room = step.room;
     if (step.do === "advance") this.hub.advance(step.slices);
+    if (step.do === "advance-sink") this.sinks[step.sink]?.step(this.hub);
+    for (const sink of this.sinks) if (!sink.isScheduled) expect(this.hub.progressOf(sink)).toBe("idle");
     this.#noteCompactions();
     this.#checkSynced();
   }

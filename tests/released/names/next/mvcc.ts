@@ -2,3 +2,7 @@ export {
   isInconsistent,
   isProbableBug,
 } from "@quorate/mvcc";
+export {
+  type HistorySearch,
+  type HistorySearchLimits,
+} from "@quorate/mvcc";

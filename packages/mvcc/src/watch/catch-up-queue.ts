@@ -1,0 +1,59 @@
+import type { Revision } from "@quorate/common";
+import type { WatcherState } from "./watcher-state.js";
+
+/** The watchers that are behind: in turn, by sink and by position. A member's `next` must not change. */
+export class CatchUpQueue<Handle> {
+  readonly all = new Set<WatcherState<Handle>>();
+  readonly #byPosition = new Map<Revision, Set<WatcherState<Handle>>>();
+
+  get size(): number {
+    return this.all.size;
+  }
+
+  add(watcher: WatcherState<Handle>): void {
+    this.all.add(watcher);
+    watcher.outlet.behind.add(watcher);
+    this.#addPosition(watcher);
+  }
+
+  delete(watcher: WatcherState<Handle>): void {
+    this.all.delete(watcher);
+    watcher.outlet.behind.delete(watcher);
+    this.#deletePosition(watcher);
+  }
+
+  /** Changes a member's position, and keeps its turn. */
+  move(watcher: WatcherState<Handle>, next: Revision): void {
+    this.#deletePosition(watcher);
+    watcher.next = next;
+    this.#addPosition(watcher);
+  }
+
+  at(position: Revision): Iterable<WatcherState<Handle>> {
+    return this.#byPosition.get(position) ?? [];
+  }
+
+  /** `first`, and the watchers that are most likely to share a read with it. */
+  round(first: WatcherState<Handle>, sizeMax: number): Set<WatcherState<Handle>> {
+    const round = new Set([first]);
+    for (const candidates of [this.at(first.next), first.outlet.behind, this.all]) {
+      for (const watcher of candidates) {
+        if (round.size >= sizeMax) return round;
+        round.add(watcher);
+      }
+    }
+    return round;
+  }
+
+  #addPosition(watcher: WatcherState<Handle>): void {
+    const group = this.#byPosition.get(watcher.next);
+    if (group === undefined) this.#byPosition.set(watcher.next, new Set([watcher]));
+    else group.add(watcher);
+  }
+
+  #deletePosition(watcher: WatcherState<Handle>): void {
+    const group = this.#byPosition.get(watcher.next);
+    group?.delete(watcher);
+    if (group?.size === 0) this.#byPosition.delete(watcher.next);
+  }
+}

@@ -162,7 +162,7 @@ class ServingMember implements RunningMember {
     const versions = { server: serverVersion, storage: storageVersion };
     const probed = (isDone: boolean, seconds: number): void => this.#listeners.clients.calls.probed(isDone, seconds);
     this.#listeners.view.open(viewMember(member, versions, { clock: this.#ports.clock, probed }));
-    this.#listeners.clients.join(member.front, member.register);
+    this.#listeners.clients.join(member.front, member.register, member.core.scheduling);
     this.#listeners.threads.join(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
     collectMember(metrics, { member, quotaBytes: shownQuota(config) });

@@ -35,7 +35,9 @@ export function hashAtOnce(password: string, salt: Uint8Array): string {
  */
 export class Passwords {
   readonly #options: PasswordsOptions;
-  readonly #waiting: (() => void)[] = [];
+  /** By client, the next one first. */
+  readonly #waiting = new Map<string, (() => void)[]>();
+  #waitingCount = 0;
   /** Comparisons under way, by hash and password. */
   readonly #comparing = new Map<string, Promise<boolean>>();
   #working = 0;
@@ -57,15 +59,16 @@ export class Passwords {
 
   /**
    * True when the hash was made of this password. Clients that come back together with the same password are answered by one comparison.
+   * @param client waiting comparisons alternate between clients, so that one with many does not hold up the others.
    * @throws AuthError "auth/too-many-logins", "auth/bcrypt-failed".
    */
-  async matches(password: string, passwordHash: string): Promise<boolean> {
+  async matches(password: string, passwordHash: string, client = ""): Promise<boolean> {
     checkType(password, "password", "string");
     checkType(passwordHash, "passwordHash", "string");
     const key = `${passwordHash} ${password}`;
     const same = this.#comparing.get(key);
     if (same !== undefined) return same;
-    const comparing = this.#inTurn(() => verify(password, passwordHash));
+    const comparing = this.#inTurn(() => verify(password, passwordHash), client);
     this.#comparing.set(key, comparing);
     try {
       return await comparing;
@@ -74,20 +77,33 @@ export class Passwords {
     }
   }
 
-  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  async #inTurn<T>(work: () => Promise<T>, client = ""): Promise<T> {
     const { atOnceMax, waitingMax } = this.#options;
     if (this.#working >= atOnceMax) {
-      if (this.#waiting.length >= waitingMax) throw new AuthError({ code: "auth/too-many-logins" });
-      await new Promise<void>((run) => this.#waiting.push(run));
+      if (this.#waitingCount >= waitingMax) throw new AuthError({ code: "auth/too-many-logins" });
+      const queue = this.#waiting.get(client) ?? [];
+      this.#waiting.set(client, queue);
+      this.#waitingCount++;
+      await new Promise<void>((run) => queue.push(run));
     } else this.#working++;
     try {
       return await work();
     } catch (cause) {
       throw new AuthError({ code: "auth/bcrypt-failed" }, { cause });
     } finally {
-      const next = this.#waiting.shift();
+      const next = this.#takeNext();
       if (next === undefined) this.#working--;
       else next();
     }
+  }
+
+  #takeNext(): (() => void) | undefined {
+    const [first] = this.#waiting;
+    if (first === undefined) return undefined;
+    const [client, queue] = first;
+    this.#waiting.delete(client);
+    if (queue.length > 1) this.#waiting.set(client, queue);
+    this.#waitingCount--;
+    return queue.shift();
   }
 }

@@ -19,6 +19,15 @@ describe("Passwords", () => {
     expect(await new Passwords().matches("px", fromEtcd)).toBe(false);
   });
 
+  it("alternates between the clients that wait", async () => {
+    const passwords = new Passwords();
+    const order: string[] = [];
+    await Promise.all(
+      [..."aaaabb"].map((client, at) => passwords.matches(`${at}`, fromEtcd, client).then(() => order.push(client))),
+    );
+    expect(order.join("")).toBe("aababa");
+  });
+
   it("makes the same hash of the same salt", async () => {
     const salt = new Uint8Array(16).fill(7);
     expect(hashAtOnce("pw", salt)).toBe(hashAtOnce("pw", salt));

@@ -7,10 +7,13 @@ import {
   checkType,
   type LeaseId,
   type LogIndex,
+  runSteps,
+  type Steps,
 } from "@quorate/common";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
 import { checkpointIntervalMs } from "./checkpoint-interval.js";
 import { byId, deadlineOf, Lease, recordOf, secondsLeft } from "./lease.js";
+import { listInOrder } from "./list-order.js";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
 import type { LeaseCheckpoint, LeaseRecord } from "./lease-record.js";
@@ -201,9 +204,12 @@ export class Lessor {
 
   /** All ids, those with the least time left first; ids ascend where that is equal, as it is on a member that is not primary. */
   list(): LeaseId[] {
-    const leases = [...this.#leases.values()];
-    leases.sort((a, b) => (a.deadlineMs === b.deadlineMs ? byId(a, b) : a.deadlineMs < b.deadlineMs ? -1 : 1));
-    return leases.map((lease) => lease.id);
+    return runSteps(this.listInSteps());
+  }
+
+  /** As `list`, in short steps. The result is the state at the first step. */
+  listInSteps(): Steps<LeaseId[]> {
+    return listInOrder(this.#leases, 16_384);
   }
 
   /** Replaces the table by what was kept on disk or came with a snapshot, without keys (`attach` follows) and not primary. */

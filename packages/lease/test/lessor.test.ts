@@ -12,6 +12,21 @@ function refusalOf(run: () => unknown): LeaseFault {
   throw new Error("it was not refused");
 }
 
+it("lists many leases in steps, by deadline and ID, as they were at the first step", () => {
+  const lessor = buildPrimary();
+  const leases = Array.from({ length: 5003 }, (_, at) => ({
+    id: 1 + ((at * 7919) % 5003),
+    ttl: 10 + ((at * 31) % 97),
+  }));
+  for (const { id, ttl } of leases) grant(lessor, id, { ttl });
+  const steps = lessor.listInSteps();
+  let step = steps.next();
+  expect(step.done).toBe(false);
+  grant(lessor, 9999);
+  while (step.done !== true) step = steps.next();
+  expect(step.value).toEqual(leases.sort((a, b) => a.ttl - b.ttl || a.id - b.id).map(({ id }) => leaseId(id)));
+});
+
 describe("grant", () => {
   for (const [asked, granted] of [
     [0, 2],

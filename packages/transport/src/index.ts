@@ -41,6 +41,7 @@ export {
   type ListenerPorts,
   type ListenerStats,
 } from "./listener/listener.js";
+export type { ListenerScheduler } from "./listener/scheduled-input.js";
 export { systemPorts } from "./listener/system-ports.js";
 export type { TlsOptions } from "./listener/tls.js";
 export { type PeerTls, peerTarget } from "./peers/peer-client.js";

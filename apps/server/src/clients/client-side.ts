@@ -21,9 +21,13 @@ import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-l
 import { CallMetrics } from "../metrics/call-metrics.js";
 import { type ClientLoad, collectTraffic } from "../metrics/collect-traffic.js";
 import type { Turn } from "../ports/turn.js";
+import { ConnectionWork, type Scheduling } from "./connection-work.js";
 
 /** Streams do not end by themselves, so they are cut after this time. */
 const divertGraceMs = 500;
+/** Pages are built asynchronously, so their cost is an estimate. `/metrics` takes longest. */
+const pageCostMs = 1;
+const probePaths = /^\/(health|livez|readyz)\b/;
 
 /** The world of what faces clients. */
 export type ClientSidePorts = Readonly<{
@@ -52,6 +56,7 @@ export class ClientSide {
   readonly #ports: ClientSidePorts;
   readonly #services = new GrpcServices();
   readonly #gateway: Gateway;
+  readonly #work: ConnectionWork;
   readonly #listeners: OpenListener[] = [];
   #front: Front | undefined;
 
@@ -59,6 +64,7 @@ export class ClientSide {
     this.#config = config;
     this.#ports = ports;
     this.calls = new CallMetrics(ports.metrics);
+    this.#work = new ConnectionWork(ports);
     this.#gateway = this.#openGateway();
   }
 
@@ -72,8 +78,9 @@ export class ClientSide {
    * Says who answers calls.
    * @param register adds the methods.
    */
-  join(front: Front, register: (services: GrpcServices) => void): void {
+  join(front: Front, register: (services: GrpcServices) => void, scheduling?: Scheduling): void {
     this.#front = front;
+    this.#work.scheduling = scheduling;
     registerInterceptors(this.#services, front, (call) => this.calls.begun(call));
     register(this.#services);
     const listeners = this.#listeners.map(({ listener }) => listener);
@@ -148,7 +155,8 @@ export class ClientSide {
     return {
       ...(plan.takesTls && tls !== undefined ? { tls: tlsOptionsOf(tls, plan, this.#ports) } : {}),
       services: this.#services,
-      http: this.#ports.pages,
+      scheduler: this.#work,
+      http: this.#servePage,
       ...(http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
       accepts: plan.accepts,
       startsPaused: true,
@@ -169,6 +177,12 @@ export class ClientSide {
       onHandled: this.#onHandled,
     };
   }
+
+  readonly #servePage: HttpHandler = async (request, info, body) => {
+    if (!probePaths.test(info.target))
+      await new Promise<void>((resolve) => this.#work.defer(info, resolve, pageCostMs));
+    return this.#ports.pages(request, info, body);
+  };
 
   readonly #onHandled: NonNullable<ListenerOptions["onHandled"]> = (call, code, startedMs, answer) => {
     const { clock, logger } = this.#ports;
@@ -193,7 +207,7 @@ export class ClientSide {
     const nestedMessagesMax = txnMessagesMax(limits.txnOperationsMax);
     return new Gateway(
       { ...http, messageBytesMax, nestedMessagesMax, heldBytesMax: memory.requestBytes },
-      { caller, needsCallers, turn: this.#ports.turn },
+      { caller, needsCallers, turn: (run, peer) => this.#work.defer(peer, run) },
     );
   }
 }

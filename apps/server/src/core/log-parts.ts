@@ -109,6 +109,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       responses,
       scheduler: kernel.scheduler,
       flows: kernel.flows,
+      leaseKeys: served.leaseKeys,
       writes: served.writes,
       proposals,
       forwarded,

@@ -53,6 +53,11 @@ export class MemberCore implements CoreLink {
     return this.#ready;
   }
 
+  /** For work on behalf of clients that is done in this thread, but outside the core. */
+  get scheduling(): Pick<Kernel, "scheduler" | "flows"> {
+    return this.#kernel;
+  }
+
   /** Open watch streams. */
   get watchStreams(): number {
     return this.#served.watches.streamCount;
@@ -74,6 +79,7 @@ export class MemberCore implements CoreLink {
   load(): CoreLoad {
     return coreLoad(
       { status: this.#kernel.raft.status(), progress: this.#kernel.progress, others: this.#kernel.others },
+      { queuedTasks: this.#kernel.scheduler.size, queuedWrites: this.#served.writes.size },
       this.#kernel.ports,
     );
   }
@@ -233,6 +239,7 @@ export class MemberCore implements CoreLink {
       parts.reads,
       parts.responses.pacer,
       parts.leaseForwarding,
+      parts.leaseKeys,
       parts.progress,
       parts.firstElection,
       parts.peers,

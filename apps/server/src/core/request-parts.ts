@@ -4,6 +4,7 @@ import type { CoreLink } from "./contract/core-link.js";
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Kernel } from "./kernel.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
+import { LeaseKeyLists } from "./lease/lease-key-lists.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
 import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
 import { ChangeMembers } from "./members/change-members.js";
@@ -26,6 +27,7 @@ export type RequestParts = Readonly<{
   logins: Logins;
   spaceAlarm: SpaceAlarm;
   leaseForwarding: LeaseForwarding;
+  leaseKeys: LeaseKeyLists;
   leaseRequests: LeaseRequests;
   watches: WatchStreams;
   reads: Reads;
@@ -53,7 +55,11 @@ export function openRequestParts(
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
   const admission = new Admission({ access, progress, requests, core }, options);
-  const logins = new Logins({ state, ids, gate, requests, proposals, readSpans, core }, options, ports);
+  const logins = new Logins(
+    { state, ids, gate, requests, proposals, flows, scheduler, readSpans, core },
+    options,
+    ports,
+  );
   const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
 
   const changeMembers = new ChangeMembers(
@@ -75,6 +81,7 @@ export function openRequestParts(
   );
 
   const revocations = new UnappliedRevocations({ raft, log, progress });
+  const leaseKeys = new LeaseKeyLists({ state, responses }, ports);
   const leaseForwarding = new LeaseForwarding(
     {
       member,
@@ -85,10 +92,12 @@ export function openRequestParts(
       stall,
       revocations,
       leaseExpiry,
+      leaseKeys,
+      flows,
       questions,
       spans: state.leaseSpans,
     },
-    { ...options.limits, leaseKeysBytes: memory.bounds.leaseKeysBytes },
+    options.limits,
     ports,
   );
   const leaseRequests = new LeaseRequests(
@@ -117,6 +126,7 @@ export function openRequestParts(
     logins,
     spaceAlarm,
     leaseForwarding,
+    leaseKeys,
     leaseRequests,
     watches,
     reads,

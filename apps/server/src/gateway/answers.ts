@@ -1,7 +1,6 @@
 import { Code, type HeaderPairs, type HttpCall, type LocalReplies, type Status } from "@quorate/transport";
-import type { Turn } from "../ports/turn.js";
 import { JsonStream } from "./json-stream.js";
-import { jsonPieces, sendPieces, sliceBytes } from "./large-answer.js";
+import { type ClientTurn, jsonPieces, sendPieces, sliceBytes } from "./large-answer.js";
 import { errorLine, type Refusal, refusalOf, streamRefusalOf } from "./refusals.js";
 import type { Route } from "./routes.js";
 
@@ -21,7 +20,7 @@ export type Recipient = Readonly<{
   route: Route;
   /** Headers that are to be on every answer. */
   common: HeaderPairs;
-  turn: Turn;
+  turn: ClientTurn;
   /** Tells the method that the send buffer has drained. */
   resume(): void;
 }>;

@@ -1,8 +1,8 @@
 import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo, LocalCaller, LocalOrigin } from "@quorate/transport";
 import { allowedOrigin, corsHeaders, isHostAllowed, isHostWellFormed } from "../http/front-door.js";
 import { findPath, hostOfTarget } from "../http/request-path.js";
-import type { Turn } from "../ports/turn.js";
 import { ManyAnswers, OneAnswer, refuse } from "./answers.js";
+import type { ClientTurn } from "./large-answer.js";
 import { type Origin, readOrigin } from "./origin.js";
 import { refusalOf, unknownPath, wrongMethod } from "./refusals.js";
 import { BodyBudget, encodeRequest, ManyMessages, WholeBody } from "./request-body.js";
@@ -42,12 +42,12 @@ export class Gateway implements HttpCalls {
   readonly #options: GatewayOptions;
   readonly #caller: LocalCaller;
   readonly #needsCallers: () => boolean;
-  readonly #turn: Turn;
+  readonly #turn: ClientTurn;
   readonly #budget: BodyBudget;
   readonly #known = new WeakMap<HeaderPairs, Headers>();
 
   /** @param ports.needsCallers whether clients have to say who they are. */
-  constructor(options: GatewayOptions, ports: { caller: LocalCaller; needsCallers: () => boolean; turn: Turn }) {
+  constructor(options: GatewayOptions, ports: { caller: LocalCaller; needsCallers: () => boolean; turn: ClientTurn }) {
     this.#options = options;
     this.#caller = ports.caller;
     this.#needsCallers = ports.needsCallers;
@@ -125,7 +125,9 @@ export class Gateway implements HttpCalls {
       local.request(message);
       local.halfClose();
     };
-    http.readBody(new WholeBody(http, this.#budget, call, (status) => refuse(http, refusalOf(status), common)));
+    http.readBody(
+      new WholeBody(http, this.#budget, call, (status) => refuse(http, refusalOf(status), common), this.#turn),
+    );
   }
 
   #serveMany(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {

@@ -1,7 +1,9 @@
-import type { HttpCall } from "@quorate/transport";
-import type { Turn } from "../ports/turn.js";
+import type { HttpCall, PeerInfo } from "@quorate/transport";
 import { JsonStream } from "./json-stream.js";
 import type { Route } from "./routes.js";
+
+/** Runs work later, in a client's share of the thread. */
+export type ClientTurn = (run: () => void, client: PeerInfo) => void;
 
 /**
  * Bytes of a message that are turned into JSON in one go, some milliseconds of work. Whoever else
@@ -18,7 +20,7 @@ export function jsonPieces(route: Route, message: Uint8Array, bytesMax = sliceBy
  * Sends a body piece by piece: the next one is made when the client has room, and others had a
  * turn.
  */
-export function sendPieces(http: HttpCall, pieces: Iterator<string>, turn: Turn): void {
+export function sendPieces(http: HttpCall, pieces: Iterator<string>, turn: ClientTurn): void {
   let isGone = false;
   http.onGone(() => {
     isGone = true;
@@ -29,8 +31,8 @@ export function sendPieces(http: HttpCall, pieces: Iterator<string>, turn: Turn)
     if (piece.done === true) {
       http.write(""); // completes the message of a WebSocket
       http.end();
-    } else if (http.write(piece.value, { isPart: true })) turn(next);
+    } else if (http.write(piece.value, { isPart: true })) turn(next, http.info);
   };
-  http.onDrain(next);
+  http.onDrain(() => turn(next, http.info));
   next();
 }

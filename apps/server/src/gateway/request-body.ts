@@ -3,6 +3,7 @@ import { ProtoError, tooManyMessages } from "@quorate/proto";
 import { publicError } from "@quorate/state-machine";
 import { type BodyReader, Code, type HttpCall, type LocalCall, type Status } from "@quorate/transport";
 import { JsonMessages } from "./json-messages.js";
+import type { ClientTurn } from "./large-answer.js";
 import type { Route } from "./routes.js";
 
 type Resumable = Pick<HttpCall, "resumeBody">;
@@ -94,12 +95,20 @@ export class WholeBody implements BodyReader {
   readonly #http: HttpCall;
   readonly #done: (body: Uint8Array) => void;
   readonly #failed: (status: Status) => void;
+  readonly #turn: ClientTurn | undefined;
   #parts: Uint8Array[] = [];
   #length = 0;
   #isOver = false;
 
-  /** Exactly one of the two is called, once. */
-  constructor(http: HttpCall, budget: BodyBudget, done: (body: Uint8Array) => void, failed: (status: Status) => void) {
+  /** Exactly one of the two is called, once. A large body waits for `turn` before it is handed over. */
+  constructor(
+    http: HttpCall,
+    budget: BodyBudget,
+    done: (body: Uint8Array) => void,
+    failed: (status: Status) => void,
+    turn?: ClientTurn,
+  ) {
+    this.#turn = turn;
     this.#http = http;
     this.#budget = budget;
     this.#done = done;
@@ -124,6 +133,12 @@ export class WholeBody implements BodyReader {
   }
 
   end(): void {
+    if (this.#turn === undefined || this.#length <= smallBodyBytes) return this.#handOver();
+    this.#http.onGone(() => this.#isOver || this.#release());
+    this.#turn(() => this.#handOver(), this.#http.info);
+  }
+
+  #handOver(): void {
     if (this.#isOver) return;
     const body = this.#parts.length === 1 ? (this.#parts[0] as Uint8Array) : Buffer.concat(this.#parts);
     this.#release();

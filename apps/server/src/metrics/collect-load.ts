@@ -40,6 +40,11 @@ export function collectLoad(metrics: Metrics, member: Member): void {
   };
   const uncommitted = gauge("quorate_uncommitted_entries", "Log entries waiting for a disk sync or a quorum.");
   const unapplied = gauge("quorate_unapplied_entries", "Committed log entries that have not been applied yet.");
+  const queuedTasks = gauge(
+    "quorate_queued_tasks",
+    "Reads and other client work waiting for a share of the main thread.",
+  );
+  const queuedWrites = gauge("quorate_queued_writes", "Client writes waiting to be proposed.");
   const headBytes = gauge(
     "quorate_mvcc_head_bytes",
     "Size of the write buffer: bytes of changes not yet flushed to the database.",
@@ -60,6 +65,8 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     const load = member.core.load();
     uncommitted.with().set(load.uncommitted);
     unapplied.with().set(load.unapplied);
+    queuedTasks.with().set(load.queuedTasks);
+    queuedWrites.with().set(load.queuedWrites);
     headBytes.with().set(member.state.mvcc.headBytes());
     format.with().set(member.state.mvcc.format);
     converted.with().set(Number(member.state.mvcc.isConverted));

@@ -35,6 +35,7 @@ import { type ListenAddress, listenOn } from "./bind.js";
 import { ConnectionRoom } from "./connection-room.js";
 import { MetricReport } from "./metric-report.js";
 import { Refusals } from "./refusals.js";
+import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
 import { peerOf, SocketWire } from "./socket-wire.js";
 import { addressOf, commonNameOf, TlsAcceptor, type TlsOptions } from "./tls.js";
@@ -65,6 +66,8 @@ export interface ListenerOptions {
   readonly tracesRoots?: boolean;
   /** Called at the end of each call. Counts alone are cheaper: see `GrpcServices.list`. */
   readonly onHandled?: HandledListener;
+  /** Decides when TLS handshakes run and HTTP/2 input is parsed. Without it that happens at once. */
+  readonly scheduler?: ListenerScheduler;
 }
 
 /** The world of a listener. */
@@ -107,7 +110,14 @@ export interface Listener {
 
 const nothing = Buffer.alloc(0);
 
-type Link = { readonly connection: Connection; readonly reader: FrameReader };
+type Link = {
+  readonly connection: Connection;
+  readonly reader: FrameReader;
+  readonly input: ScheduledInput | undefined;
+};
+
+/** Node does the cryptography of a handshake outside of our calls, so its cost is an estimate. */
+const handshakeCostMs = 1.5;
 
 /** Makes a server. Nothing is bound before `listen`. */
 export function createListener(options: ListenerOptions, ports: ListenerPorts): Listener {
@@ -244,6 +254,7 @@ class PortListener implements Listener {
     return new TlsAcceptor(this.options.tls, {
       handshakeMs: this.limits.handshakeMs,
       prefersHttp1: this.isHttp1Only,
+      schedule: (socket, work) => this.schedule(socket, work),
       secured: (socket) => this.serveSecured(socket),
       failed: (socket, failure) => this.rejected(socket, failure),
       timedOut: (socket) => this.engine.limitLog.connectionClosed("handshakeMs", socket, "TLS handshake timeout"),
@@ -277,10 +288,16 @@ class PortListener implements Listener {
       this.beginners.delete(socket);
       if (protocol === "tls" && tls !== undefined) {
         socket.unshift(bytes);
-        this.serveTls(tls, socket);
+        this.schedule(socket, () => socket.destroyed || this.serveTls(tls, socket), handshakeCostMs);
       } else if (tls !== undefined && tls.options.allowsPlain !== true) socket.destroy();
       else this.serveProtocol(socket, protocol, bytes, undefined);
     });
+  }
+
+  private schedule(socket: Socket, work: () => void, costMsMin?: number): void {
+    const { scheduler } = this.options;
+    if (scheduler === undefined) work();
+    else scheduler.defer(peerOf(socket, undefined), work, costMsMin);
   }
 
   private handshakeTimer(socket: Socket): (run: () => void) => ReturnType<Clock["after"]> {
@@ -335,15 +352,24 @@ class PortListener implements Listener {
   private serveHttp2(socket: Socket, bytes: Buffer, identity: { commonName: string | undefined } | undefined): void {
     if (this.isHttp1Only) socket.destroy();
     if (socket.destroyed) return;
-    const connection = new Connection(this.engine, this.application, new SocketWire(socket), peerOf(socket, identity));
+    const wire = new SocketWire(socket);
+    const connection = new Connection(this.engine, this.application, wire, peerOf(socket, identity));
     const reader = new FrameReader(connection);
-    const link = { connection, reader };
+    const parse = (chunk: Buffer): void => reader.receive(chunk);
+    const { scheduler } = this.options;
+    const input =
+      scheduler && new ScheduledInput(scheduler, { peer: connection.peer, parse, hold: (isHeld) => wire.hold(isHeld) });
+    const receive = input === undefined ? parse : (chunk: Buffer): void => input.receive(chunk);
+    const link = { connection, reader, input };
     this.links.add(link);
     connection.onClosed = () => this.links.delete(link);
-    socket.on("end", () => connection.close());
+    socket.on("end", () => {
+      input?.flush();
+      connection.close();
+    });
     socket.on("close", () => connection.closed());
-    if (bytes.length > 0) reader.receive(bytes);
-    readBare(socket, (chunk) => reader.receive(chunk));
+    if (bytes.length > 0) receive(bytes);
+    readBare(socket, receive);
     if (this.isStopping) connection.drain();
   }
 
@@ -411,7 +437,7 @@ class PortListener implements Listener {
 
   stats(): ListenerStats {
     let inputBytes = 0;
-    for (const { reader } of this.links) inputBytes += reader.heldBytes;
+    for (const { reader, input } of this.links) inputBytes += reader.heldBytes + (input?.heldBytes ?? 0);
     return { ...this.counts, inputBytes };
   }
 }

@@ -8,6 +8,8 @@ import type { Wire } from "../http2/output.js";
 export class SocketWire implements Wire {
   private readonly socket: Socket;
   private readonly bare: BareWriter;
+  private isPaused = false;
+  private isHeld = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -27,11 +29,21 @@ export class SocketWire implements Wire {
   }
 
   pause(): void {
+    this.isPaused = true;
     this.socket.pause();
   }
 
   resume(): void {
-    this.socket.resume();
+    this.isPaused = false;
+    if (!this.isHeld) this.socket.resume();
+  }
+
+  /** A second reason not to read, independent of `pause`. */
+  hold(isHeld: boolean): void {
+    if (isHeld === this.isHeld) return;
+    this.isHeld = isHeld;
+    if (isHeld) this.socket.pause();
+    else if (!this.isPaused) this.socket.resume();
   }
 
   end(): void {

@@ -54,6 +54,8 @@ export class TlsAcceptor {
     settings: {
       handshakeMs: number;
       prefersHttp1: boolean;
+      /** Runs the verification of a client, now or later. */
+      schedule: (socket: TLSSocket, work: () => void) => void;
       secured: (socket: TLSSocket) => void;
       failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
       /** Runs before `failed` when the handshake has taken too long. */
@@ -73,14 +75,17 @@ export class TlsAcceptor {
       if (refusal === undefined) settings.secured(socket);
       else fail(socket, refusal);
     };
-    this.server.on("secureConnection", (socket) => {
+    const verify = (socket: TLSSocket): void => {
       const refusal = this.judge(socket);
       if (!(refusal instanceof Promise)) return decide(socket, refusal);
-      socket.on("error", () => {}); // it may go away meanwhile
       refusal.then(
         (text) => socket.destroyed || decide(socket, text),
         (error: Error) => decide(socket, error.message),
       );
+    };
+    this.server.on("secureConnection", (socket) => {
+      socket.on("error", () => {}); // it may go away meanwhile
+      settings.schedule(socket, () => socket.destroyed || verify(socket));
     });
     this.server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
       if (error.code === "ERR_TLS_HANDSHAKE_TIMEOUT") settings.timedOut(socket);

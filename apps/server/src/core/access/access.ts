@@ -1,5 +1,5 @@
 import type { Identity } from "@quorate/auth";
-import { assertNever, type LogIndex, type SpanContext } from "@quorate/common";
+import { assertNever, type LeaseId, type LogIndex, type SpanContext, type Steps } from "@quorate/common";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } from "@quorate/proto";
 import {
   checkPermission,
@@ -103,12 +103,37 @@ export class Access {
   }
 
   /** May this caller see these keys? For an answer that was made elsewhere. */
-  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Fault | undefined {
+  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Steps<Fault | undefined> {
+    return this.#checkEach(caller, keys, 2048, (identity, key) =>
+      findKeysRefusal(this.#state.auth, identity, "read", [key]),
+    );
+  }
+
+  /** May this caller read all keys of these leases? */
+  findLeasesRefusal(caller: Caller, leases: Iterable<LeaseId>): Steps<Fault | undefined> {
+    return this.#checkEach(caller, leases, 32, (identity, lease) =>
+      findLeaseKeysRefusal(this.#state, identity, "read", lease),
+    );
+  }
+
+  /** The identity is that of the first step, so a change of permissions in between refuses it as outdated. */
+  *#checkEach<Item>(
+    caller: Caller,
+    items: Iterable<Item>,
+    stepItems: number,
+    check: (identity: Identity | undefined, item: Item) => Fault | undefined,
+  ): Steps<Fault | undefined> {
+    if (!this.isEnabled) return undefined;
     const identified = this.identify(caller);
     if ("fault" in identified) return identified.fault;
-    const { auth } = this.#state;
-    if (auth.authorizeAdmin(identified.identity).kind === "allowed") return undefined;
-    return findKeysRefusal(auth, identified.identity, "read", keys);
+    if (this.#state.auth.authorizeAdmin(identified.identity).kind === "allowed") return undefined;
+    let count = 0;
+    for (const item of items) {
+      const fault = check(identified.identity, item);
+      if (fault !== undefined) return fault;
+      if (++count % stepItems === 0) yield;
+    }
+    return undefined;
   }
 
   #identifyTraced(token: string, trace: SpanContext): Identity | undefined {
@@ -121,7 +146,7 @@ export class Access {
   }
 
   #findRefusalOf(identity: Identity | undefined, question: ClientQuestion): Fault | undefined {
-    const { auth, lessor } = this.#state;
+    const { auth } = this.#state;
     switch (question.kind) {
       case "range":
       case "range-stream":
@@ -132,14 +157,7 @@ export class Access {
         return findTxnRefusal(this.#state, identity, TxnRequest.decode(question.request));
       case "lease-renew":
         return faultOf(auth.authorizeAnyUser(identity)) ?? findLeaseRefusal(this.#state, identity, question.lease);
-      case "lease-list": {
-        if (auth.authorizeAdmin(identity).kind === "allowed") return undefined;
-        let fault = faultOf(auth.authorizeAnyUser(identity));
-        for (const lease of lessor.list()) {
-          fault ??= findLeaseKeysRefusal(this.#state, identity, "read", lease);
-        }
-        return fault;
-      }
+      case "lease-list": // each lease is checked as it is listed
       case "lease-time-to-live": // its keys are looked at in the answer, which may come from another member
       case "member-list":
         return faultOf(auth.authorizeAnyUser(identity));

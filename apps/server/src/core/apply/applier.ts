@@ -22,6 +22,7 @@ import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import type { FirstElection } from "../lead/first-election.js";
+import type { LeaseKeyLists } from "../lease/lease-key-lists.js";
 import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
 import type { Peers } from "../peers/peers.js";
@@ -70,6 +71,7 @@ type ApplierParts = Readonly<{
   responses: ResponseParts;
   scheduler: Scheduler;
   flows: Flows;
+  leaseKeys: LeaseKeyLists;
   writes: WriteQueue;
   proposals: Proposals;
   forwarded: ForwardedProposals;
@@ -285,8 +287,10 @@ export class Applier {
     const { committed, ttlSeconds } = outcome;
     if (ttlSeconds !== undefined) observe.leaseGranted?.(ttlSeconds);
     if (committed !== undefined && committed.revision > revisionBefore) {
-      if ("changes" in committed) observe.changed(committed);
-      else observe.changedLarge?.(committed);
+      if ("changes" in committed) {
+        observe.changed(committed);
+        this.#parts.leaseKeys.committed(committed);
+      } else observe.changedLarge?.(committed);
       changes.changed(view, context, revisionBefore, committed.revision, nowMs + tookMs);
       if (span === undefined || watches.streamCount === 0) watches.publish(committed);
       else span.watch((delivered) => watches.publish(committed, delivered));

@@ -19,11 +19,15 @@ export type CoreLoad = Readonly<{
   uncommitted: number;
   /** Entries that are committed and wait to be applied. */
   unapplied: number;
+  /** Work that waits for its client's share of the thread, and writes that wait to be proposed. */
+  queuedTasks: number;
+  queuedWrites: number;
   peers: readonly PeerLoad[];
 }>;
 
 export function coreLoad(
   parts: { status: RaftStatus; progress: Pick<Progress, "backlog">; others: Pick<OtherMembers, "ids" | "nameOf"> },
+  queued: Pick<CoreLoad, "queuedTasks" | "queuedWrites">,
   ports: { network?: PeerNetwork | undefined },
 ): CoreLoad {
   const { status, progress, others } = parts;
@@ -31,6 +35,7 @@ export function coreLoad(
   return {
     uncommitted: lastIndex - commit,
     unapplied: progress.backlog,
+    ...queued,
     peers: others.ids.map((id) => {
       const follower = status.progress.find(({ member }) => member === id);
       const following = follower && { lagEntries: lastIndex - follower.match, inflight: follower.inflight };

@@ -289,7 +289,7 @@ export type CorePorts = Readonly<{
  */
 export interface PasswordWork {
   hash(password: string): Promise<string>;
-  matches(password: string, hash: string): Promise<boolean>;
+  matches(password: string, hash: string, client?: string): Promise<boolean>;
 }
 
 /** Counts for people. Called on the hot path: implementations add a number and return. */

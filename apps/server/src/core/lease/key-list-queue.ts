@@ -3,6 +3,8 @@ import { lengthOf } from "@quorate/state-machine";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { ResponseParts } from "../respond/responses.js";
 import { SentBytes } from "../respond/sent-bytes.js";
+import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
+import type { Flow } from "../schedule/flows.js";
 import type { Account } from "../schedule/scheduler.js";
 
 /** After a large list, the next one waits so long at most for clients to take what was sent. */
@@ -12,10 +14,11 @@ const smallListBytes = 65_536;
 
 /** Asks for a list, and calls `done` with its size once it has been passed on. */
 type Task = (done: (bytes: number) => void) => void;
+type Waiter = Readonly<{ serial: number; task: Task }>;
 
 /**
- * Lets only a few requests for the keys of a lease run at a time. Each list comes whole from the
- * leader, and its size is not known in advance.
+ * Lets only a few requests for the keys of a lease, or for all leases, run at a time, and admits them fairly by client.
+ * Each list is whole in memory, and its size is not known in advance.
  */
 export class KeyListQueue {
   readonly #responses: ResponseParts;
@@ -24,7 +27,8 @@ export class KeyListQueue {
   #unsentBytes = 0;
   readonly #memory: ResponseMemory;
   readonly #clock: Clock;
-  readonly #waiting = new Map<number, Task>();
+  readonly #waiting = new Map<number, Ticket<Waiter>>();
+  readonly #queue = new FairQueue<Waiter>(1);
   #places: number;
   #timer: Timer | undefined;
 
@@ -37,15 +41,15 @@ export class KeyListQueue {
     this.#places = Math.max(1, Math.floor(responseBytes / leaseKeysBytes / 4));
   }
 
-  /** @returns true when the task has to wait. */
-  add(serial: number, task: Task): boolean {
-    this.#waiting.set(serial, task);
+  add(serial: number, flow: Flow, task: Task): void {
+    this.#waiting.set(serial, this.#queue.push(flow, 0, { serial, task }));
     if (this.#timer === undefined) this.#start();
-    return this.#waiting.has(serial);
   }
 
   /** Removes a task that has not begun. */
   remove(serial: number): void {
+    const ticket = this.#waiting.get(serial);
+    if (ticket !== undefined) this.#queue.remove(ticket);
     this.#waiting.delete(serial);
   }
 
@@ -73,9 +77,11 @@ export class KeyListQueue {
   }
 
   #start(): void {
-    for (const [serial, task] of this.#waiting) {
+    for (let next = this.#queue.peek(); next !== undefined; next = this.#queue.peek()) {
       if (this.#places === 0 || this.#timer !== undefined) return;
-      this.#waiting.delete(serial);
+      const { serial, task } = next.item;
+      this.remove(serial);
+      this.#queue.charge(next, 1);
       this.#places--;
       task((bytes) => {
         this.#places++;

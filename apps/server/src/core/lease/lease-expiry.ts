@@ -206,18 +206,13 @@ export class LeaseExpiry {
   }
 
   /**
-   * The encoded `LeaseTimeToLiveResponse` without its header. A lease that is unknown has a TTL of
-   * -1. Undefined when the keys take more than `keysBytesMax`.
+   * The encoded `LeaseTimeToLiveResponse` without its header and keys. A lease that is unknown has a TTL of -1.
    */
-  timeToLive(id: LeaseId, wantsKeys: boolean, keysBytesMax: number): Uint8Array | undefined {
+  timeToLive(id: LeaseId): Uint8Array {
     const message = new MessageBuilder().wide(2, id);
     const found = this.#state.lessor.timeToLive(id, this.#clock.monotonicMs());
     if (found === undefined) return message.wide(3, -1n).take();
-    message.number(3, found.remainingSeconds).number(4, found.grantedSeconds);
-    for (const key of wantsKeys ? this.#state.mvcc.leasedKeys(id) : []) {
-      if (message.bytes(5, key).length > keysBytesMax) return undefined;
-    }
-    return message.take();
+    return message.number(3, found.remainingSeconds).number(4, found.grantedSeconds).take();
   }
 
   #look(): void {

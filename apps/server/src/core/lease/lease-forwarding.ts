@@ -17,7 +17,10 @@ import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import type { Flows } from "../schedule/flows.js";
+import type { Account } from "../schedule/scheduler.js";
 import type { LeaseExpiry } from "./lease-expiry.js";
+import { type LeaseKeyLists, tooManyKeys } from "./lease-key-lists.js";
 import {
   decodeLeaseQuestion,
   encodeLeaseQuestion,
@@ -40,6 +43,8 @@ export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
 /** Undefined when this member cannot answer now. */
 type LeaderAnswer = LeaseAnswer<Uint8Array> | undefined;
 
+type TimeToLiveQuestion = Readonly<{ lease: LeaseId; wantsKeys: boolean; account: Account }>;
+
 /** A question on its way to the leader. */
 type Errand = {
   readonly question: Uint8Array;
@@ -61,6 +66,8 @@ type ForwardingParts = Readonly<{
   stall: Pick<DiskStall, "isStalled">;
   revocations: UnappliedRevocations;
   leaseExpiry: LeaseExpiry;
+  leaseKeys: LeaseKeyLists;
+  flows: Pick<Flows, "internal">;
   questions: PeerQuestions;
   spans?: LeaseSpans | undefined;
 }>;
@@ -75,14 +82,13 @@ export class LeaseForwarding {
   readonly #network: PeerNetwork | undefined;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #keysBytesMax: number;
   readonly #onRenewed: () => void;
   readonly #errands = new Set<Errand>();
   #retry: Timer | undefined;
 
   constructor(
     parts: ForwardingParts,
-    options: { requestTimeoutMs: number; leaseKeysBytes: number },
+    options: { requestTimeoutMs: number },
     ports: { clock: Clock; observe: Pick<CoreObserver, "leaseRenewed">; network?: PeerNetwork | undefined },
   ) {
     this.#parts = parts;
@@ -90,13 +96,13 @@ export class LeaseForwarding {
     this.#clock = ports.clock;
     this.#onRenewed = () => ports.observe.leaseRenewed();
     this.#timeoutMs = options.requestTimeoutMs;
-    this.#keysBytesMax = options.leaseKeysBytes;
+    const account = { flow: parts.flows.internal, request: undefined };
     parts.questions.register(PeerQuestion.leaseRenew, (body) =>
       this.#answer("renew", body, (tell) => this.#renewHere(decodeLeaseQuestion(body).lease, tell)),
     );
     parts.questions.register(PeerQuestion.leaseTimeToLive, (body) =>
       this.#answer("time-to-live", body, (tell) =>
-        this.#timeToLiveHere(decodeLeaseQuestion(body).lease, decodeLeaseQuestion(body).wantsKeys, tell),
+        this.#timeToLiveHere({ ...decodeLeaseQuestion(body), account }, tell),
       ),
     );
   }
@@ -138,15 +144,16 @@ export class LeaseForwarding {
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
-    { lease, wantsKeys, sinceMs }: Readonly<{ lease: LeaseId; wantsKeys: boolean; sinceMs?: number | undefined }>,
+    asked: TimeToLiveQuestion & Readonly<{ sinceMs?: number | undefined }>,
     trace: SpanContext | undefined,
     tell: (answer: LeaseAnswer<Uint8Array>) => void,
   ): void {
+    const { lease, wantsKeys, sinceMs } = asked;
     const span = trace && this.#parts.spans?.request("time-to-live", trace, lease);
     this.#send(
       {
         question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
-        here: (answer) => this.#timeToLiveHere(lease, wantsKeys, answer),
+        here: (answer) => this.#timeToLiveHere(asked, answer),
         span,
         tell: (answer) => {
           span?.end("fault" in answer ? { fault: answer.fault.code } : {});
@@ -232,10 +239,14 @@ export class LeaseForwarding {
     }, tell);
   }
 
-  #timeToLiveHere(lease: LeaseId, wantsKeys: boolean, tell: (answer: LeaderAnswer) => void): void {
+  #timeToLiveHere({ lease, wantsKeys, account }: TimeToLiveQuestion, tell: (answer: LeaderAnswer) => void): void {
+    const { leaseExpiry, leaseKeys } = this.#parts;
     const answer = (): void => {
-      const result = this.#parts.leaseExpiry.timeToLive(lease, wantsKeys, this.#keysBytesMax);
-      tell(result === undefined ? { fault: tooManyKeys } : { result });
+      if (!wantsKeys) return tell({ result: leaseExpiry.timeToLive(lease) });
+      leaseKeys.read(lease, account, (keys) => {
+        if ("fault" in keys) return tell(keys);
+        tell(this.#canServe ? { result: Buffer.concat([leaseExpiry.timeToLive(lease), ...keys.result]) } : undefined);
+      });
     };
     this.#whenConfirmed(() => this.#whenCaughtUp(answer, tell), tell);
   }
@@ -282,8 +293,6 @@ export class LeaseForwarding {
     });
   }
 }
-
-const tooManyKeys = { code: "server/too-many-lease-keys" } as const;
 
 function isTooManyKeys(error: unknown): boolean {
   return (

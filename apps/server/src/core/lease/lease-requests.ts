@@ -1,18 +1,26 @@
-import type { Clock, LeaseId, SpanContext } from "@quorate/common";
-import { type MemberState, MessageBuilder } from "@quorate/state-machine";
+import type { Clock, LeaseId, SpanContext, Steps } from "@quorate/common";
+import { lengthOf, type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
-import type { ToCore } from "../contract/core-link.js";
+import type { Caller, ToCore } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { ResponseParts } from "../respond/responses.js";
+import type { Pacer } from "../respond/pacer.js";
+import { type Outcome, runPaced } from "../respond/stepped-work.js";
 import type { Flows } from "../schedule/flows.js";
+import type { Account } from "../schedule/scheduler.js";
 import { KeyListQueue } from "./key-list-queue.js";
 import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
 
 type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live" | "lease-list" }>;
 type TimeToLiveRequest = Extract<LeaseRequest, { kind: "lease-time-to-live" }>;
+/** The parts of an encoded response. */
+type Listed = Outcome<Uint8Array[]>;
+
+/** Bytes of the list of leases that are encoded in one step. */
+const stepBytes = 16_384;
 
 /**
  * Answers what clients ask about leases outside of the log. Each question has a deadline of its
@@ -26,6 +34,7 @@ export class LeaseRequests {
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
   readonly #keyLists: KeyListQueue;
+  readonly #pacer: Pacer;
   readonly #flows: Flows;
   readonly #clock: Clock;
 
@@ -44,6 +53,7 @@ export class LeaseRequests {
   ) {
     this.#clock = ports.clock;
     this.#keyLists = new KeyListQueue(parts.responses, ports.clock);
+    this.#pacer = parts.responses.pacer;
     this.#flows = parts.flows;
     this.#state = parts.state;
     this.#progress = parts.progress;
@@ -58,18 +68,35 @@ export class LeaseRequests {
       case "lease-renew":
         return this.#renew(request.serial, request.lease, ifSampled(request.trace));
       case "lease-time-to-live":
-        return request.keys ? this.#queueKeyList(request) : this.#timeToLive(request);
+        return request.keys ? this.#listKeys(request) : this.#timeToLive(request);
       case "lease-list":
-        return this.#list(request.serial);
+        return this.#listLeases(request);
     }
   }
 
   /** The list is this member's own, as in etcd, but never older than what it knows to be committed. */
-  #list(serial: number): void {
+  #listLeases(request: LeaseRequest): void {
     this.#progress.whenCaughtUp(applyWaitMs, (isApplied) => {
-      if (!isApplied) return this.#requests.fail(serial, { code: "server/timed-out-apply" });
-      this.#requests.reply(serial, [encodeLeases(this.#headers.now(), this.#state.lessor.list())]);
+      if (!isApplied) return this.#requests.fail(request.serial, { code: "server/timed-out-apply" });
+      this.#queue(request, (account, done) => runPaced(this.#pacer, account, this.#encodeLeases(request.caller), done));
     });
+  }
+
+  *#encodeLeases(caller: Caller): Steps<Listed> {
+    const message = new MessageBuilder().raw(this.#headers.now());
+    const ids = yield* this.#state.lessor.listInSteps();
+    const fault = yield* this.#access.findLeasesRefusal(caller, ids);
+    if (fault !== undefined) return { fault };
+    const parts: Uint8Array[] = [];
+    const status = new MessageBuilder();
+    for (const id of ids) {
+      if (message.length >= stepBytes) {
+        parts.push(message.take());
+        yield;
+      }
+      message.bytes(2, status.wide(1, id).take());
+    }
+    return { result: [...parts, message.take()] };
   }
 
   #renew(serial: number, lease: LeaseId, trace: SpanContext | undefined): void {
@@ -80,30 +107,44 @@ export class LeaseRequests {
     });
   }
 
-  #queueKeyList(request: TimeToLiveRequest): void {
-    const { serial } = request;
-    const sinceMs = this.#clock.monotonicMs();
-    const isWaiting = this.#keyLists.add(serial, (done) => this.#timeToLive(request, { sinceMs, done }));
-    if (isWaiting) this.#requests.enter(serial, { cancel: () => this.#keyLists.remove(serial) });
+  #timeToLive(request: TimeToLiveRequest): void {
+    const { serial, caller, lease, trace } = request;
+    const account = { flow: this.#flows.of(caller), request };
+    this.#forwarding.timeToLive({ lease, wantsKeys: false, account }, ifSampled(trace), (answer) => {
+      if ("fault" in answer) this.#requests.fail(serial, answer.fault);
+      else this.#requests.reply(serial, [this.#headers.now(), answer.result]);
+    });
   }
 
-  #timeToLive(
-    { serial, caller, lease, keys, trace }: TimeToLiveRequest,
-    queued?: { sinceMs: number; done(bytes: number): void },
-  ): void {
-    const asked = { lease, wantsKeys: keys, sinceMs: queued?.sinceMs };
-    this.#forwarding.timeToLive(asked, ifSampled(trace), (answer) => {
-      queued?.done("fault" in answer ? 0 : answer.result.length);
-      if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
-      if (keys && this.#access.isEnabled) {
-        // The keys come from the leader, which may know of more than this member has applied.
-        const refusal = this.#access.findKeysRefusal(caller, keysIn(answer.result));
-        if (refusal !== undefined) return this.#requests.fail(serial, refusal);
-      }
-      this.#keyLists.send(serial, { flow: this.#flows.of(caller), request: undefined }, [
-        this.#headers.now(),
-        answer.result,
-      ]);
+  #listKeys(request: TimeToLiveRequest): void {
+    const { caller, lease, trace } = request;
+    const sinceMs = this.#clock.monotonicMs();
+    this.#queue(request, (account, done) => {
+      this.#forwarding.timeToLive({ lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (answer) => {
+        if ("fault" in answer) done(answer);
+        else runPaced(this.#pacer, account, this.#checkKeys(caller, answer.result), done);
+      });
+    });
+  }
+
+  /** The keys come from the leader, which may know of more than this member has applied. */
+  *#checkKeys(caller: Caller, response: Uint8Array): Steps<Listed> {
+    const header = this.#headers.now();
+    const fault = yield* this.#access.findKeysRefusal(caller, keysIn(response));
+    return fault === undefined ? { result: [header, response] } : { fault };
+  }
+
+  /** Builds a list when there is memory for it, and sends it. */
+  #queue(request: LeaseRequest, build: (account: Account, done: (listed: Listed) => void) => void): void {
+    const { serial, caller } = request;
+    const account = { flow: this.#flows.of(caller), request };
+    this.#requests.enter(serial, { cancel: () => this.#keyLists.remove(serial), giveUp: () => {} });
+    this.#keyLists.add(serial, account.flow, (done) => {
+      build(account, (listed) => {
+        done("fault" in listed ? 0 : lengthOf(listed.result));
+        if ("fault" in listed) this.#requests.fail(serial, listed.fault);
+        else this.#keyLists.send(serial, account, listed.result);
+      });
     });
   }
 }
@@ -130,11 +171,4 @@ function* keysIn(response: Uint8Array): Generator<Uint8Array> {
 /** The encoded `LeaseKeepAliveResponse`. @param header its field 1. */
 function encodeKeepAlive(header: Uint8Array, id: LeaseId, ttlSeconds: number): Uint8Array {
   return new MessageBuilder().raw(header).wide(2, id).number(3, ttlSeconds).take();
-}
-
-/** The encoded `LeaseLeasesResponse`. */
-function encodeLeases(header: Uint8Array, ids: readonly LeaseId[]): Uint8Array {
-  const message = new MessageBuilder().raw(header);
-  for (const id of ids) message.bytes(2, new MessageBuilder().wide(1, id).take());
-  return message.take();
 }

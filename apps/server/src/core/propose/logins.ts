@@ -6,6 +6,8 @@ import type { Caller, PasswordChange, ToCore, CoreLink } from "../contract/core-
 import type { Limits, PasswordWork } from "../contract/core-options.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { WaitingRead, ReadGate } from "../lead/read-gate.js";
+import type { Flows } from "../schedule/flows.js";
+import type { Scheduler } from "../schedule/scheduler.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { RequestIds } from "../wire/request-ids.js";
@@ -29,6 +31,8 @@ type LoginParts = Readonly<{
   gate: ReadGate;
   requests: Requests;
   proposals: Proposals;
+  flows: Flows;
+  scheduler: Pick<Scheduler, "onWork">;
   readSpans?: ReadSpans;
   /** Takes an entry as if the caller had asked for it. */
   core: CoreLink;
@@ -53,6 +57,7 @@ export class Logins implements RequestOwner {
   readonly #timeoutMs: number;
   /** By the serial of their request. */
   readonly #underWay = new Map<number, Login>();
+  #comparedMs = 0;
 
   constructor(
     parts: LoginParts,
@@ -163,8 +168,16 @@ export class Logins implements RequestOwner {
     }
     const { revision } = auth;
     if (login.comparedWith === hash) return this.#propose(login, revision);
-    this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash)).then(
+    const { flows, scheduler } = this.#parts;
+    const flow = login.caller === undefined ? flows.internal : flows.of(login.caller);
+    const askedMs = this.#clock.monotonicMs();
+    const client = `${flow.connection.address} ${login.user}`;
+    this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash, client)).then(
       (isRight) => {
+        // Time that it has waited for other comparisons, or has shared with them, is counted once.
+        const nowMs = this.#clock.monotonicMs();
+        scheduler.onWork?.({ flow, request: login }, nowMs - Math.max(askedMs, this.#comparedMs));
+        this.#comparedMs = nowMs;
         if (this.#underWay.get(login.serial) !== login) return;
         if (!isRight) return this.#refuse(login, { code: "auth/login-failed" });
         login.comparedWith = hash;

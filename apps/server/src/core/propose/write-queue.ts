@@ -43,12 +43,13 @@ const rangeShare = { first: 1 / 4, min: 1 / 32 };
 const weight = { key: 1 / 16, range: 1 / 2 };
 /** A larger estimate would only keep the window closed for longer if the write is lost. */
 const applyMsMax = 64;
-const quantumMs = 0.25;
+/** The part of the minimum window that a client or a connection gets before the next one is served. */
+const quantumShare = 1 / 16;
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
-/** While apply is idle, the window is at least this part of the time that the oldest write has waited. */
-const waitShare = 1 / 8;
+/** While apply is idle, the window is at least its minimum for each such time that the oldest write has waited. */
+const waitStepMs = 32;
 
 /**
  * Queues the writes of this member's clients fairly, and proposes only as many as fit into the `WriteWindow`.
@@ -59,7 +60,7 @@ export class WriteQueue implements RequestOwner {
   readonly isAbandonable = true;
   readonly #parts: Parts;
   readonly #clock: Clock;
-  readonly #queue = new FairQueue<Write>(quantumMs);
+  readonly #queue: FairQueue<Write>;
   readonly #tickets = new IdMap<Ticket<Write>>();
   readonly #inFlight = new IdMap<Write>();
   readonly #window: WriteWindow;
@@ -81,6 +82,7 @@ export class WriteQueue implements RequestOwner {
     this.#parts = parts;
     this.#clock = ports.clock;
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
+    this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
     this.#window = new WriteWindow(this.#windowMsMin);
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
     this.#lostAfterMs = options.limits.requestTimeoutMs;
@@ -171,7 +173,8 @@ export class WriteQueue implements RequestOwner {
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
     if (this.#inFlightMs < this.#window.sizeAt(nowMs)) return true;
-    return this.#parts.progress.backlog === 0 && this.#inFlightMs < (nowMs - this.#oldest.proposedMs) * waitShare;
+    const steps = (nowMs - this.#oldest.proposedMs) / waitStepMs;
+    return this.#parts.progress.backlog === 0 && this.#inFlightMs < steps * this.#windowMsMin;
   }
 
   #propose(write: Write, nowMs: number): boolean {

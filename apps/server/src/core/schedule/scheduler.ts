@@ -23,8 +23,8 @@ export type Lane = "input" | "key" | "request" | "step" | "watch";
 
 export type Queued = Readonly<{ task: Task; sinceMs: number }>;
 
-/** Time that a client, a connection or a lane gets before the next one is served. */
-const quantumMs = 0.25;
+/** The part of the budget that a client, a connection or a lane gets before the next one is served. */
+const quantumShare = 1 / 16;
 /** Nothing is free, also under a simulated clock. */
 const taskMsMin = 0.001;
 /** The part of the budget that clients get even if apply has used all of it. */
@@ -44,7 +44,7 @@ export class Scheduler {
   readonly #clock: Clock;
   readonly #turn: Turn;
   readonly #waited: (account: Account, sinceMs: number, nowMs: number) => void;
-  readonly #queue = new FairQueue<Queued>(quantumMs);
+  readonly #queue: FairQueue<Queued>;
   /** Input of connections that have too much work queued already. */
   #blockedInput: Task[] = [];
   #resumeApply: (() => void) | undefined;
@@ -62,6 +62,7 @@ export class Scheduler {
     ports: { clock: Clock; turn: Turn; waited(account: Account, sinceMs: number, nowMs: number): void },
   ) {
     this.#options = options;
+    this.#queue = new FairQueue(options.budgetMs * quantumShare);
     this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#waited = ports.waited;

@@ -106,7 +106,6 @@ export class InstallSnapshot {
     if (index > progress.commit) progress.commit = index;
     watches.rightsChanged(); // before watchers are told anything of what the snapshot has brought
     hub.restore(state.mvcc);
-    watches.restored();
     peers.membersChanged();
     logCompaction.restored(index);
     milestones.snapshotInstalled();

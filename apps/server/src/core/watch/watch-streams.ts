@@ -41,13 +41,12 @@ import type { Flow, Flows } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
 import { LargeDelivery } from "./large-delivery.js";
+import { StreamCatchUp } from "./stream-catch-up.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
-/** Delay before a stream that was full is tried again, in milliseconds. */
-const retryMs = 10;
 /** Upper bound of the bytes that a message has besides its events. */
 const headBytes = 64;
 /** What a watcher takes in the heap beside its keys. */
@@ -76,6 +75,8 @@ type Stream = {
   readonly id: number;
   readonly caller: Caller;
   readonly flow: Flow;
+  /** The last request that created a watcher. Time spent on catching up is attributed to it. */
+  request: ToCore | undefined;
   readonly watches: Map<bigint, Watch>;
   readonly sink: WatchSink<Watch>;
   /** The call's span, when it is traced. */
@@ -119,10 +120,8 @@ export class WatchStreams {
   readonly #inFlightBytesMin: number;
   readonly #damaged: CorePorts["damaged"];
   #delivered: Delivered | undefined;
-  #catchUp: Timer | undefined;
-  #catchUpDelayMs = 0;
+  readonly #catchUp: StreamCatchUp<Watch>;
   #progress: Timer | undefined;
-  #isStopped = false;
 
   constructor(
     parts: {
@@ -147,6 +146,8 @@ export class WatchStreams {
     this.#inFlightTotalMax = parts.memory.bounds.watchBytes;
     this.#inFlightBytesMin = watchStreamBytesMin(parts.memory.bounds);
     this.#hub = parts.hub;
+    const stepBytes = () => (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined);
+    this.#catchUp = new StreamCatchUp({ hub: parts.hub, scheduler: parts.scheduler, stepBytes }, ports);
     this.#mvcc = parts.state.mvcc;
     this.#replies = new WatchReplies(parts.headers);
     this.#access = new WatchAccess(parts.state.auth, parts.access);
@@ -183,11 +184,13 @@ export class WatchStreams {
       id,
       caller,
       flow: this.#flows.of(caller),
+      request: undefined,
       watches: new Map(),
       sink: {
         get isFull() {
           return isFull();
         },
+        fellBehind: () => this.#catchUp.wake(stream),
         deliver: (watcher, batch) => this.#deliver(watcher.handle, batch),
         deliverLarge: (watcher, batch) => this.#deliverLarge(watcher.handle, batch),
         compacted: (watcher, revision) => this.#compacted(watcher.handle, revision),
@@ -210,6 +213,7 @@ export class WatchStreams {
     this.#streams.delete(id);
     this.#inFlightTotal -= stream.inFlightBytes;
     stream.large?.cancel();
+    this.#catchUp.forget(stream);
     for (const watch of stream.watches.values()) this.#remove(watch);
   }
 
@@ -223,19 +227,21 @@ export class WatchStreams {
   #schedule(request: Extract<ToCore, { kind: "watch-request" }>): void {
     const flow = this.#streams.get(request.stream)?.flow;
     if (flow === undefined) return;
-    const task = { flow, request, run: () => this.#request(request.stream, request.request, request.trace) };
+    const task = { flow, request, run: () => this.#request(request) };
     if (this.#scheduler.isFree) this.#scheduler.runNow(task);
     else this.#scheduler.enqueue("watch", task);
   }
 
   /** One message of a client. */
-  #request(id: number, bytes: Uint8Array, trace: SpanContext | undefined): void {
+  #request(message: Extract<ToCore, { kind: "watch-request" }>): void {
+    const { stream: id, request: bytes, trace } = message;
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     stream.trace = trace;
     const union = WatchRequest.decode(bytes).requestUnion;
     switch (union?.kind) {
       case "createRequest":
+        stream.request = message;
         return this.#create(stream, union.value);
       case "cancelRequest":
         return this.#cancel(stream, union.value.watchId);
@@ -255,7 +261,7 @@ export class WatchStreams {
     stream.inFlightBytes -= drained;
     this.#inFlightTotal -= drained;
     stream.large?.resume();
-    if (wasFull && !this.#isFull(stream)) this.#moveOn(0);
+    if (wasFull && !this.#isFull(stream)) this.#catchUp.wake(stream);
   }
 
   /** Bytes of events on their way to clients. */
@@ -268,22 +274,6 @@ export class WatchStreams {
     return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : inFlightBytesMax);
   }
 
-  /** Has the hub move on watchers that are behind, or that begin in the past. */
-  #moveOn(delayMs: number): void {
-    if (this.#isStopped || (this.#catchUp !== undefined && this.#catchUpDelayMs <= delayMs)) return;
-    this.#catchUp?.cancel();
-    this.#catchUpDelayMs = delayMs;
-    this.#catchUp = this.#clock.after(delayMs, () => {
-      this.#catchUp = undefined;
-      const left = this.#hub.advance(
-        1,
-        this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined,
-      );
-      if (left === "more") this.#moveOn(0);
-      else if (left === "waiting") this.#moveOn(retryMs);
-    });
-  }
-
   /**
    * Tells the watchers what an entry has changed. Watchers on full streams are moved on later.
    * @param delivered is filled in, for an entry that is traced.
@@ -292,7 +282,6 @@ export class WatchStreams {
     this.#delivered = delivered;
     this.#hub.publish(committed);
     this.#delivered = undefined;
-    if (this.#hub.progress !== "idle") this.#moveOn(this.#hub.progress === "more" ? 0 : retryMs);
   }
 
   /** @see WatchHub.announce */
@@ -315,17 +304,8 @@ export class WatchStreams {
     }
   }
 
-  /**
-   * A snapshot has replaced the store: watchers read what it has brought, or learn that their
-   * revision is compacted.
-   */
-  restored(): void {
-    this.#moveOn(0);
-  }
-
   stop(): void {
-    this.#isStopped = true;
-    this.#catchUp?.cancel();
+    this.#catchUp.stop();
     this.#progress?.cancel();
     for (const id of [...this.#streams.keys()]) this.#close(id);
   }
@@ -365,9 +345,6 @@ export class WatchStreams {
       previous: plan.previous,
       sink: stream.sink,
     });
-    // A watcher of history begins at once; etcd lets it wait for the next round of a tenth of a
-    // second.
-    if (!this.#hub.isSynced(watch.watcher)) this.#moveOn(0);
   }
 
   #refuse(stream: Stream, reason: string): void {
@@ -422,7 +399,7 @@ export class WatchStreams {
     const head = [this.#replies.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;
     stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
-      account: { flow: stream.flow, request: undefined },
+      account: stream,
       get hasRoom() {
         return stream.inFlightBytes < bytesMin;
       },
@@ -456,7 +433,7 @@ export class WatchStreams {
       return this.#emit({ kind: "fail", serial: stream.id, fault });
     }
     for (const parts of stream.held.splice(0)) this.#send(stream, parts);
-    this.#moveOn(0);
+    this.#catchUp.wake(stream);
   }
 
   #isFragmented(watch: Watch, batch: Pick<WatchBatch, "count" | "byteLength">): boolean {

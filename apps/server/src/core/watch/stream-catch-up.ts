@@ -1,0 +1,66 @@
+import type { Clock, Timer } from "@quorate/common";
+import type { WatchHub, WatchSink } from "@quorate/mvcc";
+import type { Account, Scheduler } from "../schedule/scheduler.js";
+
+/** A stream can also get space because other streams have drained, so full ones are looked at this often. */
+const retryMs = 10;
+/** A step counts at least this much, also under a simulated clock. */
+const stepMsMin = 0.01;
+
+type Stream<Handle> = Account & Readonly<{ sink: WatchSink<Handle> }>;
+type Parts<Handle> = Readonly<{
+  hub: WatchHub<Handle>;
+  scheduler: Scheduler;
+  /** Bytes of one read of the history; undefined for the hub's own bound. */
+  stepBytes(): number | undefined;
+}>;
+
+/** Reads the history for the watchers of each stream that are behind, one step at a time, in its client's share. */
+export class StreamCatchUp<Handle> {
+  readonly #parts: Parts<Handle>;
+  readonly #clock: Clock;
+  readonly #scheduled = new Set<Stream<Handle>>();
+  readonly #full = new Set<Stream<Handle>>();
+  #retry: Timer | undefined;
+
+  constructor(parts: Parts<Handle>, ports: { clock: Clock }) {
+    this.#parts = parts;
+    this.#clock = ports.clock;
+  }
+
+  /** A watcher of the stream has fallen behind, or the stream has space again. */
+  wake(stream: Stream<Handle>): void {
+    if (this.#scheduled.has(stream)) return;
+    this.#full.delete(stream);
+    this.#scheduled.add(stream);
+    const { flow, request } = stream;
+    this.#parts.scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run: () => this.#step(stream) });
+  }
+
+  /** The stream has ended. */
+  forget(stream: Stream<Handle>): void {
+    this.#full.delete(stream);
+  }
+
+  stop(): void {
+    this.#retry?.cancel();
+  }
+
+  #step(stream: Stream<Handle>): void {
+    this.#scheduled.delete(stream);
+    const progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
+    if (progress === "more") this.wake(stream);
+    else if (progress === "waiting") {
+      this.#full.add(stream);
+      this.#retryLater();
+    }
+  }
+
+  #retryLater(): void {
+    this.#retry ??= this.#clock.after(retryMs, () => {
+      this.#retry = undefined;
+      for (const stream of this.#full) if (!stream.sink.isFull) this.wake(stream);
+      if (this.#full.size > 0) this.#retryLater();
+    });
+  }
+}

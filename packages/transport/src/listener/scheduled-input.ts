@@ -1,0 +1,51 @@
+import type { PeerInfo } from "../http2/engine.js";
+
+/** Lets a host that shares its thread among clients decide when a listener works for one of them. */
+export interface ListenerScheduler {
+  /** Whether so many received bytes may be parsed at once. */
+  mayRead(peer: PeerInfo, bytes: number): boolean;
+  /** Runs work at once. */
+  run(peer: PeerInfo, work: () => void): void;
+  /** Runs work later, exactly once. @param costMsMin an estimate for work that continues after `work` has returned. */
+  defer(peer: PeerInfo, work: () => void, costMsMin?: number): void;
+}
+
+/** With so many bytes waiting, the socket is not read. */
+const pauseBytes = 16_384;
+
+type Input = Readonly<{ peer: PeerInfo; parse(chunk: Buffer): void; hold(isHeld: boolean): void }>;
+
+/** Parses what one connection receives, in order, when the scheduler allows it. */
+export class ScheduledInput {
+  /** Bytes that wait. */
+  heldBytes = 0;
+  readonly #scheduler: ListenerScheduler;
+  readonly #input: Input;
+  readonly #chunks: Buffer[] = [];
+
+  constructor(scheduler: ListenerScheduler, input: Input) {
+    this.#scheduler = scheduler;
+    this.#input = input;
+  }
+
+  /** `chunk` may be overwritten after the call. */
+  receive(chunk: Buffer): void {
+    const { peer, parse, hold } = this.#input;
+    if (this.#chunks.length === 0) {
+      if (this.#scheduler.mayRead(peer, chunk.length)) return this.#scheduler.run(peer, () => parse(chunk));
+      this.#scheduler.defer(peer, this.flush);
+    }
+    this.#chunks.push(Buffer.from(chunk));
+    this.heldBytes += chunk.length;
+    if (this.heldBytes >= pauseBytes) hold(true);
+  }
+
+  /** Parses all that waits. */
+  readonly flush = (): void => {
+    // A chunk leaves the list only after it has been parsed, so that nothing that arrives meanwhile can pass it.
+    for (const chunk of this.#chunks) this.#input.parse(chunk);
+    this.#chunks.length = 0;
+    this.heldBytes = 0;
+    this.#input.hold(false);
+  };
+}

@@ -1,0 +1,3 @@
+export {
+  type ListenerScheduler,
+} from "@quorate/transport";

@@ -13,6 +13,8 @@ export const root: Caller = { certificateName: "root" };
 /** The client of a call. */
 export type Client = Readonly<{
   caller: Caller;
+  /** Absent: the one connection that most calls share. */
+  from?: Pick<PeerInfo, "remoteAddress" | "remotePort"> | undefined;
   /** Absent: the client reads everything at once. @param drained tells the server to go on. */
   slowReader?: ((drained: () => void) => SlowReader) | undefined;
 }>;
@@ -34,11 +36,11 @@ abstract class CallBase {
   #pieces: Uint8Array[] = [];
   #restBytes = 0;
 
-  constructor(path: string, kind: CallKind, { caller, slowReader }: Client) {
+  constructor(path: string, kind: CallKind, { caller, from, slowReader }: Client) {
     this.path = path;
     this.kind = kind;
     this.metadata = "token" in caller ? new Metadata([["token", caller.token]]) : emptyMetadata;
-    this.peer = { ...peer, commonName: "token" in caller ? undefined : caller.certificateName };
+    this.peer = { ...peer, ...from, commonName: "token" in caller ? undefined : caller.certificateName };
     this.#reader = slowReader?.(() => {
       if (!this.#isOver) this.#drained?.();
     });

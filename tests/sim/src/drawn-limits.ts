@@ -4,7 +4,7 @@ import type { Setting } from "./plan.js";
 
 const mebibyte = 1024 * 1024;
 
-/** The memory shares of one process, each drawn by itself between 200 bytes and 200 kB. */
+/** The memory shares of one process, each drawn by itself between 200 bytes and 200 kB, and the bounds of its scheduler. */
 export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<MemberOptions> {
   const draw = (): number => Math.round(200 * 1024 ** random.fraction());
   // These refuse writes before they are proposed, so small values in every run would leave little to test.
@@ -38,6 +38,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     workerYoungBytes: 4 * mebibyte,
     blockFile: { directory: undefined, bytesMax: 0 },
   };
+  const scheduling = { budgetMs: 0.4 / 400 ** random.fraction(), writeWindowMs: 1 / 100 ** random.fraction() };
   // A watch response is fragmented from 512 KiB above the largest request.
-  return { memory, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
+  return { memory, scheduling, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
 }

@@ -101,7 +101,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
-    ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009 } : {}),
+    ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009, hasFlood: true } : {}),
     ...(corruptions.length > 0 ? { hasCorruption: true } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };

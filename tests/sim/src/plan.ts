@@ -110,6 +110,8 @@ export type Setting = Readonly<{
   syncMs: number;
   /** Draws the memory limits of each process. Absent: all have the defaults. */
   limitsSeed?: number | undefined;
+  /** A client sends bursts of requests. */
+  hasFlood?: boolean | undefined;
   /** Clients have to say who they are, and guests lose their rights. */
   hasGuests?: boolean | undefined;
   /** Changes that may wait for the database before apply waits, in bytes. */

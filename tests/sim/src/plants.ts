@@ -18,6 +18,12 @@ export const plants: Readonly<Record<string, Plant>> = {
         else wal.append(batch, () => {`,
     why: "votes and acknowledgements leave before the log is on disk",
   },
+  "share-per-connection": {
+    file: "/apps/server/dist/core/schedule/fair-queue.js",
+    from: "this.#child(this.#root, client)",
+    to: "this.#root",
+    why: "a client with many connections starves the others",
+  },
   "trust-the-cache": {
     file: "/packages/wal/dist/open-wal.js",
     from: "!rewriteTail(file, reading.synced, tail)",

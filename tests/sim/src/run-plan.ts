@@ -1,6 +1,7 @@
 import { checkHistory } from "@quorate/testkit";
 import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
+import { Flood } from "./flood.js";
 import { LeaseBook } from "./lease-book.js";
 import { MixedWork } from "./mixed-work.js";
 import { Nemesis } from "./nemesis.js";
@@ -39,6 +40,9 @@ export type RunCounts = Readonly<{
   /** Requests about the mixed keys whose response was compared, and those that a limit refused. */
   exactResponses: number;
   refusals: number;
+  /** Requests that passed the queued requests of a flooding client. */
+  readsPassed: number;
+  writesPassed: number;
 }>;
 
 export type RunResult = Readonly<{
@@ -71,6 +75,7 @@ class Run {
   readonly #rooms: RoomWork;
   readonly #mixed: MixedWork;
   readonly #watchers: WatchClient[];
+  readonly #flood: Flood;
   readonly #nemesis: Nemesis;
   #rejected: unknown;
 
@@ -85,6 +90,7 @@ class Run {
     this.#work = new ClientWork(world, this.#log, this.#leases);
     this.#rooms = new RoomWork(world, this.#work);
     this.#mixed = new MixedWork(world, this.#log);
+    this.#flood = new Flood(world, seed + 9_000_011);
     this.#nemesis = new Nemesis(world, (at) => this.#work.run(at, { kind: "add-member", isLearner: true }));
     this.#watchers = Array.from({ length: setting.watchers }, (_, at) => {
       const range = at === 0 ? { key: "a", end: "z" } : { key: keyName(at), end: keyName(at + 3) };
@@ -128,6 +134,7 @@ class Run {
     if (this.#plan.setting.checksProgress === true) await progress.start();
     const beganMs = this.#world.nowMs();
     for (const watcher of this.#watchers) watcher.start();
+    if (this.#plan.setting.hasFlood === true) this.#flood.start();
     for (const step of this.#plan.steps) {
       await this.#advance(Math.max(0, beganMs + step.atMs - this.#world.nowMs()));
       if (step.who === "world") this.#nemesis.run(step.action);
@@ -142,6 +149,7 @@ class Run {
       await this.#advance(2000);
     }
     progress.stop();
+    this.#flood.stop();
   }
 
   async #advance(ms: number): Promise<void> {
@@ -177,6 +185,7 @@ class Run {
     while (!hasEnded()) await this.#advance(100);
     await this.#advance(6000);
     await this.#dismissStrangers(within); // removals that came true since
+    await within("requests of the flood are open", () => this.#flood.hasEnded());
     await within("leases are left", () => cluster.running.every((id) => this.#member(id).state.lessor.size === 0));
     const isLevel = (): boolean =>
       new Set(cluster.running.map((id) => this.#member(id).state.mvcc.applied.index)).size === 1;
@@ -301,6 +310,7 @@ class Run {
       guestsHeard: this.#rooms.counts.heard,
       guestsDenied: this.#rooms.counts.denied,
       ...this.#mixed.counts,
+      ...this.#flood.counts,
     };
   }
 }

@@ -27,6 +27,8 @@ const none: SearchCounts = {
   expirations: 0,
   guestsHeard: 0,
   guestsDenied: 0,
+  readsPassed: 0,
+  writesPassed: 0,
   exactResponses: 0,
   refusals: 0,
 };

@@ -213,6 +213,8 @@ const memberDefaults: Omit<MemberOptions, "databasePath"> = {
   watchProgressMs: 600_000,
   compactionBatchLimit: 5,
   compactionSleepMs: 10,
+  // Simulated work takes no time, so the default budget would never interleave the steps of responses.
+  scheduling: { budgetMs: 0.4 },
   unsafeNoSync: false,
   hasLogThread: false,
   hasStoreThread: false,

@@ -17,6 +17,18 @@ describe("runs with drawn limits", () => {
     expect(await runPlan(plan)).toEqual(first);
   });
 
+  it("has a flooding client whose reads and writes queue, and are passed", async () => {
+    const passed = { reads: 0, writes: 0 };
+    for (const plan of plans.filter(({ setting }) => setting.hasFlood)) {
+      const { failure, counts } = await runPlan({ ...plan, steps: [] });
+      expect(failure).toBeUndefined();
+      passed.reads += counts.readsPassed;
+      passed.writes += counts.writesPassed;
+      if (passed.reads > 0 && passed.writes > 0) break;
+    }
+    expect(Math.min(passed.reads, passed.writes)).toBeGreaterThan(0);
+  });
+
   it("has revisions that are large enough for watch fragments", async () => {
     let fragments = 0;
     for (const plan of plans.filter(({ steps }) => steps.some(isBulkPut))) {

@@ -10,6 +10,7 @@ import { defrag } from "./commands/defrag.js";
 import { del } from "./commands/del.js";
 import { diagnose } from "./commands/diagnose.js";
 import { downgrade } from "./commands/downgrade.js";
+import { du } from "./commands/du.js";
 import { endpoint } from "./commands/endpoint/endpoint.js";
 import { get } from "./commands/get.js";
 import { helpCommand } from "./commands/help.js";
@@ -77,6 +78,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       diff,
       restore,
       scrub,
+      du,
       options,
       helpCommand(() => root),
     ],

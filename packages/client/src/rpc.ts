@@ -165,6 +165,7 @@ export const streamRpcs = {
     request: proto.RangeRequest,
     answer: proto.RangeStreamResponse,
   } satisfies StreamRpc<proto.RangeRequest, proto.RangeStreamResponse>,
+  diskUsage: rpc("quoratepb.Insight/DiskUsage", "read", () => [proto.DiskUsageRequest, proto.DiskUsageResponse]),
 } as const;
 
 /** Paths of the methods that stream. */

@@ -15,6 +15,7 @@ export {
 } from "./data-origin.js";
 export { checkDigest, type DatabaseFile, openDatabaseFile } from "./database-file.js";
 export { type DatabaseStatus, statusOf } from "./database-status.js";
+export { usageMessageOf, usageOf } from "./database-usage.js";
 export { DatadirError, type DatadirFault } from "./datadir-error.js";
 export { etcdCopy } from "./etcd-copy.js";
 export { type BucketEntry, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";

@@ -15,6 +15,7 @@ import {
 } from "./check-values.js";
 import type { Mvcc, RangeCursor, Snapshot, WriteTransaction } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
+import { checkUsageQuery } from "./record/usage-tally.js";
 
 /** For some methods of `Target`, a function that throws if their arguments are wrong. */
 type Checks<Target> = {
@@ -77,6 +78,7 @@ const storeChecks: Checks<Mvcc> = {
 const asyncStoreChecks: Checks<Mvcc> = {
   hashKv: checkOptionalRevision,
   hash: noArguments,
+  usage: checkUsageQuery,
   install: (path) => checkPath(path, "path"),
 };
 

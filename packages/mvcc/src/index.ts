@@ -14,6 +14,14 @@ export {
 } from "./decoded.js";
 export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 export { type KeyRange, keyRangeFromWire } from "./record/key-range.js";
+export {
+  type KeyUsage,
+  type PrefixUsage,
+  type UsageQuery,
+  type UsageRecord,
+  type UsageReport,
+  UsageTally,
+} from "./record/usage-tally.js";
 export { arrangeRecords, recordsNeeded } from "./read/arrange.js";
 export { type BuiltState, DatabaseBuilder } from "./offline/database-builder.js";
 export { DatabaseReader } from "./offline/database-reader.js";
@@ -57,6 +65,7 @@ export type {
   Snapshot,
   StoreCopy,
   StoreSize,
+  UsageOptions,
   Write,
   WriteOptions,
   WriteTransaction,

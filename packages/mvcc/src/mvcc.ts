@@ -13,6 +13,7 @@ import type {
   WaitingSteps,
 } from "@quorate/common";
 import type { KeyRange } from "./record/key-range.js";
+import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 
 /** 1: releases up to 0.1.0. 2: checksums and compression. */
 export type DataFormat = 1 | 2;
@@ -399,6 +400,9 @@ export type StoreSize = Readonly<{ totalBytes: number; inUseBytes: number }>;
 /** What a scrub has verified. `uncheckedRecords` have format 1, so only their structure could be checked. */
 export type ScrubResult = Readonly<{ records: number; uncheckedRecords: number }>;
 
+/** `onProgress` gets a fraction that never decreases. */
+export type UsageOptions = Readonly<{ signal?: AbortSignal | undefined; onProgress?: (fraction: number) => void }>;
+
 export type ScrubOptions = Readonly<{
   signal?: AbortSignal | undefined;
   onProgress?: ((fraction: number) => void) | undefined;
@@ -524,6 +528,12 @@ export interface Mvcc {
   stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /** Verifies the whole file in the background. @throws MvccError "mvcc/corrupt", "mvcc/replaced"; the signal's reason. */
   scrub(options?: ScrubOptions): Promise<ScrubResult>;
+  /**
+   * Adds up live keys and history by prefix at one revision, in the background. It reads the whole history.
+   * A compaction beyond that revision waits; what an earlier one removes meanwhile may or may not be counted.
+   * @throws as `scrub`.
+   */
+  usage(query: UsageQuery, options?: UsageOptions): Promise<UsageReport>;
   /**
    * Gives the file format 2, which releases up to 0.1.0 cannot open. That takes no time worth mentioning;
    * the existing rows are converted in the background.

@@ -10,6 +10,7 @@ import { holdFiles } from "./body/files.js";
 import type { Body } from "./body/jobs.js";
 import { inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 import type { KeyRange } from "./record/key-range.js";
+import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 import { FileGuard } from "./body/file-guard.js";
 import type {
   Attachment,
@@ -35,6 +36,7 @@ import type {
   StoreCopy,
   KeyVolume,
   StoreSize,
+  UsageOptions,
   Write,
   WriteOptions,
   WriteTransaction,
@@ -227,6 +229,10 @@ export class ReplaceableStore implements Mvcc {
 
   stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     return this.#store.stream(program, signal);
+  }
+
+  usage(query: UsageQuery, options?: UsageOptions): Promise<UsageReport> {
+    return this.#store.usage(query, options);
   }
 
   scrub(options?: ScrubOptions): Promise<ScrubResult> {

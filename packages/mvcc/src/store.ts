@@ -58,6 +58,7 @@ import type {
   StoreCopy,
   KeyVolume,
   StoreSize,
+  UsageOptions,
   Write,
   WriteOptions,
   Written,
@@ -78,6 +79,8 @@ import { RewriteTurns } from "./jobs/rewrite-turns.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
 import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
+import { UsageScans } from "./jobs/usage-scans.js";
+import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 import type { LargeHost } from "./write/large-transaction.js";
 import { LargeWrites } from "./write/large-writes.js";
 import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write/write-transaction.js";
@@ -137,6 +140,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #surveys: SizeSurveys;
   readonly #defragmentations: Defragmentations;
   readonly #hashes: Hashes;
+  readonly #usageScans: UsageScans;
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
@@ -237,6 +241,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const { logger } = ports;
     this.#defragmentations = new Defragmentations({ ...rewriting, ...file, compactions: this.#compactions, logger });
     this.#hashes = new Hashes(this, { ...shared, buckets: this.#buckets, compactions: this.#compactions });
+    this.#usageScans = new UsageScans(shared);
     const upgrading = { pins: this.#pins, size: () => this.#size, bytesMax: settings.conversionBytesMax };
     this.#upgrade = new FormatUpgrade({ ...upgrading, logger, converted: () => this.#surveys.noteRemoved() });
     for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
@@ -531,6 +536,15 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     } finally {
       release();
     }
+  }
+
+  async usage(query: UsageQuery, options: UsageOptions = {}): Promise<UsageReport> {
+    await this.flush().catch((error: unknown) => {
+      // On a full disk, the report describes what has reached the file.
+      if (!isPassing(error)) throw error;
+    });
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#usageScans.run(query, this.view.body.revision, options);
   }
 
   upgradeFormat(): Promise<void> {

@@ -122,6 +122,7 @@ export const publicErrors = {
   "server/watch-canceled": { status: Code.Canceled, message: "etcdserver: watch canceled" },
   "server/unknown-trace": { status: Code.NotFound, message: "quorate: no member remembers this request" },
   "server/repair-refused": { status: Code.FailedPrecondition, message: "quorate: cannot repair member" },
+  "server/bad-usage-request": { status: Code.InvalidArgument, message: "quorate: invalid usage request" },
   "server/no-backup": {
     status: Code.FailedPrecondition,
     message: "quorate: continuous backup is off: the member was started without --backup-url",
@@ -261,6 +262,7 @@ export function publicError(fault: Fault): PublicError {
   const hasReason =
     fault.code === "server/response-lost" ||
     fault.code === "server/repair-refused" ||
+    fault.code === "server/bad-usage-request" ||
     fault.code === "mvcc/corrupt" ||
     (fault.code === "mvcc/no-space" && fault.isIncomplete === true) ||
     fault.code === "server/migrating" ||

@@ -40,6 +40,7 @@ export type ServerFault =
   | { code: "server/unknown-alarm-action"; action: number }
   | { code: "server/unknown-snapshot-format" }
   | { code: "server/unknown-trace" }
+  | { code: "server/bad-usage-request"; reason: string }
   | { code: "server/no-backup" }
   | { code: "server/no-uploader" }
   | { code: "server/repair-refused"; reason: string }

@@ -98,7 +98,8 @@ function unknownCommand(path: readonly Command[], word: string): CommandFailure 
 const nearAtMost = 2;
 
 function isNear(word: string, name: string): boolean {
-  return name.startsWith(word) || distance(word, name) <= nearAtMost;
+  // A name as short as "du" would be near every short word.
+  return name.startsWith(word) || (name.length > nearAtMost && distance(word, name) <= nearAtMost);
 }
 
 /** Levenshtein's: how many letters to insert, remove or replace. */

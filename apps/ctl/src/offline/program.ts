@@ -3,6 +3,7 @@ import { helpCommand } from "../commands/help.js";
 import type { Command } from "../frame/command.js";
 import { backup } from "./backup/backup.js";
 import { defrag } from "./defrag.js";
+import { du } from "./du.js";
 import { hashKv } from "./hash-kv.js";
 import { importCommand } from "./import.js";
 import { log } from "./log.js";
@@ -29,6 +30,7 @@ export function offlineProgram(programName: string): Command {
       log,
       importCommand,
       backup,
+      du,
       helpCommand(() => root),
     ].map((command) => ({ ...command, group: "Utility commands" as const })),
   };

@@ -5,6 +5,7 @@ import { diagnosisRpcs } from "./diagnosis/rpcs.js";
 import { integrityRpcs } from "./integrity/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
+import { usageRpcs } from "./usage/rpcs.js";
 
 const declared = {
   maintenance: maintenanceRpcs,
@@ -12,6 +13,7 @@ const declared = {
   backup: backupRpcs,
   migration: migrationRpcs,
   integrity: integrityRpcs,
+  usage: usageRpcs,
 };
 
 /** The features that a member must open, so that every declared RPC has a handler. */

@@ -10,6 +10,7 @@ import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
+import { openUsage } from "./usage/feature.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
@@ -37,10 +38,11 @@ type Given = Readonly<{
 export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features: Features; access: FeatureAccess }> {
   const maintenance = openMaintenance(kernel, given.origin);
   const migration = new Migration(kernel, given.openMigration);
-  const diagnosis = openDiagnosis(kernel);
+  const usage = openUsage(kernel);
+  const diagnosis = openDiagnosis(kernel, usage.findings);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
   const integrity = openIntegrity(kernel, given);
-  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity };
+  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage };
   const { origins, corruptionCheck } = maintenance;
   const { changes, traces } = diagnosis;
   return {

@@ -1,4 +1,5 @@
 import { assert, assertNever } from "@quorate/common";
+import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import { fitSlice } from "./compaction-space.js";
 import { type CompactionSlice, Compactor } from "./compactor.js";
 import { Converter } from "./converter.js";
@@ -15,6 +16,7 @@ import { Rewriter } from "./rewriter.js";
 import { type Connection, openForWriting, type WriterSettings } from "./schema.js";
 import { SizeSurvey } from "./size-survey.js";
 import { upgradeFormat } from "./upgrade.js";
+import { UsageScan } from "./usage-scan.js";
 import { BodyWriter } from "./writer.js";
 
 /** What a job answers, before size and time are added. */
@@ -27,6 +29,7 @@ export class BodyExecutor {
   readonly #path: string;
   readonly #freeBytes: (path: string) => number;
   readonly #rewriter: Rewriter;
+  readonly #usageScans = new Map<number, UsageScan>();
   #db: Connection;
   #writer: BodyWriter;
   #compactor: Compactor;
@@ -129,6 +132,11 @@ export class BodyExecutor {
         return {};
       case "hash":
         return { hash: this.#hash(job.request, job.rows) };
+      case "usage":
+        return { usage: this.#advanceUsage(job.id, job.query) };
+      case "end-usage":
+        this.#usageScans.delete(job.id);
+        return {};
       case "gather":
         if (job.spans.length === 0) return {};
         this.#gatherer ??= new Gatherer(this.#path);
@@ -169,6 +177,15 @@ export class BodyExecutor {
     const freedPages = before.pages - before.freePages - (after.pages - after.freePages);
     this.#writer.writeSlack(Math.max(0, (before.slackPages ?? 0) - freedPages));
     return next;
+  }
+
+  #advanceUsage(id: number, query: UsageQuery | undefined): UsageReport | number {
+    const scan = query === undefined ? this.#usageScans.get(id) : new UsageScan(this.#db, query);
+    assert(scan !== undefined, "a usage scan begins with its query");
+    this.#usageScans.delete(id); // A failure ends it too.
+    const usage = scan.advance(this.#db, this.#writer.state.lastSeq);
+    if (typeof usage === "number") this.#usageScans.set(id, scan);
+    return usage;
   }
 
   #advanceSurvey(begins: boolean): boolean {

@@ -43,6 +43,8 @@ export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Re
   hash: { "no-space": "stop", locked: "stop", damaged: "refuse", other: "stop" },
   // Reads do without it; if the database itself cannot be read, they tell.
   gather: harmless,
+  usage: harmless,
+  "end-usage": harmless,
   "release-pages": harmless,
   // Most of what can go wrong belongs to the file that is being made. If the database itself cannot be read, other work tells.
   copy: harmless,

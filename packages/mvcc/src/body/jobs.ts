@@ -1,6 +1,7 @@
 import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { MvccFault } from "../mvcc-error.js";
 import type { TextSpan } from "../record/key-range.js";
+import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import type { FenceEdits } from "./fences.js";
 import type { Savings } from "./savings.js";
 
@@ -92,6 +93,9 @@ export type BodyJob =
   | { kind: "convert"; rows: number }
   | { kind: "release-pages" }
   | { kind: "hash"; request: HashRequest | undefined; rows: number }
+  /** A slice of a `UsageScan`. The first one has the query. */
+  | { kind: "usage"; id: number; query: UsageQuery | undefined }
+  | { kind: "end-usage"; id: number }
   /** Reads blocks of whole fences. No spans: that was all for now, and its connection can be closed. */
   | { kind: "gather"; spans: readonly TextSpan[] };
 
@@ -121,6 +125,8 @@ export type BodyResult = Readonly<{
   /** Compact: SQLite's log has little space to grow. */
   isShortOfSpace?: boolean;
   hash?: number | undefined;
+  /** The report, or until then the progress. */
+  usage?: UsageReport | number;
   /** Gather: a block for each span; undefined where records are too large for one. */
   blocks?: readonly (GatheredBlock | undefined)[];
   /** Rows looked at and removed, for spans and metrics. */

@@ -7,6 +7,8 @@ import type { WriterSettings } from "./schema.js";
 const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "hash",
   "gather",
+  "usage",
+  "end-usage",
   "release-pages",
   "roll-back",
   "end-rewrite",

@@ -38,6 +38,7 @@ const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "pack",
   "rewrite",
   "survey",
+  "usage",
   "hash",
   "convert",
 ]);

@@ -18,6 +18,8 @@ import type { StoredRecord } from "./stored-record.js";
 import { crossCheck } from "../body/cross-check.js";
 import { noteGarbage } from "../body/garbage.js";
 import { corruption } from "../body/corruption.js";
+import { UsageScan } from "../body/usage-scan.js";
+import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
 const cacheBytes = 2 * 1024 * 1024;
 const sliceRows = 2000;
@@ -116,6 +118,16 @@ export class DatabaseReader {
         after = seq;
         yield { main, sub, isDeletion: kind === rowKind.deletion, bytes: length === blankRecord.length ? 0 : length };
       }
+    }
+  }
+
+  /** As `Mvcc.usage`. @throws MvccError "mvcc/corrupt". */
+  usage(query: UsageQuery, onProgress?: (fraction: number) => void): UsageReport {
+    const scan = new UsageScan(this.#db, query);
+    for (;;) {
+      const usage = scan.advance(this.#db, readState(this.#db).lastSeq);
+      if (typeof usage !== "number") return usage;
+      onProgress?.(usage);
     }
   }
 

@@ -10,3 +10,7 @@ export {
   encodeMigration,
   migrationOf,
 } from "@quorate/datadir";
+export {
+  usageMessageOf,
+  usageOf,
+} from "@quorate/datadir";

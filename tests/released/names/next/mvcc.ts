@@ -6,3 +6,12 @@ export {
   type HistorySearch,
   type HistorySearchLimits,
 } from "@quorate/mvcc";
+export {
+  type KeyUsage,
+  type PrefixUsage,
+  type UsageQuery,
+  type UsageRecord,
+  type UsageReport,
+  UsageTally,
+  type UsageOptions,
+} from "@quorate/mvcc";

@@ -1,1 +1,8 @@
 export { ExpiringCertificate } from "@quorate/proto";
+export {
+  DiskUsageReport,
+  DiskUsageRequest,
+  DiskUsageResponse,
+  KeyUsage,
+  PrefixUsage,
+} from "@quorate/proto";

@@ -1,4 +1,4 @@
-import { AlarmType, DiagnoseResponse, TracesRequest } from "@quorate/proto";
+import { AlarmType, DiagnoseResponse, type Finding, type MemberCondition, TracesRequest } from "@quorate/proto";
 import type { Told } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { findTroubles } from "./find-troubles.js";
@@ -8,10 +8,14 @@ import type { TraceAnswers } from "./trace-answers.js";
 const slowRequestUs = 300_000n;
 const mentionedMs = 600_000;
 
+/** The findings of other features. It must not reject. */
+export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Finding[]>;
+
 /** Asks all members for their condition and their slow requests, and says what is wrong. */
 export async function diagnose(
   { state, leadership, conditions, options, ports }: KernelView<"state" | "leadership" | "conditions">,
   traces: TraceAnswers,
+  moreFindings: MoreFindings,
 ): Promise<Told<DiagnoseResponse>> {
   const slow = TracesRequest.create({ minDurationUs: slowRequestUs, limit: 1000n });
   const [members, told] = await Promise.all([conditions.all(), traces.list(slow)]);
@@ -27,5 +31,7 @@ export async function diagnose(
     slowRequests,
     nowMs: ports.clock.wallMs(),
   });
+  findings.push(...(await moreFindings(members)));
+  findings.sort((a, b) => b.severity - a.severity);
   return { answer: DiagnoseResponse.create({ findings, members: [...members] }) };
 }

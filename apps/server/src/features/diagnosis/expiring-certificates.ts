@@ -1,6 +1,6 @@
 import { ExpiringCertificate, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
 import { type CertificateExpiry, clientSource, warningTimeMs } from "../../certificates/expiry.js";
-import { finding } from "./finding.js";
+import { finding } from "../../core/condition/finding.js";
 
 /** Of its files and of its clients, a member reports this many certificates each. The metrics have all. */
 const reportedMax = 16;

@@ -4,7 +4,7 @@ import { responding, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { ChangeAnswers } from "./change-answers.js";
 import { ChangeNotes } from "./change-notes.js";
-import { diagnose } from "./diagnose.js";
+import { diagnose, type MoreFindings } from "./diagnose.js";
 import { selectExpiring } from "./expiring-certificates.js";
 import { KeepNotes } from "./keep-notes.js";
 import { NoteTaker } from "./note-taker.js";
@@ -29,6 +29,7 @@ type Kernel = KernelView<
 /** Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. */
 export function openDiagnosis(
   kernel: Kernel,
+  moreFindings: MoreFindings,
 ): Feature<keyof typeof diagnosisRpcs> & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
   const { options, ports } = kernel;
   const traces = new RequestTraces(kernel, options.limits, ports);
@@ -46,7 +47,7 @@ export function openDiagnosis(
       traces: responding(kernel, TracesResponse, (request) => traceAnswers.list(request)),
       trace: responding(kernel, TraceResponse, ({ id }) => traceAnswers.show(id)),
       changes: responding(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
-      diagnose: responding(kernel, DiagnoseResponse, () => diagnose(kernel, traceAnswers)),
+      diagnose: responding(kernel, DiagnoseResponse, () => diagnose(kernel, traceAnswers, moreFindings)),
     }),
     start: () => keepNotes.start(),
     stop() {

@@ -1,5 +1,5 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
-import { finding } from "./finding.js";
+import { finding } from "../../core/condition/finding.js";
 
 /** All members, the one that was asked first. */
 type Members = readonly MemberCondition[];

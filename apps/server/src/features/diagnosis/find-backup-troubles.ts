@@ -1,6 +1,6 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { duration } from "./explain-request.js";
-import { finding } from "./finding.js";
+import { finding } from "../../core/condition/finding.js";
 
 /** A backup that is this far behind, beyond what is allowed, is critical. */
 const criticalLagUs = 300_000_000n;

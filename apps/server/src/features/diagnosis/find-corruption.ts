@@ -1,6 +1,6 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { duration } from "./explain-request.js";
-import { finding } from "./finding.js";
+import { finding } from "../../core/condition/finding.js";
 
 /** A repair is mentioned for as long as it counts against the limit of repairs. */
 const mentionedMs = 7 * 24 * 3_600_000;

@@ -1,7 +1,7 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { slowSyncUs } from "../../core/condition/better-leader.js";
 import { duration } from "./explain-request.js";
-import { finding } from "./finding.js";
+import { finding } from "../../core/condition/finding.js";
 
 /** Whether the main threads at the ends of a link account for its round-trip time. */
 export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {

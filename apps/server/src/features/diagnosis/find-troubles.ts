@@ -14,7 +14,7 @@ import { findLeaderless, findSilent, isAway } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage, isRoundTripCpuBound, isSyncCpuBound } from "./find-cpu-shortage.js";
-import { finding } from "./finding.js";
+import { finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** What a diagnosis is made from. */
 export type Evidence = Readonly<{
@@ -33,8 +33,6 @@ export type Evidence = Readonly<{
 const stuckSyncUs = 1_000_000;
 const clockDifferenceUsMax = 1_000_000;
 const busyUsMax = 1_000_000;
-/** The part of the quota that may be used before it is mentioned. */
-const quotaShare = 0.8;
 const behindMax = 5000;
 const pendingEventsMax = 1000;
 
@@ -112,7 +110,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
     tell(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
   }
-  if (quotaBytes > 0n && Number(databaseBytes) >= Number(quotaBytes) * quotaShare) {
+  if (isNearQuota(member)) {
     const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));
     const sentence = `The database of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
     const advice = "Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes.";

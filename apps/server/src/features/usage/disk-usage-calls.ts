@@ -1,0 +1,81 @@
+import { usageMessageOf } from "@quorate/datadir";
+import { MvccError, type UsageQuery } from "@quorate/mvcc";
+import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
+import type { RequestOwner } from "../../core/contract/requests.js";
+import type { KernelView } from "../../core/kernel.js";
+
+type Kernel = KernelView<"state" | "requests" | "headers">;
+
+/** Further calls are refused, since each scan takes a few megabytes. */
+const callsMax = 4;
+const maxima = { depth: 16, limit: 1000, largestKeys: 1000 } as const;
+const limitDefault = 20;
+
+/**
+ * Serves `DiskUsage`. A call has at most a hundred small responses before its report, so they are
+ * sent without backpressure, and a client that does not read cannot prolong the scan.
+ */
+export class DiskUsageCalls implements RequestOwner {
+  readonly #kernel: Kernel;
+  readonly #scans = new Map<number, AbortController>();
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel;
+  }
+
+  open(serial: number, request: DiskUsageRequest): void {
+    const { requests } = this.#kernel;
+    const { prefix, depth, limit, largestKeys } = request;
+    const excess = (["depth", "limit", "largestKeys"] as const).find((name) => request[name] > maxima[name]);
+    if (excess !== undefined) {
+      requests.fail(serial, {
+        code: "server/bad-usage-request",
+        reason: `${excess} must be at most ${maxima[excess]}`,
+      });
+    } else if (this.#scans.size >= callsMax) {
+      requests.fail(serial, { code: "server/too-many-requests" });
+    } else {
+      // The request's bytes may be a view of the socket's buffer.
+      const query = { prefix: new Uint8Array(prefix), depth: depth || 1, limit: limit || limitDefault, largestKeys };
+      void this.#serve(serial, query);
+    }
+  }
+
+  cancel(serial: number): void {
+    this.#scans.get(serial)?.abort();
+  }
+
+  stop(): void {
+    for (const scan of this.#scans.values()) scan.abort();
+  }
+
+  async #serve(serial: number, query: UsageQuery): Promise<void> {
+    const { state, requests, headers, options, ports } = this.#kernel;
+    const scan = new AbortController();
+    const { signal } = scan;
+    this.#scans.set(serial, scan);
+    requests.enter(serial, this);
+    const send = (response: Partial<DiskUsageResponse>): void => {
+      const isLast = response.report !== undefined;
+      if (!signal.aborted) requests.replyPiece(serial, [headers.now(), DiskUsageResponse.encode(response)], { isLast });
+    };
+    let sentPercent = -1;
+    const onProgress = (fraction: number): void => {
+      const percent = Math.min(99, Math.floor(100 * fraction));
+      if (percent > sentPercent) send({ percent });
+      sentPercent = percent;
+    };
+    try {
+      onProgress(0);
+      const report = await state.mvcc.usage(query, { signal, onProgress });
+      const sizes = { databaseBytes: state.mvcc.chargedBytes(), quotaBytes: options.store.quotaBytes ?? 0 };
+      send({ percent: 100, report: usageMessageOf(report, sizes) });
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error instanceof MvccError) requests.fail(serial, error.fault);
+      else ports.fatal(error as Error);
+    } finally {
+      this.#scans.delete(serial);
+    }
+  }
+}

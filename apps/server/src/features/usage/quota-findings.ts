@@ -1,0 +1,107 @@
+import { formatGoBytes, quoteGoBytes } from "@quorate/common";
+import type { UsageReport } from "@quorate/mvcc";
+import { AlarmType, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { finding, isNearQuota } from "../../core/condition/finding.js";
+import type { KernelView } from "../../core/kernel.js";
+
+type Kernel = KernelView<"state">;
+
+/** At most one prefix of each level can dominate, and those are the largest of all. */
+const query = { prefix: new Uint8Array(0), depth: 4, limit: 4, largestKeys: 0 } as const;
+/** A prefix is named if it has these shares of the data and of the quota. */
+const dataShareMin = 0.6;
+const quotaShareMin = 1 / 3;
+/** A diagnosis waits this long for a scan, which then continues for a later one. */
+const waitMsMax = 1500;
+/** The console polls the diagnosis, so a scan is reused for this multiple of its duration. */
+const reuseFactor = 50;
+/** It is not reused once the size of the data has changed by this share. */
+const driftMax = 0.1;
+
+/** `report` is undefined after a failure. */
+type Scanned = Readonly<{ report: UsageReport | undefined; dataBytes: number; reusedUntilMs: number }>;
+
+/** Names the prefix that fills the quota. It scans only for a diagnosis of a cluster that is short of space. */
+export class QuotaFindings {
+  readonly #kernel: Kernel;
+  readonly #stopped = new AbortController();
+  #last: Scanned | undefined;
+  #running: Promise<void> | undefined;
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel;
+  }
+
+  async find(members: readonly MemberCondition[]): Promise<Finding[]> {
+    const { state, ports } = this.#kernel;
+    const alarmed = new Set(state.alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID));
+    const full = members.filter((one) => isNearQuota(one) || (alarmed.has(one.memberId) && one.quotaBytes > 0n));
+    if (full.length === 0) return [];
+    if (this.#running === undefined && this.#isDue()) this.#running = this.#scan();
+    if (this.#running !== undefined) {
+      const timeout = Promise.withResolvers<void>();
+      const timer = ports.clock.after(waitMsMax, timeout.resolve);
+      await Promise.race([this.#running, timeout.promise]);
+      timer.cancel();
+    }
+    const last = this.#running === undefined ? this.#last : this.#reusable();
+    if (last !== undefined) return last.report === undefined ? [] : judge(last.report, full);
+    const sentence = "The database is being scanned for the prefix that fills the quota.";
+    const advice = "Repeat the diagnosis shortly, or run: du";
+    return [finding({ severity: Severity.NOTE, kind: "measuring-prefixes", sentence, advice, about: [state.member] })];
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  #reusable(): Scanned | undefined {
+    const before = this.#last?.dataBytes ?? 0;
+    return Math.abs(this.#kernel.state.mvcc.uncompressedBytes() - before) <= driftMax * before ? this.#last : undefined;
+  }
+
+  #isDue(): boolean {
+    const { state, ports } = this.#kernel;
+    const last = this.#reusable();
+    if (last === undefined) return true;
+    const isCurrent =
+      last.report?.revision === state.mvcc.revision && last.dataBytes === state.mvcc.uncompressedBytes();
+    return !isCurrent && ports.clock.monotonicMs() >= last.reusedUntilMs;
+  }
+
+  async #scan(): Promise<void> {
+    const { state, ports } = this.#kernel;
+    const { signal } = this.#stopped;
+    const startMs = ports.clock.monotonicMs();
+    const dataBytes = state.mvcc.uncompressedBytes();
+    const report = await state.mvcc.usage(query, { signal }).catch((error: Error) => {
+      // The rest of the diagnosis matters most when the store is failing.
+      if (!signal.aborted) ports.logger.warn("failed to measure disk usage", { error: error.message });
+      return undefined;
+    });
+    const endMs = ports.clock.monotonicMs();
+    this.#last = { report, dataBytes, reusedUntilMs: endMs + reuseFactor * (endMs - startMs) };
+    this.#running = undefined;
+  }
+}
+
+/** Names the deepest prefix that dominates, if any does. */
+function judge({ total, prefixes }: UsageReport, full: readonly MemberCondition[]): Finding[] {
+  const quotaBytes = Math.min(...full.map((member) => Number(member.quotaBytes)));
+  const bytesMin = Math.max(dataShareMin * total.storedBytes, quotaShareMin * quotaBytes);
+  const dominant = prefixes.findLast(({ storedBytes }) => storedBytes >= bytesMin);
+  if (dominant === undefined) return [];
+  const { prefix, ...sums } = dominant;
+  const { keys, liveBytes, historyBytes, storedBytes } = sums;
+  const quoted = quoteGoBytes(prefix);
+  const percent = Math.floor((100 * storedBytes) / quotaBytes);
+  const sentence = `The prefix ${quoted} fills ${percent} % of the quota: ${formatGoBytes(liveBytes)} in ${keys} live ${keys === 1 ? "key" : "keys"}, and ${formatGoBytes(historyBytes)} of history.`;
+  // Clients choose the keys, so the prefix stays out of commands that an operator might paste.
+  const advice =
+    historyBytes > liveBytes
+      ? "Most of it is history: compact and defragment, and consider --auto-compaction-retention."
+      : "Run du on this prefix, delete the keys that are not needed, then compact and defragment.";
+  const about = full.map(({ memberId }) => memberId);
+  const facts = { prefix: quoted.slice(1, -1), ...sums, quotaBytes };
+  return [finding({ severity: Severity.WARNING, kind: "prefix-fills-quota", sentence, advice, about }, facts)];
+}

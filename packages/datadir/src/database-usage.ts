@@ -1,0 +1,82 @@
+import { DatabaseReader, type UsageQuery, type UsageReport, UsageTally } from "@quorate/mvcc";
+import { type DiskUsageReport, KeyValue, type PrefixUsage } from "@quorate/proto";
+import { BoltFileDatabase } from "./bolt-file-database.js";
+import { isOwnDatabase } from "./database-file.js";
+import { asDatadirError, DatadirError } from "./datadir-error.js";
+import { compactionOf, parseRecordKey, readMeta } from "./etcd-database.js";
+import { keyTextOf } from "./record-key.js";
+
+/** The header of an entry in a leaf page of bbolt. */
+const entryOverheadBytes = 16;
+const progressEveryRecords = 1024;
+
+type OnProgress = (fraction: number) => void;
+
+/**
+ * Adds up a database or a snapshot of either product by key prefix. etcd's format has no key index,
+ * so for it the live keys under the prefix are held in memory.
+ * @throws DatadirError, MvccError, each with the path.
+ */
+export function usageOf(path: string, query: UsageQuery, onProgress: OnProgress = () => {}): UsageReport {
+  let file: DatabaseReader | BoltFileDatabase | undefined;
+  try {
+    file = isOwnDatabase(path) ? DatabaseReader.open(path) : new BoltFileDatabase(path);
+    return file instanceof DatabaseReader ? file.usage(query, onProgress) : etcdUsage(file, path, query, onProgress);
+  } catch (error) {
+    throw asDatadirError(error, path);
+  } finally {
+    file?.close();
+  }
+}
+
+function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onProgress: OnProgress): UsageReport {
+  const tally = new UsageTally(query);
+  let revision = compactionOf(readMeta(file)) ?? 1;
+  /** The position of each live key's last record. */
+  const live = new Map<string, number>();
+  let position = 0;
+  for (const [id, record] of file.entries("key")) {
+    if (++position % progressEveryRecords === 0) onProgress(file.shareRead / 2);
+    const change = parseRecordKey(id);
+    if (change === undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: "a malformed revision" });
+    revision = Math.max(revision, change.main);
+    if (change.isDeletion) live.delete(keyTextOf(record));
+    else if (tally.covers(KeyValue.decode(record).key)) live.set(keyTextOf(record), position);
+  }
+  for (;;) {
+    position = 0;
+    for (const [id, record] of file.entries("key")) {
+      if (++position % progressEveryRecords === 0) onProgress((1 + tally.progress(file.shareRead)) / 2);
+      const { key, value } = KeyValue.decode(record);
+      if (!tally.covers(key)) continue;
+      const storedBytes = entryOverheadBytes + id.length + record.length;
+      tally.add({ key, valueBytes: value.length, storedBytes, isLive: live.get(keyTextOf(record)) === position });
+    }
+    const report = tally.endPass(revision);
+    if (report !== undefined) return report;
+  }
+}
+
+/** The report as the API has it. `quotaBytes` is 0 without a quota. */
+export function usageMessageOf(
+  report: UsageReport,
+  { databaseBytes, quotaBytes }: Readonly<{ databaseBytes: number; quotaBytes: number }>,
+): DiskUsageReport {
+  const sumsOf = ({ prefix, keys, liveBytes, historyBytes, storedBytes }: UsageReport["total"]): PrefixUsage => ({
+    prefix,
+    keys: BigInt(keys),
+    liveBytes: BigInt(liveBytes),
+    historyBytes: BigInt(historyBytes),
+    storedBytes: BigInt(storedBytes),
+  });
+  return {
+    revision: BigInt(report.revision),
+    total: sumsOf(report.total),
+    prefixes: report.prefixes.map(sumsOf),
+    more: report.more,
+    missedBytesMax: BigInt(report.missedBytesMax),
+    largestKeys: report.largestKeys.map((one) => ({ ...one, liveBytes: BigInt(one.liveBytes) })),
+    databaseBytes: BigInt(databaseBytes),
+    quotaBytes: BigInt(quotaBytes),
+  };
+}

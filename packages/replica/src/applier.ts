@@ -3,7 +3,9 @@ import { assert, type LogIndex, type Term } from "@quorate/common";
 import { decodeConfChange, type Entry, type EntryId, entryBytes, type MemberChange } from "@quorate/raft";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
-import { electionTicks } from "./options.js";
+import { electionTicks, mebibyte } from "./options.js";
+import { contradicts, Outcomes } from "./outcomes.js";
+import type { SnapshotTurn } from "./snapshot-turn.js";
 import { nextTurn } from "./ports.js";
 import { decodeProposal, type Proposal } from "./proposal-codec.js";
 import type { Proposals } from "./proposals.js";
@@ -13,7 +15,9 @@ import { restoreSnapshot, takeSnapshot } from "./snapshots.js";
 import type { StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
-  proposals: Proposals;
+  proposals: Pick<Proposals, "applied" | "covered">;
+  /** Without it no snapshots are taken. */
+  turn: SnapshotTurn | undefined;
   /** Entries up to here were committed before this start. */
   replayIndex: number;
   /** @param change absent when a snapshot has replaced the roster. */
@@ -28,10 +32,13 @@ const sliceMs = 5;
 /** About what an entry takes in memory beyond its data. */
 const entryOverheadBytes = 128;
 const snapshotRetryTicks = 5 * electionTicks;
+/** A snapshot waits for its turn until the log has grown by this much more, or has doubled if that is more. */
+const overdueBytes = 64 * mebibyte;
 
 /** The only caller of the user's machine. It applies entries, takes snapshots and restores them, one at a time. */
 export class Applier {
   roster: Roster = [];
+  readonly outcomes = new Outcomes();
   applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
   /** Committed entries that wait. */
   queuedBytes = 0;
@@ -132,6 +139,8 @@ export class Applier {
       if (this.#stopping.signal.aborted || (entry.kind !== "normal" && entry !== this.#syncedChange)) break;
       this.#apply(entry);
       this.applied = entry;
+      this.outcomes.advance(entry.index);
+      this.#checkReplay(entry.index);
       this.queuedBytes -= entryBytes(entry);
       this.#bytesSinceSnapshot += entry.data.length + entryOverheadBytes;
       count++;
@@ -139,6 +148,14 @@ export class Applier {
     }
     this.#queue.splice(0, count);
     this.#host.advanced();
+  }
+
+  #checkReplay(index: number): void {
+    const { storage, warn } = this.#context;
+    if (index !== storage.digest?.index || !contradicts(storage.digest, this.outcomes.at(index))) return;
+    const problem = `the commands up to index ${index} had other outcomes before the restart`;
+    const causes = "the snapshot lacks a part of the state, or machine.apply has changed or is not deterministic";
+    warn(new ReplicaError("replica/restore-differs", `${problem}: ${causes}`));
   }
 
   #apply(entry: Entry): void {
@@ -155,7 +172,7 @@ export class Applier {
     record.sequence = sequence;
     const isOwn = this.#isOwnRun(record);
     if (entry.kind === "normal") this.#applyCommand(entry, proposal, isOwn);
-    else this.#applyRosterChange(proposal, isOwn);
+    else this.#applyRosterChange(entry, proposal, isOwn);
   }
 
   #applyCommand({ index }: Entry, { payload, sequence, trace: parent }: Proposal, isOwn: boolean): void {
@@ -174,8 +191,10 @@ export class Applier {
     let result: unknown;
     let error: ReplicaError | undefined;
     try {
-      result = settings.machine.apply(command);
+      result = settings.machine.apply(command, index);
+      this.outcomes.returned(settings.machine.comparedValue(result));
     } catch (cause) {
+      this.outcomes.threw();
       if (isOwn) error = new ReplicaError("replica/apply-threw", "machine.apply threw", { outcome: "applied", cause });
       span?.setStatus({ code: SpanStatusCode.ERROR });
     }
@@ -183,8 +202,10 @@ export class Applier {
     if (isOwn) this.#host.proposals.applied(sequence, result, error);
   }
 
-  #applyRosterChange({ payload, sequence }: Proposal, isOwn: boolean): void {
-    const change = changeRoster(this.roster, jsonCodec.decode(payload) as RosterChange);
+  #applyRosterChange({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
+    const requested = jsonCodec.decode(payload) as RosterChange;
+    const change = changeRoster(this.roster, requested);
+    if ("resetsOutcomes" in requested && typeof change !== "string") this.outcomes.reset(index);
     const refusal = typeof change === "string" ? new ReplicaError("replica/membership-refused", change) : undefined;
     if (isOwn) this.#host.proposals.applied(sequence, undefined, refusal);
     if (typeof change !== "string") this.#host.rosterChanged(change);
@@ -201,6 +222,7 @@ export class Applier {
   async #restore(snapshot: StoredSnapshot): Promise<void> {
     this.#toRestore = undefined;
     await this.#saving;
+    this.#host.turn?.release();
     await this.#context.storage.sync();
     // A newer snapshot may have replaced this one and its file.
     if (this.#toRestore !== undefined || this.#stopping.signal.aborted) return;
@@ -210,6 +232,7 @@ export class Applier {
     await restoreSnapshot(this.#context, snapshot, this.#stopping.signal);
     this.isRestoring = false;
     this.applied = snapshot;
+    this.outcomes.reset(snapshot.index, snapshot.outcomes);
     this.#bytesSinceSnapshot = 0;
     const own = this.roster.find((record) => this.#isOwnRun(record));
     if (own !== undefined) this.#host.proposals.covered(own.sequence);
@@ -218,11 +241,14 @@ export class Applier {
 
   #isSnapshotDue(): boolean {
     const { storage, settings, ports } = this.#context;
-    if (storage.snapshot === undefined || this.#saving !== undefined) return false;
+    const { turn } = this.#host;
+    if (turn === undefined || storage.snapshot === undefined || this.#saving !== undefined) return false;
     // Waiting for the size of the last snapshot keeps the cost of snapshots proportional to that of the log.
-    const isLogLarge =
-      this.#bytesSinceSnapshot >= Math.max(settings.snapshotAfterBytes, storage.snapshot.file.sizeBytes);
-    return (isLogLarge || this.#isSnapshotRequested) && ports.clock.monotonicMs() >= this.#snapshotRetryMs;
+    const dueBytes = Math.max(settings.snapshotAfterBytes, storage.snapshot.file.sizeBytes);
+    const excessBytes = this.#bytesSinceSnapshot - dueBytes;
+    if ((excessBytes < 0 && !this.#isSnapshotRequested) || ports.clock.monotonicMs() < this.#snapshotRetryMs)
+      return false;
+    return turn.acquire() || excessBytes >= Math.max(dueBytes, overdueBytes);
   }
 
   /** Resolves as soon as commands can no longer affect the snapshot. */
@@ -232,6 +258,7 @@ export class Applier {
       .catch(this.#context.fail)
       .finally(() => {
         this.#saving = undefined;
+        this.#host.turn?.release();
         resolve();
       });
     this.#isCapturing = true;
@@ -244,7 +271,7 @@ export class Applier {
     const { signal } = this.#stopping;
     const { index, term } = this.applied;
     const { cluster } = storage.snapshot as StoredSnapshot;
-    const head = { index, term, cluster, roster: structuredClone(this.roster) };
+    const head = { index, term, cluster, roster: structuredClone(this.roster), outcomes: this.outcomes.save() };
     const coveredBytes = this.#bytesSinceSnapshot;
     let snapshot: StoredSnapshot;
     try {

@@ -128,6 +128,8 @@ export class Discovery {
     const { node, applier } = this.#driver;
     for (const { name, id } of currentMembers(applier.roster)) {
       if ((reports.get(name)?.id ?? id) !== id) this.#problems.push(`"${name}" has lost its data`);
+      else if ((reports.get(name)?.cluster ?? cluster) !== cluster)
+        this.#problems.push(`"${name}" was recovered into a new cluster`);
     }
     const informed = [...reports.values()].filter((one) => one.cluster === cluster && this.#isRemovedIn(one.roster));
     if (informed.length === 0) return;

@@ -1,5 +1,6 @@
 import type { MemberId, SpanContext, Term } from "@quorate/common";
 import {
+  type EntryId,
   type Envelope,
   emptyConfState,
   isVoter,
@@ -26,12 +27,15 @@ import { Reads } from "./reads.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Requests } from "./requests.js";
 import { confStateOf, currentMembers, idOf, peerOf } from "./roster.js";
+import { SnapshotTurn } from "./snapshot-turn.js";
 import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } from "./storage.js";
 
 /** A member with this many committed bytes to apply takes no more entries. The leader sends them again. */
 const backlogBytesMax = 32 * mebibyte;
 /** A leader that has finished none of its writes for this long lets another member lead. */
 const stallTicks = 3 * electionTicks;
+/** How often the outcomes are recorded for the check after a crash. */
+const digestTicks = 5 * electionTicks;
 
 /** Connects a Raft node to the storage, the peers, the machine and the user's requests. */
 export class Driver {
@@ -43,6 +47,7 @@ export class Driver {
   readonly #requests: Requests;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
+  readonly #turn: SnapshotTurn;
   readonly #context: Context;
   readonly #changed: () => void;
   readonly #log: MemoryLog;
@@ -55,6 +60,7 @@ export class Driver {
   #term: Term;
   /** For so many ticks this member campaigns without waiting for its election timeout. */
   #eagerTicks = 0;
+  #ticks = 0;
   #unfinishedWrites = 0;
   /** Ticks for which writes have been waiting, and none has finished. */
   #stalledTicks = 0;
@@ -83,7 +89,12 @@ export class Driver {
     this.#proposals = new Proposals(parts.requests, storage);
     this.#reads = new Reads(parts.requests, storage.epoch);
     const replayIndex = hardState?.commit ?? 0;
+    this.#turn = new SnapshotTurn(context, {
+      askMembers: () => this.peers.askMembers(),
+      granted: () => this.applier.tick(),
+    });
     this.applier = new Applier(context, {
+      turn: this.#turn,
       proposals: this.#proposals,
       replayIndex,
       rosterChanged: (change) => {
@@ -114,8 +125,24 @@ export class Driver {
         this.#step({ kind: "forget-leader" });
         this.#eagerTicks = electionTicks;
       },
-      state: () => ({ applied: this.applier.applied.index, roster: this.applier.roster }),
+      roster: () => this.applier.roster,
+      state: (digestIndex) => {
+        const { applied, roster, outcomes } = this.applier;
+        return {
+          applied: applied.index,
+          roster,
+          last: this.last,
+          digest: outcomes.at(digestIndex),
+          turn: this.#turn.request,
+        };
+      },
     });
+  }
+
+  /** The end of this member's log. */
+  get last(): EntryId {
+    const index = this.#log.lastIndex;
+    return { index, term: this.#log.term(index) as Term };
   }
 
   /** Resolves when the entries that were committed before this start have been applied. */
@@ -142,6 +169,10 @@ export class Driver {
     });
   }
 
+  transfer(to: MemberId): void {
+    this.#step({ kind: "transfer", to });
+  }
+
   /** Creates the cluster. Its first snapshot is installed as if a leader had sent it. */
   createCluster(snapshot: StoredSnapshot): void {
     const nobody = 1n as MemberId;
@@ -161,12 +192,24 @@ export class Driver {
       if (isVoter(node.confState, node.id)) this.#step({ kind: "campaign" });
     }
     if (this.#unfinishedWrites > 0) this.#stalledTicks++;
-    if (node.isLeader && (!isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks)) this.#handOver();
+    const isUnfit = !isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks || this.#isBackedUp();
+    if (node.isLeader && isUnfit) this.#handOver();
     else this.#handOvers = 0;
     // While the applier is held up, its silence does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
     this.#reads.tick();
+    this.#turn.tick();
+    if (++this.#ticks % digestTicks === 0) this.saveDigest();
     this.applier.tick();
+  }
+
+  saveDigest(): void {
+    const digest = this.applier.outcomes.at(this.applier.applied.index);
+    try {
+      if (digest !== undefined) this.#context.storage.saveDigest(digest);
+    } catch (error) {
+      this.#context.fail(error);
+    }
   }
 
   stop(): Promise<void> {
@@ -318,8 +361,13 @@ export class Driver {
     return leader !== undefined && peerOf(leader) === peer;
   }
 
+  /** A leader limits the entries that it has not applied, so a long snapshot would hold up all members. */
+  #isBackedUp(): boolean {
+    return this.applier.isPaused && this.applier.queuedBytes >= backlogBytesMax;
+  }
+
   /**
-   * A removed or stalled leader tries the other voters in turn, from the longest log on, because any of them may be
+   * A removed, stalled or paused leader tries the other voters in turn, from the longest log on, because any of them may be
    * down or too busy to campaign.
    */
   #handOver(): void {
@@ -327,7 +375,9 @@ export class Driver {
     if (transferee !== undefined) return;
     // Only a voter that has stored more than a stalled leader is known to have a working disk.
     const stored = progress.find(({ member }) => member === this.node.id)?.match ?? -1;
-    const voters = progress.filter((one) => !one.isLearner && one.match > stored).sort((a, b) => b.match - a.match);
+    const voters = progress
+      .filter((one) => !one.isLearner && one.member !== this.node.id && (one.match > stored || this.#isBackedUp()))
+      .sort((a, b) => b.match - a.match);
     const next = voters[this.#handOvers % voters.length];
     if (next === undefined) return;
     this.#handOvers++;

@@ -1,11 +1,20 @@
 import { isAsyncFunction, isPromise } from "node:util/types";
 import type { Codec } from "./codec.js";
 import { check } from "./replica-error.js";
+import { StateSummarizer, type StateSummary } from "./state-summary.js";
+
+type Commands<Command, Result> = {
+  /**
+   * Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O.
+   * @param index the command's position in the log. It is the same on all members, and grows with gaps.
+   */
+  apply(command: Command, index: number): Result;
+  /** Called after `apply` has returned. Members compare what this returns, instead of the result itself. */
+  comparedValue?(result: Result): unknown;
+};
 
 /** A state machine whose state is saved as one value. */
-export type ValueMachine<Command, Result, State> = {
-  /** Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O. */
-  apply(command: Command): Result;
+export type ValueMachine<Command, Result, State> = Commands<Command, Result> & {
   /** Returns the whole state. It is encoded before the next command is applied, so it need not be a copy. */
   snapshot(): State | Promise<State>;
   /** Replaces the whole state. */
@@ -13,9 +22,7 @@ export type ValueMachine<Command, Result, State> = {
 };
 
 /** A state machine whose state is saved record by record, so that it is never in memory twice. */
-export type StreamingMachine<Command, Result, Item> = {
-  /** Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O. */
-  apply(command: Command): Result;
+export type StreamingMachine<Command, Result, Item> = Commands<Command, Result> & {
   /** Yields the whole state. No command is applied until the iteration ends, unless `isSnapshotImmutable` is set. */
   snapshotStream(): Iterable<Item> | AsyncIterable<Item>;
   /** Replaces the whole state. It must read all records. */
@@ -30,8 +37,10 @@ export type Machine<Command, Result, State> =
 
 /** Either kind of machine, with encoded snapshot records. */
 export type RecordMachine = Readonly<{
-  apply(command: unknown): unknown;
-  records(): AsyncIterable<Uint8Array>;
+  apply(command: unknown, index: number): unknown;
+  comparedValue(result: unknown): unknown;
+  summarize(signal: AbortSignal): Promise<StateSummary>;
+  records(summarizer?: StateSummarizer): AsyncIterable<Uint8Array>;
   restore(records: AsyncIterable<Uint8Array>): Promise<void>;
   isSnapshotImmutable: boolean;
 }>;
@@ -42,6 +51,7 @@ const mustBeSynchronous = "machine.apply must be synchronous, and must not retur
 export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: Codec<unknown>): RecordMachine {
   check(typeof given?.apply === "function" && typeof given === "object", "machine must be an object with apply");
   check(!isAsyncFunction(given.apply), mustBeSynchronous);
+  check(["undefined", "function"].includes(typeof given.comparedValue), "machine.comparedValue must be a function");
   const machine = "snapshotStream" in given ? given : streamOfOne(given);
   check(
     typeof machine.snapshotStream === "function" && typeof machine.restoreStream === "function",
@@ -49,14 +59,33 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
   );
   return {
     isSnapshotImmutable: machine.isSnapshotImmutable === true,
-    apply(command) {
-      const result = machine.apply(command);
+    apply(command, index) {
+      const result = machine.apply(command, index);
       if (!isPromise(result)) return result;
       result.catch(() => {});
       throw new TypeError(mustBeSynchronous);
     },
-    async *records() {
-      for await (const record of await machine.snapshotStream()) yield codec.encode(record);
+    comparedValue(result) {
+      try {
+        return given.comparedValue === undefined ? result : given.comparedValue(result);
+      } catch {
+        // The command has succeeded, and its proposer must get the result.
+        return result;
+      }
+    },
+    async summarize(signal) {
+      const summarizer = new StateSummarizer();
+      for await (const record of await machine.snapshotStream()) {
+        summarizer.add(record);
+        if (summarizer.isFull || signal.aborted) break;
+      }
+      return summarizer.summary;
+    },
+    async *records(summarizer) {
+      for await (const record of await machine.snapshotStream()) {
+        summarizer?.add(record);
+        yield codec.encode(record);
+      }
     },
     async restore(records) {
       let isRead = false;
@@ -77,7 +106,7 @@ function streamOfOne(machine: ValueMachine<unknown, unknown, unknown>): Streamin
   );
   return {
     isSnapshotImmutable: true,
-    apply: (command) => machine.apply(command),
+    apply: (command, index) => machine.apply(command, index),
     snapshotStream: () => [machine.snapshot()],
     async restoreStream(records) {
       for await (const state of records) await machine.restore(state);

@@ -4,7 +4,8 @@ import { type ReplicaPorts, withDefaults } from "./ports.js";
 import type { Replica } from "./replica.js";
 import { ReplicaError } from "./replica-error.js";
 import { RunningReplica } from "./running-replica.js";
-import { Storage } from "./storage.js";
+import type { Context } from "./context.js";
+import { type Restart, Storage } from "./storage.js";
 import { listen, lock, SnapshotDisk } from "./system.js";
 
 /**
@@ -12,10 +13,32 @@ import { listen, lock, SnapshotDisk } from "./system.js";
  * members; requests wait for them.
  * @throws ReplicaError, after releasing whatever it had opened.
  */
-export async function openReplica<Command, Result, State>(
+export function openReplica<Command, Result, State>(
   options: ReplicaOptions<Command, Result, State>,
   ports: Partial<ReplicaPorts> = {},
 ): Promise<Replica<Command, Result>> {
+  return withResources(options, ports, async ({ parts, restart, release, onFatal }) => {
+    const replica = new RunningReplica<Command, Result>(parts, restart, release);
+    onFatal((error) => replica.fail(error));
+    await replica.start();
+    return replica;
+  });
+}
+
+type Resources = Readonly<{
+  parts: Omit<Context, "warn" | "fail">;
+  restart: Restart;
+  release(): Promise<void>;
+  /** Sets the handler for a failure of the log. */
+  onFatal(handler: (error: Error) => void): void;
+}>;
+
+/** Opens a member's directory and port. They are released if `use` fails, and otherwise belong to it. */
+export async function withResources<Value>(
+  options: ReplicaOptions<unknown, unknown, unknown>,
+  ports: Partial<ReplicaPorts>,
+  use: (resources: Resources) => Promise<Value>,
+): Promise<Value> {
   checkNodeVersion("@quorate/replica");
   const settings = settingsOf(options);
   const system = withDefaults(ports);
@@ -37,15 +60,16 @@ export async function openReplica<Command, Result, State>(
     const all = { ...system, network, disk: system.disk ?? new SnapshotDisk() };
     const failed = Promise.withResolvers<never>();
     failed.promise.catch(() => {});
-    let replica: RunningReplica<Command, Result> | undefined;
-    const fatal = (error: Error): void => (replica === undefined ? failed.reject(error) : replica.fail(error));
+    let handleFatal: (error: Error) => void = failed.reject;
+    const fatal = (error: Error): void => handleFatal(error);
     const { storage, restart } = await Storage.open(settings, { ...all, flush, fatal }, system.disk === undefined);
     opened.push(() => storage.close());
     // Nothing may be sent before this run's epoch is on disk.
     await Promise.race([storage.sync(), failed.promise]);
-    replica = new RunningReplica({ settings, ports: all, storage }, restart, release);
-    await replica.start();
-    return replica;
+    const onFatal: Resources["onFatal"] = (handler) => {
+      handleFatal = handler;
+    };
+    return await use({ parts: { settings, ports: all, storage }, restart, release, onFatal });
   } catch (cause) {
     await release();
     if (cause instanceof ReplicaError) throw cause;

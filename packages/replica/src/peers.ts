@@ -1,12 +1,16 @@
 import { type MemberId, type PeerAddress, PeerError, type SnapshotSink, type Term } from "@quorate/common";
-import { decodeMessage, type Envelope, MessageEncoder, type RaftMessage } from "@quorate/raft";
+import { decodeMessage, type EntryId, type Envelope, MessageEncoder, type RaftMessage } from "@quorate/raft";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks } from "./options.js";
+import type { OutcomeDigest } from "./outcomes.js";
 import { messageOf, ReplicaError } from "./replica-error.js";
 import { currentMembers, peerIdOf, peerOf, type Roster } from "./roster.js";
 import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
 import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
+
+/** A member's wish to take a snapshot. The member whose `last` snapshot is oldest goes first. */
+export type TurnRequest = Readonly<{ last: number; isClaimed: boolean }>;
 
 /** What a process tells anyone who asks. It need not be a member. */
 export type PeerReport = Readonly<{
@@ -17,7 +21,14 @@ export type PeerReport = Readonly<{
   configured: readonly string[];
   applied: number;
   roster: Roster;
+  /** The end of its log. Version 0.2 reports neither this nor the following fields. */
+  last?: EntryId;
+  /** Its outcomes up to the index in the question, if it knows them. */
+  digest?: OutcomeDigest | undefined;
+  turn?: TurnRequest | undefined;
 }>;
+
+export type MemberReport = PeerReport & Readonly<{ name: string }>;
 
 export type PeerHost = Readonly<{
   message(from: MemberId, message: RaftMessage): void;
@@ -25,7 +36,8 @@ export type PeerHost = Readonly<{
   snapshot(from: MemberId, term: Term, snapshot: StoredSnapshot): void;
   linkLost(peer: MemberId): void;
   connectionRefused(peer: MemberId): void;
-  state(): Pick<PeerReport, "applied" | "roster">;
+  roster(): Roster;
+  state(digestIndex: number): Omit<PeerReport, "id" | "cluster" | "configured">;
 }>;
 
 /** After "unreadable", the sender needs a new snapshot. */
@@ -33,6 +45,8 @@ export type SnapshotResult = "delivered" | "failed" | "unreadable";
 
 /** A frame begins with the IDs of the cluster (0 while the sender has none), the sender and the receiver. */
 const headBytes = 24;
+/** A question is the index of the wanted digest. That of version 0.2 is a single byte. */
+const questionBytes = 6;
 
 /**
  * Raft's messages and snapshots on the peer network. The network finds a process by its name, while frames carry Raft
@@ -57,20 +71,23 @@ export class Peers {
       snapshot: (_, header) => this.#receiveSnapshot(header),
       linkLost: host.linkLost,
       connectionRefused: host.connectionRefused,
-      answer: async () => jsonCodec.encode(this.#report()),
+      answer: async (_, question) => {
+        const digestIndex = question.length < questionBytes ? 0 : Buffer.from(question).readUIntBE(0, questionBytes);
+        return jsonCodec.encode(this.#report(digestIndex));
+      },
     });
   }
 
   /** The entries of the `members` option whose names this member has never seen in its cluster. */
   get outsiders(): (readonly [name: string, address: string])[] {
-    const { roster } = this.#host.state();
+    const roster = this.#host.roster();
     return [...this.#context.settings.addresses].filter(([name]) => !roster.some((record) => record.name === name));
   }
 
   /** Links to the current members, and to those that may become members. */
   connect(): void {
     const { settings, ports } = this.#context;
-    const members = currentMembers(this.#host.state().roster).map(({ name, address }) => [name, address] as const);
+    const members = currentMembers(this.#host.roster()).map(({ name, address }) => [name, address] as const);
     const peers: PeerAddress[] = [];
     for (const [name, address] of new Map([...this.outsiders, ...this.#candidates, ...members])) {
       if (name === settings.name) continue;
@@ -96,17 +113,31 @@ export class Peers {
   }
 
   /** @returns the process's report, or why there is none. */
-  async ask(name: string): Promise<PeerReport | string> {
+  async ask(name: string, digestIndex = 0): Promise<PeerReport | string> {
     const { settings, ports } = this.#context;
-    if (name === settings.name) return this.#report();
+    if (name === settings.name) return this.#report(digestIndex);
+    const question = Buffer.alloc(questionBytes);
+    question.writeUIntBE(digestIndex, 0, questionBytes);
     const timeoutMs = electionTicks * settings.tickMs;
     try {
-      return jsonCodec.decode(await ports.network.ask(peerIdOf(name), new Uint8Array(1), { timeoutMs })) as PeerReport;
+      return jsonCodec.decode(await ports.network.ask(peerIdOf(name), question, { timeoutMs })) as PeerReport;
     } catch (error) {
       const fault = error instanceof PeerError ? error.fault : undefined;
       const reason = fault === undefined ? messageOf(error) : "reason" in fault ? fault.reason : "no answer";
       return `cannot reach "${name}" (${reason})`;
     }
+  }
+
+  /** @returns the reports of the other members that answer and have this cluster's data. */
+  async askMembers(digestIndex = 0): Promise<readonly MemberReport[]> {
+    const { settings, storage } = this.#context;
+    const others = currentMembers(this.#host.roster()).filter(({ name }) => name !== settings.name);
+    const reports = others.map(async ({ id, name }) => {
+      const report = await this.ask(name, digestIndex);
+      const isMember = typeof report !== "string" && report.id === id && report.cluster === storage.snapshot?.cluster;
+      return isMember ? [{ ...report, name }] : [];
+    });
+    return (await Promise.all(reports)).flat();
   }
 
   /** @returns false when the message was dropped. */
@@ -167,10 +198,10 @@ export class Peers {
     };
   }
 
-  #report(): PeerReport {
+  #report(digestIndex: number): PeerReport {
     const { storage, settings } = this.#context;
     const configured = [...settings.addresses.keys()].sort();
-    return { id: String(storage.id), cluster: storage.snapshot?.cluster, configured, ...this.#host.state() };
+    return { id: String(storage.id), cluster: storage.snapshot?.cluster, configured, ...this.#host.state(digestIndex) };
   }
 
   #cluster(): bigint {

@@ -19,6 +19,9 @@ export type ReplicaErrorCode =
   | "replica/data-lost"
   | "replica/snapshot-failed"
   | "replica/other-cluster"
+  | "replica/diverged"
+  | "replica/members-differ"
+  | "replica/restore-differs"
   | "replica/failed";
 
 export type ReplicaFault = Readonly<{ code: ReplicaErrorCode; outcome: Outcome }>;

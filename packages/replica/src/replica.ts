@@ -5,6 +5,41 @@ import type { ReplicaError } from "./replica-error.js";
 /** A learner receives the log but does not vote. A member is one while `addMember` waits for it to catch up. */
 export type Member = Readonly<{ name: string; address: string; role: "voter" | "learner" }>;
 
+/** A member as this one sees it. Members poll each other twice per election timeout. */
+export type MemberStatus = Member &
+  Readonly<{
+    /** Whether it answered the latest poll. */
+    isReachable: boolean;
+    /** As it last reported. Undefined until it has answered. */
+    appliedIndex: number | undefined;
+    /** The last entry that it is known to have stored. Only the leader knows this. */
+    matchIndex: number | undefined;
+    /** The number of committed entries that it is not known to have applied. */
+    lag: number;
+    /** Whether `apply` had the same outcomes there as here. Undefined until they have been compared. */
+    agrees: boolean | undefined;
+  }>;
+
+export type ReplicaStatus = Readonly<{
+  name: string;
+  /** A member is "joining" until it has data. */
+  role: "leader" | "follower" | "candidate" | "learner" | "joining" | "closed";
+  leader: string | undefined;
+  term: number;
+  /** The index and term of the last entry in this member's log. */
+  lastIndex: number;
+  lastTerm: number;
+  commitIndex: number;
+  appliedIndex: number;
+  snapshotIndex: number;
+  /** Whether taking or restoring a snapshot keeps commands from being applied. */
+  isPaused: boolean;
+  /** Whether a majority of the voters agrees on other outcomes of `apply` than this member's. */
+  isDiverged: boolean;
+  /** Sorted by name, including this member. */
+  members: readonly MemberStatus[];
+}>;
+
 export type ReplicaEvents = {
   /** This member has learned of a new leader, or knows none. */
   leader: [name: string | undefined];
@@ -39,6 +74,12 @@ export interface Replica<Command, Result> extends EventEmitter<ReplicaEvents>, A
   addMember(name: string, address: string, options?: RequestOptions): Promise<void>;
   /** Removes a member, which then closes itself. Refused if a majority of the remaining voters is not reachable. */
   removeMember(name: string, options?: RequestOptions): Promise<void>;
+  /** This member's current view. It needs no majority. */
+  status(): ReplicaStatus;
+  /** Makes the named voter the leader. Without a name, this member hands over to any other voter if it leads. */
+  transferLeadership(name?: string, options?: RequestOptions): Promise<void>;
+  /** Makes all members forget the outcomes so far, after a difference that left their states equal. */
+  resetComparison(options?: RequestOptions): Promise<void>;
   /** Rejects unfinished requests and releases the directory and the port. It can be called again. */
   close(): Promise<void>;
 }

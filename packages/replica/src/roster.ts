@@ -17,7 +17,8 @@ export type MemberRecord = {
 export type Roster = MemberRecord[];
 
 export type RosterChange = Readonly<
-  { kind: "add"; id: string; name: string; address: string } | { kind: "promote" | "remove"; id: string }
+  | { kind: "add"; id: string; name: string; address: string; resetsOutcomes?: true }
+  | { kind: "promote" | "remove"; id: string }
 >;
 
 /** The ID under which the peer network knows the member with this name. */

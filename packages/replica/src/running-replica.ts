@@ -5,9 +5,12 @@ import type { Timer } from "@quorate/common";
 import type { Context } from "./context.js";
 import { Discovery } from "./discovery.js";
 import { Driver } from "./driver.js";
+import { Comparison } from "./comparison.js";
+import { Leadership } from "./leadership.js";
+import { Monitor } from "./monitor.js";
 import { Membership } from "./membership.js";
 import { checkName, mebibyte, parseAddress, type RequestOptions, signalOf } from "./options.js";
-import type { Member, Replica, ReplicaEvents } from "./replica.js";
+import type { Member, Replica, ReplicaEvents, ReplicaStatus } from "./replica.js";
 import { check, ReplicaError } from "./replica-error.js";
 import { Requests } from "./requests.js";
 import { currentMembers, idOf } from "./roster.js";
@@ -26,6 +29,11 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   readonly #driver: Driver;
   readonly #discovery: Discovery;
   readonly #membership: Membership;
+  readonly #leadership: Leadership;
+  readonly #comparison: Comparison;
+  readonly #monitor: Monitor;
+  /** The latest event of each kind, until the caller of `openReplica` has had a chance to listen. */
+  #held: Map<string, () => void> | undefined = new Map();
   #starting: PromiseWithResolvers<void> | undefined;
   #ticker: Timer | undefined;
   #closing: Promise<void> | undefined;
@@ -41,6 +49,9 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     this.#driver = new Driver(context, { restart, requests: this.#requests, changed: () => this.#noteChanges() });
     this.#discovery = new Discovery(context, this.#driver, (mayStop) => this.#removed(mayStop));
     this.#membership = new Membership(context, this.#driver, this.#requests);
+    this.#leadership = new Leadership(context, this.#driver, this.#requests);
+    this.#comparison = new Comparison(context, this.#driver);
+    this.#monitor = new Monitor(context, this.#driver, this.#comparison);
   }
 
   get isLeader(): boolean {
@@ -55,6 +66,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
       if (this.#closing !== undefined) return;
       this.#starting = undefined;
       starting.resolve();
+      this.#context.ports.turn(() => this.#releaseEvents());
     });
     this.#tick();
     return starting.promise;
@@ -91,7 +103,22 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     await this.#membership.remove(name, signalOf(options));
   }
 
+  status(): ReplicaStatus {
+    const status = { name: this.name, leader: this.leader, ...this.#monitor.status() };
+    return this.#closing === undefined ? status : { ...status, role: "closed" };
+  }
+
+  async transferLeadership(name?: string, options?: RequestOptions): Promise<void> {
+    if (name !== undefined) checkName(name);
+    await this.#leadership.transfer(name, signalOf(options));
+  }
+
+  async resetComparison(options?: RequestOptions): Promise<void> {
+    await this.#comparison.reset(signalOf(options));
+  }
+
   close(): Promise<void> {
+    if (this.#closing === undefined) this.#driver.saveDigest();
     return this.#close(new ReplicaError("replica/closed", "the replica is closed"));
   }
 
@@ -110,6 +137,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   #close(reason: ReplicaError, { isFailure = false } = {}): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
     this.#ticker?.cancel();
+    this.#releaseEvents();
     this.#requests.stop(reason);
     const stopping = [this.#driver.stop(), this.#discovery.stop()];
     // A microtask later, because the machine or the log may be the caller.
@@ -135,10 +163,22 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     this.#ticker = ports.clock.after(settings.tickMs, () => this.#tick());
     this.#driver.tick();
     this.#discovery.tick();
+    this.#leadership.tick();
+    this.#monitor.tick();
     this.#requests.expire(() => this.#discovery.explain());
   }
 
   /** Listeners run in microtasks, so that one that throws or calls back finds the replica in a consistent state. */
+  #announce(kind: string, emit: () => void): void {
+    if (this.#held === undefined) queueMicrotask(emit);
+    else this.#held.set(kind, emit);
+  }
+
+  #releaseEvents(): void {
+    for (const emit of this.#held?.values() ?? []) queueMicrotask(emit);
+    this.#held = undefined;
+  }
+
   #noteChanges(): void {
     if (this.#closing !== undefined) return;
     const { node, applier } = this.#driver;
@@ -147,7 +187,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     if (!isDeepStrictEqual(members, this.members)) {
       this.members = members;
-      queueMicrotask(() => this.emit("members", members));
+      this.#announce("members", () => this.emit("members", members));
     }
     this.#setLeader(applier.roster.find((record) => idOf(record) === node.leader)?.name);
   }
@@ -155,12 +195,13 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   #setLeader(leader: string | undefined): void {
     if (leader === this.leader) return;
     this.leader = leader;
-    queueMicrotask(() => this.emit("leader", leader));
+    this.#announce("leader", () => this.emit("leader", leader));
   }
 
   #warn(error: ReplicaError): void {
+    if (this.#closing !== undefined) return;
     this.#context.ports.logger.warn("replica needs attention", { error: error.message });
-    queueMicrotask(() => this.emit("warning", error) || process.emitWarning(error));
+    this.#announce(error.message, () => this.emit("warning", error) || process.emitWarning(error));
   }
 
   #traced<Value>(name: string, work: (trace: SpanContext | undefined) => Promise<Value>): Promise<Value> {

@@ -1,6 +1,7 @@
 import { SpanStatusCode } from "@opentelemetry/api";
 import type { Context } from "./context.js";
-import { ReplicaError } from "./replica-error.js";
+import { messageOf, ReplicaError } from "./replica-error.js";
+import { describeDifference, StateSummarizer } from "./state-summary.js";
 import type { SnapshotHead, StoredSnapshot } from "./storage.js";
 
 /** Writes the machine's state to a new, synced file. @param captured called when commands may be applied again. */
@@ -12,14 +13,15 @@ export function takeSnapshot(
   const { machine } = context.settings;
   return traced(context, "replica.snapshot", async () => {
     const writer = context.storage.files.create();
+    const summarizer = new StateSummarizer();
     try {
-      for await (const record of machine.records()) {
+      for await (const record of machine.records(summarizer)) {
         if (machine.isSnapshotImmutable) captured?.();
         await writer.writeRecord(record);
         signal.throwIfAborted();
       }
       captured?.();
-      return { ...head, file: await writer.finish() };
+      return { ...head, summary: summarizer.summary, file: await writer.finish() };
     } catch (error) {
       writer.discard();
       throw error;
@@ -46,8 +48,28 @@ export async function restoreSnapshot(context: Context, snapshot: StoredSnapshot
     } finally {
       reader.close();
     }
+    await checkRestored(context, snapshot, signal);
     return snapshot;
   });
+}
+
+async function checkRestored(
+  { settings, warn }: Context,
+  { index, summary }: StoredSnapshot,
+  signal: AbortSignal,
+): Promise<void> {
+  if (summary === undefined || signal.aborted) return;
+  const difference = await settings.machine.summarize(signal).then(
+    (restored) => describeDifference(summary, restored),
+    (error) => `taking a snapshot of it fails (${messageOf(error)})`,
+  );
+  if (difference === undefined) return;
+  warn(
+    new ReplicaError(
+      "replica/restore-differs",
+      `the restored state is not the one saved at index ${index}: ${difference}`,
+    ),
+  );
 }
 
 async function traced(

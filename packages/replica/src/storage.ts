@@ -12,16 +12,30 @@ import {
 import { openWal, type Recovered, type Wal, type WalPorts } from "@quorate/wal";
 import { jsonCodec } from "./codec.js";
 import type { Settings } from "./options.js";
+import type { OutcomeDigest, SavedOutcomes } from "./outcomes.js";
+import type { StateSummary } from "./state-summary.js";
 import type { Ports } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
 import { confStateOf, drawMemberId, idOf, type Roster } from "./roster.js";
 import { type SnapshotFile, SnapshotFiles } from "./snapshot-files.js";
 
-/** A snapshot without its file. `cluster` is the ID of the member that created the cluster. */
-export type SnapshotHead = Readonly<{ index: LogIndex; term: Term; cluster: string; roster: Roster }>;
+/** A snapshot without its file. `cluster` is drawn when the cluster is created or recovered. */
+export type SnapshotHead = Readonly<{
+  index: LogIndex;
+  term: Term;
+  cluster: string;
+  roster: Roster;
+  /** Absent in the first snapshot of a cluster, and in those of version 0.2. */
+  outcomes?: SavedOutcomes;
+}>;
 
 /** The log's snapshot record, and the `data` of Raft's snapshots. */
-export type StoredSnapshot = SnapshotHead & Readonly<{ file: SnapshotFile }>;
+export type StoredSnapshot = SnapshotHead &
+  Readonly<{
+    file: SnapshotFile;
+    /** Absent in snapshots of version 0.2. */
+    summary?: StateSummary;
+  }>;
 
 type Identity = Readonly<{ format: string; name: string; id: string }>;
 
@@ -48,6 +62,8 @@ export class Storage {
   readonly files: SnapshotFiles;
   /** Undefined until this member has created a cluster or received a snapshot. */
   snapshot: StoredSnapshot | undefined;
+  /** The latest recorded outcomes. Applying the same entries after a restart must reproduce them. */
+  digest: OutcomeDigest | undefined;
   readonly #wal: Wal;
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
@@ -95,10 +111,15 @@ export class Storage {
     this.epoch = parts.epoch;
     this.files = parts.files;
     this.#wal = parts.wal;
-    this.snapshot = parts.recovered.snapshot && decodeSnapshot(parts.recovered.snapshot);
+    if (parts.recovered.snapshot === undefined) return;
+    const { digest, ...snapshot }: StoredSnapshot & { digest?: OutcomeDigest } = decodeSnapshot(
+      parts.recovered.snapshot,
+    );
+    this.snapshot = snapshot;
+    this.digest = digest;
   }
 
-  persist(request: PersistRequest, links: readonly SpanContext[], done: () => void): void {
+  persist(request: Omit<PersistRequest, "done">, links: readonly SpanContext[], done: () => void): void {
     const { snapshot, entries, hardState, mustSync } = request;
     const retire = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
     const batch = {
@@ -120,6 +141,14 @@ export class Storage {
       { index: snapshot.index, data: jsonCodec.encode(snapshot) },
       this.#replaceSnapshot(snapshot),
     );
+  }
+
+  /** Repeats the snapshot's record with the digest added, which version 0.2 can still read. */
+  saveDigest(digest: OutcomeDigest): void {
+    const { snapshot } = this;
+    if (snapshot === undefined || digest.index <= Math.max(snapshot.index, this.digest?.index ?? 0)) return;
+    this.digest = digest;
+    this.#wal.saveSnapshot({ index: snapshot.index, data: jsonCodec.encode({ ...snapshot, digest }) }, () => {});
   }
 
   /** Resolves when everything written so far is durable, or the storage is closed. */

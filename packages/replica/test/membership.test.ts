@@ -1,5 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { createLists, fill, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
+import {
+  createLists,
+  fill,
+  fillPastSnapshots,
+  type ListWorld,
+  listMachine,
+  readList,
+  startLists,
+} from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
 
 const add = (world: ListWorld, at: string, name: string) => world.get(at).replica.addMember(name, addressOf(name));
@@ -152,7 +160,7 @@ describe("membership", () => {
     await world.run(add(world, "a", "e"));
     world.crash("b");
     await world.run(world.get("a").replica.removeMember("b"));
-    await fill(world, "a", 20);
+    await fillPastSnapshots(world, "a", 20);
     await world.start("b", "c");
     expect(await readList(world, "c")).toHaveLength(20);
     expect(namesAt(world, "c")).toEqual(["a", "c", "d", "e"]);
@@ -167,13 +175,19 @@ describe("membership", () => {
       const snapshot = async () => (isSlow && name === "c" ? gate.promise.then(() => state.items) : state.items);
       return { options: { snapshotAfterBytes: 300, machine: { ...listMachine(state), snapshot } } };
     });
+    await readList(world, "c");
     isSlow = true;
-    await fill(world, "a", 5);
+    await fill(world, "a", 2);
+    await world.cluster.until(() => world.get("c").replica.status().isPaused);
+    await fill(world, "a", 3);
     await world.start("d");
-    await world.run(add(world, "a", "d"));
+    const adding = add(world, "a", "d");
+    await world.cluster.advance(1000);
+    expect(namesAt(world, "a")).toContain("d");
     world.isolate("c");
+    await world.run(adding);
     await world.run(world.get("a").replica.removeMember("d"));
-    await fill(world, "a", 15);
+    await fillPastSnapshots(world, "a", 15);
     const { snapshots } = world.cluster.network.counts;
     world.cluster.network.heal();
     await world.cluster.until(() => world.cluster.network.counts.snapshots > snapshots);

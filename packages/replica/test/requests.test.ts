@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { calmNetwork } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { createLists, fill, listMachine, readList, startLists } from "./support/list-world.js";
+import { createLists, fill, fillPastSnapshots, listMachine, readList, startLists } from "./support/list-world.js";
 
 const mebibyte = 1024 * 1024;
 
@@ -93,7 +93,7 @@ describe("a command", () => {
     world.cluster.network.cut(world.id(leader), world.id(follower));
     const result = world.get(follower).replica.propose("mine");
     result.catch(() => {});
-    await fill(world, leader, 20);
+    await fillPastSnapshots(world, leader, 20);
     world.cluster.network.heal();
     expect(await world.failure(result)).toMatchObject({ code: "replica/result-lost", outcome: "applied" });
     expect((await readList(world, follower)).filter((item) => item === "mine")).toHaveLength(1);
@@ -210,22 +210,31 @@ describe("backpressure", () => {
   it("holds commands back while the leader has 64 MiB to apply", async () => {
     const gate = Promise.withResolvers<void>();
     let busy: string | undefined;
-    await using world = await startLists((state, name) => {
-      const apply = () => state.items.push("");
-      const snapshot = async () => (name === busy ? gate.promise.then(() => state.items) : state.items);
-      const codec = { encode: (size: string) => new Uint8Array(Number(size)), decode: () => "" };
-      return { options: { codec, machine: { ...listMachine(state), apply, snapshot }, snapshotAfterBytes: 1 } };
-    });
-    const [leader, follower] = await world.roles();
-    const size = String(8 * mebibyte - 1024);
-    busy = leader;
-    await fill(world, leader, 1, "1");
-    await fill(world, follower, 8, size);
-    const beyond = world.get(follower).replica.propose(String(16 * 1024));
-    await world.cluster.advance(2000);
-    const { length } = world.get(follower).state.items;
+    await using world = await startLists(
+      (state, name) => {
+        const apply = () => state.items.push("");
+        const snapshot = async () => (name === busy ? gate.promise.then(() => state.items) : state.items);
+        const codec = { encode: (size: string) => new Uint8Array(Number(size)), decode: () => "" };
+        return { options: { codec, machine: { ...listMachine(state), apply, snapshot }, snapshotAfterBytes: 1 } };
+      },
+      ["a"],
+    );
+    const { replica } = world.get("a");
+    await fill(world, "a", 1, "1");
+    await world.cluster.advance(1000);
+    busy = "a";
+    await fill(world, "a", 1, "1");
+    const sizes = [...Array(8).fill(8 * mebibyte - 1024), 16 * 1024];
+    for (const size of sizes) {
+      // Giving up on a command makes room for the next in the window.
+      const abort = new AbortController();
+      replica.propose(String(size), { signal: abort.signal }).catch(() => {});
+      await world.cluster.advance(100);
+      if (size > mebibyte) abort.abort();
+    }
+    const { lastIndex, appliedIndex } = replica.status();
     gate.resolve();
-    expect([length, await world.run(beyond)]).toEqual([9, 10]);
+    expect([lastIndex - appliedIndex, await world.run(replica.propose("1"))]).toEqual([8, 12]);
   });
 });
 

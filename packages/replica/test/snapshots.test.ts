@@ -1,5 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { fill, type List, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
+import {
+  fill,
+  fillPastSnapshots,
+  type List,
+  type ListWorld,
+  listMachine,
+  readList,
+  startLists,
+} from "./support/list-world.js";
 
 const often = { snapshotAfterBytes: 500 };
 const diskOf = (world: ListWorld, name: string) => world.cluster.machine(world.id(name)).disk;
@@ -25,7 +33,7 @@ describe("snapshots", () => {
       return { options: { ...often, machine } };
     });
     await fill(world, "a", 60, "x".repeat(4000));
-    await world.cluster.advance(100);
+    await world.cluster.advance(1000);
     expect(diskOf(world, "a").list("/data/snapshots")).toHaveLength(1);
     expect(diskOf(world, "a").list("/data/wal").length).toBeLessThanOrEqual(3);
     for (const name of world.names) await world.run(world.cluster.stop(world.id(name)));
@@ -37,7 +45,10 @@ describe("snapshots", () => {
     await using world = await startLists((state) => ({ options: { ...often, machine: streaming(state) } }));
     world.crash("c");
     const items = [262_136, 3, 700_000, 100_000, 200_000, 1_400_000, 1].map((size, at) => String(at).repeat(size));
-    for (const item of items) await fill(world, "a", 1, item);
+    for (const item of items) {
+      await fill(world, "a", 1, item);
+      await world.cluster.advance(4000);
+    }
     await world.start("c");
     expect((await readList(world, "c")).join() === items.join()).toBe(true);
     expect(world.get("c").state.restores).toBe(2);
@@ -105,10 +116,81 @@ describe("snapshots", () => {
     await using world = await startLists(() => ({ options: often }));
     const [leader, follower] = await world.roles();
     world.crash(follower);
-    await fill(world, leader, 20);
-    await world.cluster.advance(100);
+    await fillPastSnapshots(world, leader, 20);
+    await world.cluster.advance(5000);
     damageSnapshot(world, leader);
     await world.start(follower);
     expect(await readList(world, follower)).toHaveLength(20);
+    expect(world.get(follower).state.restores).toBe(2);
+  });
+});
+
+describe("slow snapshots", () => {
+  /** `overlaps` lists the members that were paused at the start of each snapshot. */
+  async function startSlow(durationMs: (name: string) => number) {
+    const paused = new Set<string>();
+    const overlaps: string[][] = [];
+    let isSlow = false;
+    const world = await startLists((state, name, { clock }) => {
+      async function* stream(): AsyncIterable<string> {
+        if (isSlow) {
+          overlaps.push([...paused.add(name)]);
+          await new Promise<void>((resolve) => clock.after(durationMs(name), resolve));
+          paused.delete(name);
+        }
+        yield* state.items;
+      }
+      return { options: { ...often, machine: { ...streaming(state, stream), apply() {} } } };
+    });
+    for (const name of world.names) await readList(world, name);
+    isSlow = true;
+    const free = () => world.names.find((name) => !paused.has(name)) as string;
+    return { world, overlaps, paused, free, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };
+  }
+
+  it("pause one member at a time, and each gets its turn", async () => {
+    await using slow = await startSlow(() => 2000);
+    const { world, overlaps } = slow;
+    while (overlaps.length < 12) {
+      for (const name of world.names)
+        world
+          .get(name)
+          .replica.propose("x")
+          .catch(() => {});
+      await world.cluster.advance(100);
+    }
+    expect(
+      overlaps
+        .map((names) => names.join("+"))
+        .sort()
+        .join(""),
+    ).toBe("aaaabbbbcccc");
+  });
+
+  it.each(["crashes", "never finishes"])("go on if the member whose turn it is %s", async (fault) => {
+    await using slow = await startSlow(() => (slow.overlaps.length === 1 ? 700_000 : 10));
+    const { world, overlaps, paused } = slow;
+    await fill(world, "a", 1, "x".repeat(500));
+    await world.cluster.advance(5000);
+    expect(overlaps).toHaveLength(1);
+    const stuck = [...paused][0] as string;
+    if (fault === "never finishes") await world.cluster.advance(600_000);
+    else {
+      world.crash(stuck);
+      await world.cluster.advance(6000);
+    }
+    expect(overlaps).toHaveLength(3);
+  });
+
+  it("make a leader with a large backlog hand over, and do not let the others' logs grow without limit", async () => {
+    await using slow = await startSlow(() => (slow.overlaps.length === 1 ? 100_000 : 10));
+    const { world, overlaps, paused } = slow;
+    await fill(world, "a", 1, "x".repeat(500));
+    await world.cluster.advance(1000);
+    const stuck = [...paused][0] as string;
+    expect(world.get(stuck).replica.status()).toMatchObject({ role: "leader", isPaused: true });
+    await fill(world, slow.free(), 9, "x".repeat(8 * 2 ** 20));
+    expect(world.get(stuck).replica.status()).toMatchObject({ role: "follower", isPaused: true });
+    expect(overlaps.length).toBeGreaterThanOrEqual(3);
   });
 });

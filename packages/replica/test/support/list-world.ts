@@ -46,3 +46,13 @@ export function readList(world: ListWorld, name: string): Promise<string[]> {
 export async function fill(world: ListWorld, name: string, count: number, item = "x"): Promise<void> {
   for (let done = 0; done < count; done++) await world.run(world.get(name).replica.propose(item));
 }
+
+/** As `fill`, with time for two snapshots. After them, only a snapshot brings an absent member up to date. */
+export async function fillPastSnapshots(world: ListWorld, name: string, count: number): Promise<void> {
+  for (const part of [Math.floor(count / 2), Math.ceil(count / 2)]) {
+    const { replica } = world.get(name);
+    const { appliedIndex } = replica.status();
+    await fill(world, name, part);
+    await world.cluster.until(() => world.get(replica.leader as string).replica.status().snapshotIndex > appliedIndex);
+  }
+}

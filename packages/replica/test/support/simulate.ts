@@ -1,5 +1,5 @@
 // One seeded run: clients use a replicated key-value store while members crash, lose their disks, join and leave.
-import { assert } from "@quorate/common";
+import { assert, silentLogger } from "@quorate/common";
 import {
   calmNetwork,
   checkHistory,
@@ -101,8 +101,12 @@ class Run {
         state.space = new KeySpace(keys);
       },
     };
+    const warn = (_: string, fields?: { error?: unknown }): void => {
+      if (/other outcomes|restored state/.test(`${fields?.error}`)) this.problems.push(`false alarm: ${fields?.error}`);
+    };
     return {
       state,
+      ports: { logger: { ...silentLogger, warn } },
       options: { machine, snapshotAfterBytes: random.pick([300, 2000, 10_000]), requestTimeoutMs: 4000 },
     };
   }
@@ -193,6 +197,17 @@ class Run {
       () => isRunning && world.crash(name, random.pick(["process", "power"] as const)),
       () => isRunning && cluster.crashAtOperation(id, random.integer(1, 30)),
       () => cluster.pause(id),
+      () => {
+        if (!this.isUp(name)) return;
+        const to = random.pick([undefined, ...world.names]);
+        const isReset = random.chance(0.3);
+        cluster.enter(id, ({ replica }) =>
+          (isReset ? replica.resetComparison() : replica.transferLeadership(to)).then(
+            () => this.count(isReset ? "resets" : "transfers"),
+            (error) => error instanceof ReplicaError || this.problems.push(`unexpected ${error}`),
+          ),
+        );
+      },
       () => cluster.machine(id).disk.stall(),
       () => world.isolate(name),
       () => cluster.network.cut(world.id(random.pick(world.names)), id),
@@ -291,6 +306,7 @@ class Run {
     for (const name of world.names) {
       const { replica, state } = world.get(name);
       states.add(await world.run(replica.read(() => show(state.space))));
+      if (!replica.status().members.every(({ agrees }) => agrees)) problems.push(`${name} has not compared outcomes`);
       const voters = replica.members.map((member) => `${member.name} ${member.role}`);
       if (`${voters}` !== `${world.names.toSorted().map((one) => `${one} voter`)}`) problems.push(`members: ${voters}`);
     }

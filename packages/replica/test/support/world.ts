@@ -3,6 +3,7 @@ import { type MemberWorld, type NetworkFaults, SimulatedCluster } from "@quorate
 import {
   openReplica,
   peerIdOf,
+  recoverReplica,
   type Replica,
   type ReplicaError,
   type ReplicaOptions,
@@ -18,6 +19,7 @@ export type Process<Command, Result, State> = {
   replica: Replica<Command, Result>;
   state: State;
   warnings: ReplicaError[];
+  events: string[];
   closedBy: ReplicaError | undefined;
   stop(): Promise<void>;
   abandon(): Promise<void>;
@@ -32,6 +34,8 @@ export class World<Command, Result, State> {
   /** The names in the `members` option of the next start. */
   names: string[];
   mayFail = false;
+  /** The members whose next start begins with `recoverReplica`. */
+  readonly toRecover = new Set<string>();
   readonly #nameOf = new Map<bigint, string>();
 
   constructor(
@@ -44,19 +48,22 @@ export class World<Command, Result, State> {
       const { state, options, ports } = program(name, world);
       const members = Object.fromEntries([...this.names, name].map((one) => [one, addressOf(one)]));
       const { clock, random, disk, turn } = world;
-      const replica = await openReplica(
-        { directory: "/data", name, members, ...options } as ReplicaOptions<Command, Result, unknown>,
-        { clock, random, disk, turn, network: withStallTimeout(world), ...ports },
-      );
+      const allOptions = { directory: "/data", name, members, ...options } as ReplicaOptions<Command, Result, unknown>;
+      const allPorts = { clock, random, disk, turn, network: withStallTimeout(world), ...ports };
+      if (this.toRecover.delete(name)) await recoverReplica(allOptions, allPorts);
+      const replica = await openReplica(allOptions, allPorts);
       const process: Process<Command, Result, State> = {
         replica,
         state,
         warnings: [],
+        events: [],
         closedBy: undefined,
         stop: () => replica.close(),
         abandon: async () => {},
         databaseMark: () => undefined,
       };
+      replica.on("leader", (leader) => process.events.push(`leader ${leader}`));
+      replica.on("members", ({ length }) => process.events.push(`members ${length}`));
       replica.on("warning", (warning) => process.warnings.push(warning));
       replica.on("error", (error) => this.mayFail || world.fatal(error));
       replica.on("close", (reason) => {
@@ -81,6 +88,11 @@ export class World<Command, Result, State> {
 
   async start(...names: string[]): Promise<void> {
     await this.cluster.finished(Promise.all(names.map((name) => this.cluster.start(this.id(name)))));
+  }
+
+  recover(name: string): Promise<void> {
+    this.toRecover.add(name);
+    return this.start(name);
   }
 
   crash(name: string, kind: "process" | "power" = "process"): void {

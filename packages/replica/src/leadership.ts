@@ -1,0 +1,75 @@
+import type { Context } from "./context.js";
+import type { Driver } from "./driver.js";
+import { electionTicks } from "./options.js";
+import { ReplicaError } from "./replica-error.js";
+import type { Request, Requests } from "./requests.js";
+import { idOf, votersIn } from "./roster.js";
+
+/** An attempt that fails holds up commands for an election timeout, so they get time before the next. */
+const retryTicks = 3 * electionTicks;
+
+type Transfer = { readonly request: Request; readonly to: string | undefined; waitTicks: number };
+
+/** The steps of `transferLeadership`. */
+export class Leadership {
+  readonly #context: Context;
+  readonly #driver: Driver;
+  readonly #requests: Requests;
+  /** Only the first is attempted, because a second attempt would cancel it. */
+  readonly #transfers = new Set<Transfer>();
+
+  constructor(context: Context, driver: Driver, requests: Requests) {
+    this.#context = context;
+    this.#driver = driver;
+    this.#requests = requests;
+  }
+
+  /** @param to undefined for any voter but this member. */
+  async transfer(to: string | undefined, signal: AbortSignal | undefined): Promise<void> {
+    // The read brings this member's view of the leader and the voters up to date.
+    if (to !== undefined) await this.#driver.read(() => {}, signal);
+    await this.#requests.open(0, signal, (request) => {
+      if (to === undefined && !this.#driver.node.isLeader) return this.#requests.resolve(request, undefined);
+      const transfer = { request, to, waitTicks: 0 };
+      this.#transfers.add(transfer);
+      request.onEnd = () => this.#transfers.delete(transfer);
+      if (this.#transfers.size === 1) this.tick();
+    });
+  }
+
+  tick(): void {
+    const [transfer] = this.#transfers;
+    if (transfer === undefined) return;
+    const { request, to } = transfer;
+    const { node, applier } = this.#driver;
+    const targets = votersIn(applier.roster).filter((one) =>
+      to === undefined ? idOf(one) !== node.id : one.name === to,
+    );
+    if (targets.length === 0) {
+      const problem = to === undefined ? "there is no other voter" : `"${to}" is not a voter`;
+      this.#requests.reject(request, new ReplicaError("replica/membership-refused", problem));
+    } else if (targets.some((target) => idOf(target) === node.leader)) this.#requests.resolve(request, undefined);
+    else if (--transfer.waitTicks <= 0) {
+      for (const target of targets) this.#attempt(transfer, target).catch(this.#context.fail);
+    }
+  }
+
+  /** The leader takes no commands during a transfer, so one starts only when its target is ready. */
+  async #attempt(transfer: Transfer, { id, name }: { id: string; name: string }): Promise<void> {
+    const { node, peers } = this.#driver;
+    const { ports, settings } = this.#context;
+    const { request } = transfer;
+    const { commit } = node.status();
+    await new Promise<void>((resolve) => ports.clock.after(settings.tickMs, resolve));
+    if (!this.#requests.isOpen(request)) return;
+    const report = await peers.ask(name);
+    if (!this.#requests.isOpen(request) || transfer.waitTicks > 0) return;
+    if (typeof report === "string") request.problem = report;
+    else if (report.id !== id || report.applied < commit) request.problem = `"${name}" has not caught up`;
+    else {
+      request.problem = `"${name}" has not won the election`;
+      transfer.waitTicks = retryTicks;
+      this.#driver.transfer(idOf({ id }));
+    }
+  }
+}

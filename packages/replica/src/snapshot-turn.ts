@@ -1,0 +1,65 @@
+import type { Context } from "./context.js";
+import { electionTicks } from "./options.js";
+import type { MemberReport, TurnRequest } from "./peers.js";
+
+/** After this long a member stops waiting for another, whose snapshot may never end. */
+const waitTicksMax = 600 * electionTicks;
+
+/**
+ * Lets members take their snapshots one at a time, because a snapshot can pause its member.
+ * A member publishes a claim, and proceeds once it has seen no other. It withdraws the claim while
+ * a member ahead of it is waiting. Members that do not answer are ignored: only availability is at stake.
+ * @see Lamport, The Mutual Exclusion Problem, part II: the one-bit algorithm.
+ */
+export class SnapshotTurn {
+  request: TurnRequest | undefined;
+  readonly #context: Context;
+  readonly #askMembers: () => Promise<readonly MemberReport[]>;
+  readonly #granted: () => void;
+  #isGranted = false;
+  #isAsking = false;
+  #waitedTicks = 0;
+
+  constructor(context: Context, host: { askMembers(): Promise<readonly MemberReport[]>; granted(): void }) {
+    this.#context = context;
+    this.#askMembers = host.askMembers;
+    this.#granted = host.granted;
+  }
+
+  /** @returns whether it is this member's turn. If not, `granted` is called when it is. */
+  acquire(): boolean {
+    if (this.request === undefined) {
+      this.request = { last: this.#context.storage.snapshot?.index ?? 0, isClaimed: true };
+      this.#ask().catch(this.#context.fail);
+    }
+    return this.#isGranted || this.#waitedTicks >= waitTicksMax;
+  }
+
+  release(): void {
+    this.request = undefined;
+    this.#isGranted = false;
+    this.#waitedTicks = 0;
+  }
+
+  tick(): void {
+    if (this.request !== undefined) this.#waitedTicks++;
+    this.#ask().catch(this.#context.fail);
+  }
+
+  async #ask(): Promise<void> {
+    const own = this.request;
+    if (own === undefined || this.#isGranted || this.#isAsking) return;
+    this.#isAsking = true;
+    const reports = await this.#askMembers();
+    this.#isAsking = false;
+    if (this.request !== own) return;
+    const { name: ownName } = this.#context.settings;
+    const rivals = reports.flatMap(({ name, turn }) => (turn === undefined ? [] : [{ name, ...turn }]));
+    const isFirst = rivals.every(({ name, last }) => (own.last === last ? ownName < name : own.last < last));
+    this.request = { last: own.last, isClaimed: isFirst };
+    if (!isFirst || rivals.some(({ isClaimed }) => isClaimed)) return;
+    if (!own.isClaimed) return this.#ask();
+    this.#isGranted = true;
+    this.#granted();
+  }
+}

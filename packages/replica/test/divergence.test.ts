@@ -1,0 +1,127 @@
+import { describe, expect, it } from "vitest";
+import { fill, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
+import { addressOf } from "./support/world.js";
+
+const codes = (world: ListWorld, name: string) => world.get(name).warnings.map(({ code }) => code);
+
+/** The members in `old` do something else for the command "new". */
+function startMixed(old: Set<string>, instead: () => unknown, names?: string[]): Promise<ListWorld> {
+  return startLists((state, name) => {
+    const machine = listMachine(state);
+    const apply = (item: string) => (item === "new" && old.has(name) ? instead() : machine.apply(item));
+    return { options: { snapshotAfterBytes: 1000, machine: { ...machine, apply } } };
+  }, names);
+}
+
+describe("members whose outcomes differ", () => {
+  it.each([
+    ["a follower throws", 1, (): unknown => JSON.parse("{")],
+    ["the leader ignores the command", 0, (): unknown => undefined],
+  ] as const)("report it until one is replaced, when %s", async (_, position, instead) => {
+    const old = new Set<string>();
+    await using world = await startMixed(old, instead);
+    const roles = await world.roles();
+    const [odd, good] = [roles[position], roles[2]];
+    old.add(odd);
+    await fill(world, good, 3);
+    await world.cluster.advance(2000);
+    await fill(world, good, 1, "new");
+    await world.cluster.advance(3000);
+    const index = world.get(good).replica.status().appliedIndex;
+    expect(world.get(odd).warnings).toMatchObject([
+      { code: "replica/diverged", message: expect.stringContaining(`between index ${index} and ${index}`) },
+    ]);
+    expect(codes(world, good)).toEqual(["replica/members-differ"]);
+    expect(world.names.filter((name) => world.get(name).replica.status().isDiverged)).toEqual([odd]);
+    expect(
+      world
+        .get(good)
+        .replica.status()
+        .members.filter(({ agrees }) => !agrees),
+    ).toMatchObject([{ name: odd }]);
+
+    await fill(world, good, 20);
+    await world.cluster.advance(1000);
+    expect(world.get(odd).replica.status().snapshotIndex).toBeGreaterThan(index);
+    old.clear();
+    world.crash(odd);
+    await world.start(odd);
+    await world.cluster.advance(3000);
+    expect(codes(world, odd)).toEqual(["replica/diverged"]);
+
+    world.wipe(odd);
+    await world.run(world.get(good).replica.removeMember(odd));
+    await world.start(odd);
+    await world.run(world.get(good).replica.addMember(odd, addressOf(odd)));
+    await world.cluster.advance(3000);
+    expect(await readList(world, odd)).toEqual(await readList(world, good));
+    expect(
+      world
+        .get(odd)
+        .replica.status()
+        .members.map(({ agrees }) => agrees),
+    ).toEqual([true, true, true]);
+  });
+
+  it("report it under constant load, and blame nobody without a majority", async () => {
+    await using world = await startMixed(new Set(["b"]), () => 0, ["a", "b"]);
+    await fill(world, "a", 1, "new");
+    const { clock } = world.cluster;
+    for (const endMs = clock.monotonicMs() + 1500; clock.monotonicMs() < endMs; ) await fill(world, "a", 1);
+    for (const name of world.names) expect(codes(world, name)).toEqual(["replica/members-differ"]);
+  });
+
+  it("start again after resetComparison, which lasts through a restart", async () => {
+    await using world = await startLists((state, name) => ({
+      options: { machine: { ...listMachine(state), apply: (item: string) => item === "new" && name === "c" } },
+    }));
+    const isDiverged = async () => {
+      await world.cluster.advance(3000);
+      return world.get("c").replica.status().isDiverged;
+    };
+    await fill(world, "a", 1, "new");
+    expect(await isDiverged()).toBe(true);
+    await world.run(world.get("b").replica.resetComparison());
+    expect(await isDiverged()).toBe(false);
+    world.crash("c");
+    await world.start("c");
+    expect(await isDiverged()).toBe(false);
+    await fill(world, "a", 1, "new");
+    expect(await isDiverged()).toBe(true);
+  });
+
+  it("compare comparedValue instead of the result", async () => {
+    await using world = await startLists((state, name) => ({
+      options: { machine: { ...listMachine(state), apply: () => name, comparedValue: () => state.items.length } },
+    }));
+    expect(await world.run(world.get("b").replica.propose("x"))).toBe("b");
+    await world.cluster.advance(2000);
+    expect(codes(world, "c")).toEqual([]);
+    world.get("c").state.items.push("outside apply");
+    await fill(world, "a", 1);
+    await world.cluster.advance(2000);
+    expect(codes(world, "c")).toEqual(["replica/diverged"]);
+  });
+});
+
+it("rolls out a new command without a warning, if all members are upgraded first", async () => {
+  const old = new Set(["a", "b", "c"]);
+  await using world = await startMixed(old, () => JSON.parse("{"));
+  for (const name of world.names) {
+    await fill(world, name, 5);
+    await world.failure(world.get(name).replica.propose("throw"));
+    await world.run(world.get(name).replica.transferLeadership());
+    await world.run(world.cluster.stop(world.id(name)));
+    old.delete(name);
+    await world.start(name);
+  }
+  await fill(world, "a", 1, "new");
+  await world.cluster.advance(2000);
+  expect(world.names.flatMap((name) => codes(world, name))).toEqual([]);
+  expect(
+    world
+      .get("a")
+      .replica.status()
+      .members.map(({ agrees }) => agrees),
+  ).toEqual([true, true, true]);
+});

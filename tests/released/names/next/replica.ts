@@ -1,0 +1,5 @@
+export {
+  recoverReplica,
+  type MemberStatus,
+  type ReplicaStatus,
+} from "@quorate/replica";

@@ -27,6 +27,7 @@ export function makeReport() {
     failover: results("failover"),
     pods: results("pods"),
     podsVariants: ["pods-3kb", "pods-random", "pods-three"].map(results),
+    neighbors: optional("neighbors"),
     micro: results("micro"),
     profile: results("profile"),
     scale: results("scale"),

@@ -1,4 +1,5 @@
 // Sends one load with etcd's official client and prints every latency as JSON. `pnpm bench --rows go-` runs it.
+// With -role, it is one of the clients of neighbors.go instead.
 package main
 
 import (
@@ -92,6 +93,10 @@ func main() {
 	flag.Parse()
 	ctx := context.Background()
 	time.AfterFunc(10*time.Minute, func() { log.Fatal("the load did not end within ten minutes") })
+	if *role != "" {
+		runRole(ctx)
+		return
+	}
 	pool := make([]*clientv3.Client, *connections)
 	for i := range pool {
 		pool[i] = connect(ctx, i)

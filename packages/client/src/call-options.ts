@@ -23,5 +23,11 @@ export type CallOptions = {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 };
 
+/** The options of calls that the library makes itself. */
+export type InternalCallOptions = CallOptions & {
+  /** Called for each failed attempt that may have been executed, or may still be. It may change the request for the next attempt. */
+  readonly onUncertain?: (() => void) | undefined;
+};
+
 /** What every stream takes: as a call, but with no bound in time unless one is given. */
 export type StreamOptions = Omit<CallOptions, "retryWrites">;

@@ -1,6 +1,7 @@
 import type { Span, Tracer } from "@opentelemetry/api";
 import { ProtoError } from "@quorate/proto";
-import type { CallOptions, WriteRetry } from "./call-options.js";
+import type { CallOptions, InternalCallOptions, WriteRetry } from "./call-options.js";
+import { checked } from "./checks.js";
 import {
   abortedError,
   ClientError,
@@ -40,7 +41,7 @@ export type CallerPorts = {
 type Attempts = {
   readonly path: string;
   readonly effect: Effect;
-  readonly options: CallOptions;
+  readonly options: InternalCallOptions;
   readonly deadlineMs: number;
   readonly headers: ReadonlyMap<string, string>;
   readonly span: Span;
@@ -56,11 +57,13 @@ const oldRevisionRepeatsMax = 100;
 const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
 /** With less time left than this, a member's "deadline exceeded" is about the call's own deadline. */
 const ownDeadlineMs = 1_000;
+const cleanupWaitMs = 1_000;
 
 /** Carries out calls with one answer: picks endpoints, repeats what may be repeated, keeps the token fresh. */
 export class Caller {
   readonly ports: CallerPorts;
   readonly #options: CallerOptions;
+  readonly #closed = new AbortController();
   #isClosed = false;
 
   constructor(options: CallerOptions, ports: CallerPorts) {
@@ -84,6 +87,29 @@ export class Caller {
 
   close(): void {
     this.#isClosed = true;
+    this.#closed.abort();
+  }
+
+  /** Waits for the delay, but no longer than until the signal is aborted or the client is closed. */
+  pause(delayMs: number, signal?: AbortSignal): Promise<void> {
+    return pause(this.ports.clock, delayMs, signal, this.#closed.signal);
+  }
+
+  /** @throws ClientError "client/closed", "client/aborted" */
+  checkActive(signal: AbortSignal | undefined, method?: string): void {
+    if (this.#isClosed) throw closedError();
+    if (signal?.aborted === true) throw abortedError(signal, { method }, false);
+  }
+
+  /**
+   * Lets a call that has failed wait briefly for its cleanup, because the application may close the
+   * client next. A slower cleanup continues in the background. Its failure is not reported.
+   */
+  awaitCleanup(cleanup: Promise<unknown>): Promise<void> {
+    const done = new AbortController();
+    const finish = () => done.abort();
+    cleanup.then(finish, finish);
+    return this.pause(cleanupWaitMs, done.signal);
   }
 
   /**
@@ -93,10 +119,10 @@ export class Caller {
   async call<Request, Answer>(
     rpc: Rpc<Request, Answer>,
     request: Partial<Request>,
-    options: CallOptions = {},
+    options: InternalCallOptions = {},
     withToken = true,
   ): Promise<Answer> {
-    if (this.#isClosed) throw closedError();
+    this.checkActive(options.signal, rpc.path);
     const timeoutMs = checkedMs("timeoutMs", options.timeoutMs ?? this.#options.timeoutMs);
     const { span, headers } = startCall(this.ports.tracer, rpc.path);
     const deadlineMs = this.ports.clock.nowMs() + timeoutMs;
@@ -110,7 +136,8 @@ export class Caller {
       mayHaveRun: false,
     };
     try {
-      const answer = await this.#attempt(attempts, rpc.request.encode(request), withToken);
+      const encode = () => checked("client/bad-value", () => rpc.request.encode(request));
+      const answer = await this.#attempt(attempts, encode, withToken);
       const message = decodeAnswer(rpc, answer);
       endCall(span, undefined);
       return message;
@@ -151,14 +178,15 @@ export class Caller {
     return (tokens.canRenew || token === undefined) && repeats < oldRevisionRepeatsMax;
   }
 
-  async #attempt(attempts: Attempts, message: Uint8Array, withToken: boolean): Promise<Uint8Array> {
+  async #attempt(attempts: Attempts, encode: () => Uint8Array, withToken: boolean): Promise<Uint8Array> {
+    let message = encode();
     const { endpoints, tokens } = this.ports;
     let renewals = 0;
     let overtaken = 0;
     let unknowing = 0;
     let last: Connection | undefined;
     for (let attempt = 1; ; attempt += 1) {
-      if (withToken && !tokens.isReady) await this.#waitForToken(attempts);
+      if (withToken && !tokens.isReady) await this.waitForToken(attempts);
       const token = withToken ? tokens.current : undefined;
       const connection = endpoints.pick(attempts.options.endpoint, last);
       last = connection;
@@ -169,6 +197,7 @@ export class Caller {
         return outcome.message;
       }
       const error = this.#errorOf(attempts, outcome, connection);
+      if (attempts.options.onUncertain !== undefined) message = encode();
       const isOvertaken = error.code === "etcd/auth-revision-old";
       if (withToken && this.mayAuthenticateAgain(error, isOvertaken ? overtaken : renewals, attempts.options)) {
         tokens.refused(token);
@@ -185,17 +214,21 @@ export class Caller {
   }
 
   /** The fetch goes on for others when this call's signal or deadline ends the wait. */
-  async #waitForToken(attempts: Attempts): Promise<void> {
+  async waitForToken(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     const { clock, tokens } = this.ports;
     const { signal } = attempts.options;
     const over = new AbortController();
-    const fetched = tokens.fetch().finally(() => over.abort());
+    const fetched = tokens
+      .fetch()
+      .catch((error: unknown) => {
+        // A failed login says nothing about earlier attempts of this call.
+        throw error instanceof ClientError && attempts.mayHaveRun
+          ? new ClientError({ ...partsOf(error), mayHaveRun: true })
+          : error;
+      })
+      .finally(() => over.abort());
     const leftMs = attempts.deadlineMs - clock.nowMs();
-    const waiting = [
-      fetched,
-      pause(clock, leftMs, signal === undefined ? over.signal : AbortSignal.any([signal, over.signal])),
-    ];
-    await Promise.race(waiting);
+    await Promise.race([fetched, pause(clock, leftMs, signal, over.signal)]);
     if (over.signal.aborted) return fetched;
     fetched.catch(() => {}); // nobody waits any more: whoever asks next gets the error of a new fetch
     over.abort();
@@ -228,6 +261,7 @@ export class Caller {
     const place = { method: attempts.path, endpoint: connection.endpoint.url };
     const error = errorOfFailure(outcome.failure, place);
     if (attempts.effect === "write") attempts.mayHaveRun ||= error.mayHaveRun;
+    if (error.mayHaveRun) attempts.options.onUncertain?.();
     if (this.#isClosed)
       return new ClientError({ ...partsOf(closedError()), mayHaveRun: attempts.mayHaveRun, ...place });
     const { signal } = attempts.options;
@@ -259,7 +293,7 @@ export class Caller {
       });
     }
     const { signal } = attempts.options;
-    await pause(clock, waitMs, signal);
+    await this.pause(waitMs, signal);
     if (signal?.aborted === true) throw abortedError(signal, partsOf(error), attempts.mayHaveRun);
     if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun: attempts.mayHaveRun });
   }

@@ -197,7 +197,7 @@ export class Client implements AsyncDisposable {
     request: Partial<Request>,
     options: StreamOptions = {},
   ): AsyncGenerator<Answer, void, undefined> {
-    const message = rpc.request.encode(request);
+    const message = checked("client/bad-value", () => rpc.request.encode(request));
     for await (const bytes of readStream(this.#caller, { path: rpc.path, message, kind: "server" }, options)) {
       yield decodeAnswer(rpc, bytes);
     }
@@ -228,7 +228,7 @@ export class Client implements AsyncDisposable {
 
   /** Uses these endpoints from now on. What runs over one that is gone is cut, and goes on elsewhere. @throws ClientError */
   setEndpoints(endpoints: string | readonly string[]): void {
-    this.#endpoints.replace(this.#parse(endpoints));
+    if (!this.#caller.isClosed) this.#endpoints.replace(this.#parse(endpoints));
   }
 
   /** Uses all members that have published where they listen. @throws ClientError */
@@ -270,7 +270,9 @@ export class Client implements AsyncDisposable {
     if (this.#caller.isClosed) throw closedError();
     const { endpoint, hasLeader, metadata } = options;
     const name = JSON.stringify([endpoint, hasLeader, metadata]);
-    const hub = this.#hubs.get(name) ?? new WatchHub(this.#caller, { endpoint, hasLeader, metadata });
+    const hub =
+      this.#hubs.get(name) ??
+      new WatchHub(this.#caller, { endpoint, hasLeader, metadata }, () => this.#hubs.delete(name));
     this.#hubs.set(name, hub);
     return hub;
   }

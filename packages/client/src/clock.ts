@@ -34,17 +34,17 @@ export const systemClock: Clock = {
   },
 };
 
-/** Resolves after the delay, or as soon as the signal is aborted: the caller looks at the signal. */
-export function pause(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+/** Resolves after the delay, or as soon as one of the signals is aborted: the caller looks at the signals. */
+export function pause(clock: Clock, delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
   return new Promise((resolve) => {
-    if (signal?.aborted === true) return resolve();
+    if (signals.some((signal) => signal?.aborted)) return resolve();
     const timer = clock.after(delayMs, end);
     function end(): void {
       timer.cancel();
-      signal?.removeEventListener("abort", end);
+      for (const signal of signals) signal?.removeEventListener("abort", end);
       resolve();
     }
-    signal?.addEventListener("abort", end, { once: true });
+    for (const signal of signals) signal?.addEventListener("abort", end, { once: true });
   });
 }
 

@@ -55,7 +55,7 @@ export class EndpointSet {
   /**
    * The next endpoint to ask.
    * @param url asks this one and no other.
-   * @param not passed over when there is another that works.
+   * @param not has just failed. The search starts behind it, so that retries reach every endpoint.
    * @throws ClientError "client/bad-endpoint" for a URL that is not among the client's.
    */
   pick(url?: string, not?: Connection): Connection {
@@ -67,11 +67,12 @@ export class EndpointSet {
       throw new ClientError({ code: "client/bad-endpoint", message });
     }
     const nowMs = this.#clock.nowMs();
+    const first = not === undefined ? this.#turn : this.#slots.findIndex((slot) => slot.connection === not) + 1;
     let best: Slot | undefined;
     for (let step = 0; step < this.#slots.length; step += 1) {
-      const slot = this.#slots[(this.#turn + step) % this.#slots.length] as Slot;
+      const slot = this.#slots[(first + step) % this.#slots.length] as Slot;
       if (slot.avoidUntilMs <= nowMs && slot.connection !== not) {
-        this.#turn = (this.#turn + step + 1) % this.#slots.length;
+        this.#turn = (first + step + 1) % this.#slots.length;
         return slot.connection;
       }
       if (best === undefined || slot.avoidUntilMs < best.avoidUntilMs) best = slot;

@@ -41,6 +41,8 @@ export class PersistentStream {
   readonly #hooks: PersistentStreamHooks;
   #state: "idle" | "opening" | "open" | "waiting" = "idle";
   #live: Live | undefined;
+  /** The connection of the stream that broke last. The next stream avoids it. */
+  #failed: Connection | undefined;
   /** Callbacks of streams before this one count no longer. */
   #generation = 0;
   #failures = 0;
@@ -112,7 +114,9 @@ export class PersistentStream {
     try {
       if (!tokens.isReady) await tokens.fetch();
       if (generation !== this.#generation) return;
-      const connection = endpoints.pick(this.#options.endpoint);
+      this.#caller.checkActive(undefined);
+      const connection = endpoints.pick(this.#options.endpoint, this.#failed);
+      this.#failed = undefined;
       const { span, headers } = startCall(tracer, this.#path);
       noteEndpoint(span, connection.endpoint, this.#failures + 1);
       const token = tokens.current;
@@ -145,6 +149,7 @@ export class PersistentStream {
     this.#generation += 1;
     this.#timer?.cancel();
     const live = this.#live;
+    this.#failed = live?.connection;
     if (live !== undefined && mayPass(error, true)) endpoints.failed(live.connection, error.message);
     this.#endLive(error);
     const size = this.#options.endpoint === undefined ? endpoints.size : 1;
@@ -153,7 +158,8 @@ export class PersistentStream {
       (finalStatuses.has(error.status ?? -1) &&
         !mayPass(error, size > 1) &&
         !mayKnowElsewhere(error, this.#failures + 1, size)) ||
-      error.code === "client/bad-endpoint";
+      error.code === "client/bad-endpoint" ||
+      error.code === "client/bad-option";
     if (this.#caller.mayAuthenticateAgain(error, this.#renewals, this.#options)) {
       this.#renewals += 1;
       tokens.refused(live?.token);

@@ -10,7 +10,7 @@ import {
   mayKnowElsewhere,
   mayPass,
 } from "./client-error.js";
-import { boundedMs, pause } from "./clock.js";
+import { boundedMs, checkedMs } from "./clock.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
@@ -32,13 +32,15 @@ export async function* readStream(
   options: StreamOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const { clock, endpoints, random, tokens } = caller.ports;
+  const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   let renewals = 0;
   for (let attempt = 1; ; attempt += 1) {
-    if (caller.isClosed) throw closedError();
-    if (!tokens.isReady) await tokens.fetch();
+    caller.checkActive(options.signal, request.path);
+    if (!tokens.isReady) await caller.waitForToken({ path: request.path, options, deadlineMs, mayHaveRun: false });
+    const timeoutMs = deadlineMs - clock.nowMs();
     let isBegun = false;
     try {
-      for await (const message of openOnce(caller, request, options, attempt)) {
+      for await (const message of openOnce(caller, request, { ...options, timeoutMs }, attempt)) {
         isBegun = true;
         yield message;
       }
@@ -53,8 +55,7 @@ export async function* readStream(
       if (attempt - renewals >= Math.max(attemptsMax, size)) throw error;
       if (mayKnowElsewhere(error, attempt, size)) continue;
       if (!mayPass(error, size > 1)) throw error;
-      await pause(clock, 50 * attempt * (1 - random() / 2), options.signal);
-      if (options.signal?.aborted === true) throw abortedError(options.signal, { method: request.path }, false);
+      await caller.pause(Math.min(50 * attempt * (1 - random() / 2), deadlineMs - clock.nowMs()), options.signal);
     }
   }
 }

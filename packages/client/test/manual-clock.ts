@@ -9,6 +9,11 @@ export class ManualClock implements Clock {
     return this.#nowMs;
   }
 
+  /** When each pending timer is due. */
+  get dueMs(): number[] {
+    return this.#timers.map((timer) => timer.atMs);
+  }
+
   after(delayMs: number, run: () => void): { cancel(): void } {
     const timer = { atMs: this.#nowMs + Math.max(0, delayMs), run };
     this.#timers.push(timer);

@@ -1,12 +1,12 @@
 import type { CallOptions } from "../call-options.js";
-import { abortedError, ClientError } from "../client-error.js";
+import { ClientError } from "../client-error.js";
 import { type Bytes, toBytes } from "../codec.js";
 import type { Entry } from "../kv/entry.js";
 import { commitTxn } from "../kv/txn.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { prefix } from "../span.js";
+import { acquire } from "./acquire.js";
 import { type LinePorts, type Place, WaitingLine } from "./queue.js";
-import { Tenure } from "./tenure.js";
 
 /** One place in an election that was won. Disposing of it resigns. */
 export type Leadership = AsyncDisposable & {
@@ -33,23 +33,38 @@ export class Election {
     this.#line = new WaitingLine(ports, name);
   }
 
-  /** Waits until this lease leads. @throws ClientError "client/aborted", "client/lease-lost", "client/lock-lost" */
-  async campaign(lease: HeldLease, value: Bytes, options: Pick<CallOptions, "signal"> = {}): Promise<Leadership> {
+  /**
+   * Waits until this call leads. Each call is a candidate of its own, also if it shares its lease.
+   * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost"
+   */
+  async campaign(
+    lease: HeldLease,
+    value: Bytes,
+    options: Pick<CallOptions, "signal" | "timeoutMs"> = {},
+  ): Promise<Leadership> {
     checkHeld(lease);
-    const signal = AbortSignal.any([lease.quietSignal, ...(options.signal === undefined ? [] : [options.signal])]);
-    let place: Place | undefined;
-    let since: bigint;
-    try {
-      place = await this.#line.enter(lease.id, toBytes(value), signal);
-      if (!isEqual(place.value, toBytes(value))) await this.#proclaim(place, lease, value, { signal });
-      since = await this.#line.waitForTurn(place, signal);
-    } catch (error) {
-      // What is left behind goes with its lease in any case.
-      if (place !== undefined) await this.#line.leave(place).catch(() => {});
-      if (lease.isLost) throw lease.quietSignal.reason;
-      throw signal.aborted ? abortedError(signal, {}, false) : error;
-    }
-    return this.#leadership({ ...place, since }, lease);
+    const proposal = toBytes(value);
+    const { place, tenure, release } = await acquire(this.#ports, {
+      line: this.#line,
+      lease,
+      signal: options.signal,
+      timeoutMs: options.timeoutMs,
+      timeoutMessage: "the election was not won in time",
+      enter: async (claim, signal) => {
+        const entered = await claim.enter(proposal, signal);
+        if (!isEqual(entered.value, proposal)) await this.#proclaim(entered, lease, proposal, { signal });
+        return entered;
+      },
+    });
+    return {
+      get signal() {
+        return tenure.signal;
+      },
+      revision: place.createRevision,
+      proclaim: (next, call) => this.#proclaim(place, lease, next, call),
+      resign: release,
+      [Symbol.asyncDispose]: release,
+    };
   }
 
   /** Who leads and what it says; `undefined` while nobody does. @throws ClientError */
@@ -59,47 +74,42 @@ export class Election {
   }
 
   /** The leader, and again whenever that or its value changes. What changes faster than it is read is left out. */
-  async *observe(options: CallOptions = {}): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
-    let shown = 0n;
-    for (;;) {
-      const sort = { by: "create", order: "ascend" } as const;
-      const now = await this.#line.space.read(prefix(""), { ...options, sort, limit: 1 });
-      const [leader] = now.entries;
-      if (leader !== undefined && leader.modRevision !== shown) {
-        shown = leader.modRevision;
-        yield leader;
-      }
-      await this.#waitForChange(now.header.revision + 1n, options.signal);
-      if (options.signal?.aborted === true) throw abortedError(options.signal, {}, false);
-    }
+  observe(options: CallOptions = {}): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
+    // A generator queues `return` behind a pending `next`, which would keep the watch until the next change.
+    const returned = new AbortController();
+    const leaders = this.#observe(options, returned.signal);
+    const finish = leaders.return.bind(leaders);
+    leaders.return = (value) => {
+      returned.abort();
+      return finish(value);
+    };
+    return leaders;
   }
 
-  async #waitForChange(startRevision: bigint, signal: AbortSignal | undefined): Promise<void> {
-    const watch = this.#line.space.watch(prefix(""), { startRevision, signal });
+  async *#observe(
+    given: CallOptions,
+    returned: AbortSignal,
+  ): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
+    const signal = given.signal === undefined ? returned : AbortSignal.any([given.signal, returned]);
+    const options = { ...given, signal, hasLeader: given.hasLeader ?? true };
+    const sort = { by: "create", order: "ascend" } as const;
     try {
-      for await (const _change of watch.batches()) return;
+      for (let shown = 0n; ; ) {
+        const now = await this.#line.space.read(prefix(""), { ...options, sort, limit: 1 });
+        const [leader] = now.entries;
+        if (leader !== undefined && leader.modRevision !== shown) {
+          shown = leader.modRevision;
+          yield leader;
+        }
+        await this.#line.waitForEvent(prefix(""), {
+          ...options,
+          timeoutMs: undefined,
+          startRevision: now.header.revision + 1n,
+        });
+      }
     } catch (error) {
-      if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
-    } finally {
-      watch.cancel();
+      if (!returned.aborted) throw error;
     }
-  }
-
-  #leadership(place: Place & { readonly since: bigint }, lease: HeldLease): Leadership {
-    const tenure = new Tenure(this.#line, place, { lease, belongsTo: "caller" });
-    const resign = (): Promise<void> => {
-      tenure.end();
-      return this.#line.leave(place);
-    };
-    return {
-      get signal() {
-        return tenure.signal;
-      },
-      revision: place.createRevision,
-      proclaim: (value, options) => this.#proclaim(place, lease, value, options),
-      resign,
-      [Symbol.asyncDispose]: resign,
-    };
   }
 
   async #proclaim(place: Place, lease: HeldLease, value: Bytes, options: CallOptions = {}): Promise<void> {

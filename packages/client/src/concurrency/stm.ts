@@ -1,6 +1,7 @@
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { ClientError } from "../client-error.js";
+import { checkedMs } from "../clock.js";
 import { bytes } from "../codec.js";
 import { type Comparison, Comparisons } from "../kv/comparison.js";
 import type { Entry } from "../kv/entry.js";
@@ -26,6 +27,7 @@ export interface StmView {
 }
 
 const runsMaxDefault = 32;
+const backoffMaxMs = 5_000;
 const byteKeys = { key: bytes, value: bytes };
 const keys = { op: new Operations(byteKeys), compare: new Comparisons(byteKeys) };
 
@@ -41,8 +43,26 @@ export async function runStm<T>(
   options: StmOptions,
 ): Promise<T> {
   const runsMax = options.runsMax ?? runsMaxDefault;
+  const { clock, random } = caller.ports;
+  const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
+  /** The options of the next request. @throws ClientError if the transaction must end instead. */
+  const remaining = (): CallOptions => {
+    caller.checkActive(options.signal);
+    if (options.timeoutMs === undefined) return options;
+    const timeoutMs = deadlineMs - clock.nowMs();
+    if (timeoutMs > 0) return { ...options, timeoutMs };
+    throw new ClientError({ code: "client/deadline", message: "the transaction did not commit before its deadline" });
+  };
+  let startMs = clock.nowMs();
   for (let run = 1; run <= runsMax; run += 1) {
-    const view = new View(options);
+    if (run > 1) {
+      // Runs conflict when they overlap, so the duration of a run is the unit of the backoff.
+      const windowMs = Math.min(backoffMaxMs, Math.max(1, clock.nowMs() - startMs) * 2 ** (run - 2));
+      await caller.pause(Math.min(windowMs * random(), deadlineMs - clock.nowMs()), options.signal);
+      startMs = clock.nowMs();
+    }
+    caller.checkActive(options.signal);
+    const view = new View(remaining);
     let result: T;
     try {
       result = await block(view);
@@ -56,8 +76,14 @@ export async function runStm<T>(
     const held = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
     const look = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
     const txn = { if: [...held, ...view.conditions()], success: view.operations(), failure: look };
-    const answer = await commitTxn(caller, txn, options);
+    let uncertain = 0;
+    const answer = await commitTxn(caller, txn, { ...remaining(), onUncertain: () => uncertain++ });
     if (answer.succeeded) return result;
+    if (uncertain > 0) {
+      // With `retryWrites: "always"`, another run could apply the transaction twice.
+      const message = "the commit was retried and conflicted, possibly with its own first attempt";
+      throw new ClientError({ code: "client/conflict", message, mayHaveRun: true });
+    }
     if (lock !== undefined && answer.results[0]?.createRevision !== lock.revision) throw lockLost(lock.key);
   }
   const message = `the transaction conflicted with concurrent writes ${runsMax} times in a row`;
@@ -70,10 +96,12 @@ type Write = { readonly operation: Operation<unknown>; readonly value: unknown }
 class View implements StmView {
   readonly writes = new Map<string, Write>();
   readonly #reads = new Map<string, Read>();
-  readonly #options: CallOptions;
+  readonly #options: () => CallOptions;
+  /** The read that is fixing the revision. Reads that start meanwhile wait for it. Never rejects. */
+  #first: Promise<unknown> | undefined;
   #revision: bigint | undefined;
 
-  constructor(options: CallOptions) {
+  constructor(options: () => CallOptions) {
     this.#options = options;
   }
 
@@ -81,10 +109,21 @@ class View implements StmView {
     const name = nameOf(space, key);
     const written = this.writes.get(name);
     if (written !== undefined) return written.value as V | undefined;
+    while (this.#first !== undefined) await this.#first;
     const known = this.#reads.get(name);
     if (known !== undefined) return known.entry?.value as V | undefined;
-    const found = await space.read(key, { ...this.#options, revision: this.#revision });
-    this.#revision ??= found.header.revision;
+    const reading = space.read(key, { ...this.#options(), revision: this.#revision });
+    if (this.#revision === undefined) {
+      const finish = (revision?: bigint) => {
+        this.#revision = revision;
+        this.#first = undefined;
+      };
+      this.#first = reading.then(
+        ({ header }) => finish(header.revision),
+        () => finish(),
+      );
+    }
+    const found = await reading;
     const [entry] = found.entries;
     const condition = space.compare.modRevision(key, "=", entry?.modRevision ?? 0n);
     this.#reads.set(name, { entry, condition });

@@ -3,7 +3,7 @@ import type { HeldLease } from "../lease/held-lease.js";
 import type { Place, WaitingLine } from "./queue.js";
 
 /** What a place is held with. "own": the lease is the place's alone, and nobody else hears of its end. */
-export type TenureLease = { readonly lease: HeldLease; readonly belongsTo: "own" | "caller" };
+type TenureLease = { readonly lease: HeldLease; readonly belongsTo: "own" | "caller" };
 
 /**
  * The time in which a place at the head of a line is held. It ends when it is given up, or is lost with its lease or its key. A loss
@@ -21,14 +21,19 @@ export class Tenure {
   #isWatched = false;
   #isOver = false;
 
-  constructor(line: WaitingLine, place: Place & { readonly since: bigint }, { lease, belongsTo }: TenureLease) {
+  constructor(
+    line: WaitingLine,
+    place: Place & { readonly since: bigint },
+    { lease, belongsTo }: TenureLease,
+    onLost: () => void,
+  ) {
+    this.#controller.signal.addEventListener("abort", onLost, { once: true });
     this.#lease = lease;
     this.#belongsTo = belongsTo;
     this.#endGuard = line.guard(place, place.since, (error) => {
       this.#lose(error, belongsTo === "caller" && lease.isHeard);
     });
-    if (lease.isLost) this.#onLeaseLost();
-    else lease.quietSignal.addEventListener("abort", this.#onLeaseLost, { once: true });
+    lease.quietSignal.addEventListener("abort", this.#onLeaseLost, { once: true });
   }
 
   get signal(): AbortSignal {

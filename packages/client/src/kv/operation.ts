@@ -103,7 +103,7 @@ export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, co
   return RangeRequest.create({
     ...wireRange(target, codecs.key),
     revision: checkedBigInt(options.revision ?? 0n, "revision"),
-    limit: BigInt(options.limit ?? 0),
+    limit: checked("client/bad-option", () => BigInt(options.limit ?? 0)),
     serializable: options.serializable ?? false,
     keysOnly: options.keysOnly ?? false,
     countOnly: options.countOnly ?? false,

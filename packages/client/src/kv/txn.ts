@@ -1,6 +1,6 @@
 import { type ResponseOp, TxnRequest, type TxnResponse } from "@quorate/proto";
 import { checkArray, checkType, invalidArgument } from "@quorate/common";
-import type { CallOptions } from "../call-options.js";
+import type { InternalCallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checked } from "../checks.js";
 import { rpcs } from "../rpc.js";
@@ -32,7 +32,7 @@ export type TxnResult<Success extends readonly Operation<unknown>[], Failure ext
 export async function commitTxn<
   const Success extends readonly Operation<unknown>[] = [],
   const Failure extends readonly Operation<unknown>[] = [],
->(caller: Caller, txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnResult<Success, Failure>> {
+>(caller: Caller, txn: Txn<Success, Failure>, options: InternalCallOptions = {}): Promise<TxnResult<Success, Failure>> {
   checkTxn(txn);
   const isRead = isReadOnly(txn);
   const answer = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);

@@ -1,13 +1,16 @@
 import { invalidArgument } from "@quorate/common";
 import { checked } from "../checks.js";
 import type { CallOptions } from "../call-options.js";
-import type { ClientError } from "../client-error.js";
+import { ClientError } from "../client-error.js";
 
 /** What a held lease does with itself. */
 export type HeldLeaseActions = {
   /** Ends the renewals. */
   readonly forget: () => void;
   readonly revoke: (options: CallOptions | undefined) => Promise<unknown>;
+  /** Shared by all leases of a client, because several objects can stand for one lease. */
+  readonly claimedKeys?: Set<string>;
+  readonly renewals?: () => AbortSignal | undefined;
 };
 
 /**
@@ -19,6 +22,9 @@ export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
   /** As it was granted. */
   readonly ttlSeconds: number;
+  /** @internal The keys that calls of `lock` and `campaign` are using. */
+  readonly claimedKeys: Set<string>;
+  readonly #ended = new AbortController();
   readonly #actions: HeldLeaseActions;
   readonly #onLost: ((error: ClientError) => void) | undefined;
   readonly #controller = new AbortController();
@@ -34,6 +40,7 @@ export class HeldLease implements AsyncDisposable {
     this.id = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
     this.#actions = actions;
+    this.claimedKeys = actions.claimedKeys ?? new Set();
     this.#onLost = onLost;
   }
 
@@ -43,9 +50,14 @@ export class HeldLease implements AsyncDisposable {
     return this.#controller.signal;
   }
 
-  /** @internal The same signal, for what is built on a lease: its owner still has to hear of a loss. */
+  /** @internal Aborted when the lease is lost or released. Using it does not count as handling a loss. */
   get quietSignal(): AbortSignal {
-    return this.#controller.signal;
+    return this.#ended.signal;
+  }
+
+  /** @internal Aborted when the client no longer renews this ID for any holder. */
+  get renewals(): AbortSignal {
+    return this.#actions.renewals?.() ?? AbortSignal.abort();
   }
 
   /** @internal Whether its owner hears of a loss, or has given it up. */
@@ -62,6 +74,9 @@ export class HeldLease implements AsyncDisposable {
     if (this.#isOver) return;
     this.#isGivenUp = true;
     this.#actions.forget();
+    // Holders of locks must stop before the revocation lets their successors in.
+    const message = `lease ${this.id.toString(16)} was released`;
+    this.#ended.abort(new ClientError({ code: "client/lock-lost", message }));
     await this.#actions.revoke(options);
     this.#isOver = true;
   }
@@ -78,6 +93,7 @@ export class HeldLease implements AsyncDisposable {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#controller.abort(error);
+    this.#ended.abort(error);
     this.#onLost?.(error);
     // Who closes the client knows that its leases are not renewed any more.
     const isExpected = error.code === "client/closed" || this.isHeard;

@@ -13,10 +13,12 @@ type Kept = {
   ttlMs: number;
   /** The lease certainly lives until here: so long after the moment its last confirmed renewal was sent. */
   aliveUntilMs: number;
-  /** When the requests that are not answered yet were sent, oldest first. Members answer in order. */
-  unanswered: number[];
   timer: { cancel(): void } | undefined;
-  readonly listener: LeaseListener;
+  /** Runs while a renewal awaits its response, and replaces the stream. */
+  silence: { cancel(): void } | undefined;
+  /** One for each `HeldLease` with this ID. */
+  readonly listeners: Set<LeaseListener>;
+  readonly ended: AbortController;
 };
 
 /** Who is told about a lease. */
@@ -28,7 +30,7 @@ export type LeaseListener = {
 
 /** Renewals per lifetime of a lease. */
 const renewalsPerTtl = 3;
-/** A stream that has not answered for so long is replaced. At least; a third of the TTL if that is longer. */
+/** A stream gets at least this long to respond before it is replaced. */
 const silenceMinMs = 1_000;
 
 /** Renews leases, all on one stream. Each is lost at the latest when its time has passed without a renewal that was confirmed. */
@@ -36,6 +38,11 @@ export class KeepAliveHub {
   readonly #caller: Caller;
   readonly #stream: PersistentStream;
   readonly #leases = new Map<bigint, Kept>();
+  /**
+   * For each lease, when the renewals without a response were sent, oldest first. Entries outlive
+   * their lease, so that a late response does not confirm a renewal of its next holder.
+   */
+  readonly #unanswered = new Map<bigint, number[]>();
 
   constructor(caller: Caller, options: StreamOptions) {
     this.#caller = caller;
@@ -48,7 +55,20 @@ export class KeepAliveHub {
 
   /** @param times `aliveUntilMs`: the lease is known to live until here. */
   add(id: bigint, times: { ttlMs: number; aliveUntilMs: number }, listener: LeaseListener): void {
-    const lease: Kept = { id, ...times, unanswered: [], timer: undefined, listener };
+    const known = this.#leases.get(id);
+    if (known !== undefined) {
+      known.listeners.add(listener);
+      known.aliveUntilMs = Math.max(known.aliveUntilMs, times.aliveUntilMs);
+      return;
+    }
+    const lease: Kept = {
+      id,
+      ...times,
+      timer: undefined,
+      silence: undefined,
+      listeners: new Set([listener]),
+      ended: new AbortController(),
+    };
     this.#leases.set(id, lease);
     if (this.#stream.isOpen) this.#renew(lease);
     else {
@@ -57,13 +77,28 @@ export class KeepAliveHub {
     }
   }
 
-  /** The lease is left to itself. */
-  remove(id: bigint): void {
+  /** Renewals end with the last listener. */
+  remove(id: bigint, listener: LeaseListener): void {
     const lease = this.#leases.get(id);
-    if (lease === undefined) return;
+    if (lease?.listeners.delete(listener) !== true || lease.listeners.size > 0) return;
     lease.timer?.cancel();
+    lease.silence?.cancel();
     this.#leases.delete(id);
-    if (this.#leases.size === 0) this.#stream.stop();
+    lease.ended.abort();
+    if (this.#leases.size > 0) return;
+    this.#stream.stop();
+    this.#unanswered.clear();
+  }
+
+  /** Aborted when this client stops renewing the lease. Undefined if it has already. */
+  renewals(id: bigint): AbortSignal | undefined {
+    return this.#leases.get(id)?.ended.signal;
+  }
+
+  /** One holder is about to revoke the lease, so the others lose it. */
+  revoking(id: bigint): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) this.#lose(lease, expired(lease));
   }
 
   close(error: ClientError): void {
@@ -75,7 +110,11 @@ export class KeepAliveHub {
   }
 
   #renew(lease: Kept): void {
-    lease.unanswered.push(this.#caller.ports.clock.nowMs());
+    const { clock, endpoints } = this.#caller.ports;
+    this.#unanswered.set(lease.id, [...(this.#unanswered.get(lease.id) ?? []), clock.nowMs()]);
+    // Two thirds of the TTL are left. A quarter for each endpoint leaves time to try two others.
+    const silenceMs = Math.max(silenceMinMs, lease.ttlMs / (endpoints.size > 1 ? 4 : renewalsPerTtl));
+    lease.silence ??= clock.after(silenceMs, () => this.#stream.restart(silence()));
     this.#stream.send(LeaseKeepAliveRequest.encode({ ID: lease.id }));
     this.#schedule(lease);
   }
@@ -93,9 +132,6 @@ export class KeepAliveHub {
       this.#lose(lease, notRenewed(lease));
       return;
     }
-    const [oldest] = lease.unanswered;
-    const isSilent = oldest !== undefined && nowMs - oldest >= Math.max(silenceMinMs, lease.ttlMs / renewalsPerTtl);
-    if (isSilent) this.#stream.restart(silence());
     if (this.#stream.isOpen) this.#renew(lease);
     else this.#schedule(lease);
   }
@@ -111,27 +147,44 @@ export class KeepAliveHub {
     }
     this.#stream.proved();
     const lease = this.#leases.get(answer.ID);
-    const sentMs = lease?.unanswered.shift();
+    const unanswered = this.#unanswered.get(answer.ID);
+    const sentMs = unanswered?.shift();
+    if (unanswered?.length === 0) this.#unanswered.delete(answer.ID);
     if (lease === undefined || sentMs === undefined) return;
     if (answer.TTL <= 0n) {
       this.#lose(lease, expired(lease));
       return;
     }
     lease.ttlMs = Number(answer.TTL) * 1_000;
-    lease.aliveUntilMs = sentMs + lease.ttlMs;
-    lease.listener.renewed(headerOf(answer), Number(answer.TTL));
+    lease.aliveUntilMs = Math.max(lease.aliveUntilMs, sentMs + lease.ttlMs);
+    lease.silence?.cancel();
+    lease.silence = undefined;
+    for (const listener of lease.listeners) notify(() => listener.renewed(headerOf(answer), Number(answer.TTL)));
   }
 
   #broken(error: ClientError, isFinal: boolean): void {
+    this.#unanswered.clear();
     for (const lease of [...this.#leases.values()]) {
-      lease.unanswered = [];
+      lease.silence?.cancel();
+      lease.silence = undefined;
       if (isFinal) this.#lose(lease, refused(lease, error));
     }
   }
 
   #lose(lease: Kept, error: ClientError): void {
-    this.remove(lease.id);
-    lease.listener.lost(error);
+    for (const listener of lease.listeners) {
+      this.remove(lease.id, listener);
+      notify(() => listener.lost(error));
+    }
+  }
+}
+
+/** A callback that throws causes an unhandled rejection, and does not keep other holders from being told. */
+function notify(callback: () => void): void {
+  try {
+    callback();
+  } catch (error) {
+    void Promise.reject(error);
   }
 }
 

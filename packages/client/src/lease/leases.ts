@@ -6,7 +6,7 @@ import { type Header, headerOf } from "../kv/header.js";
 import { rpcs, streamPaths } from "../rpc.js";
 import { readStream } from "../server-stream.js";
 import { HeldLease } from "./held-lease.js";
-import { KeepAliveHub } from "./keep-alive-hub.js";
+import { KeepAliveHub, type LeaseListener } from "./keep-alive-hub.js";
 
 /** A lease as it was granted. */
 export type GrantedLease = { readonly header: Header; readonly id: bigint; readonly ttlSeconds: number };
@@ -24,7 +24,7 @@ export type LeaseState = {
 
 /** What can be asked of a grant. */
 export type GrantOptions = CallOptions & {
-  /** Default: the member chooses. */
+  /** Default: a random one. */
   readonly id?: bigint | undefined;
 };
 
@@ -50,10 +50,20 @@ function wholeSeconds(ttlSeconds: number): bigint {
   return BigInt(Math.ceil(Math.min(max, Math.max(-max, ttlSeconds))));
 }
 
+/** Pauses before the attempts to revoke a failed grant, which may reach the cluster after the first of them. */
+const undoPausesMs = [0, 1_000, 5_000];
+
+/** Not from the port `random`: clients with the same seed would take each other's leases for their own. */
+function newLeaseId(): bigint {
+  const [bits = 0n] = crypto.getRandomValues(new BigUint64Array(1));
+  return (bits >> 2n) | (1n << 62n);
+}
+
 /** Leases: keys that go away with whoever put them. */
 export class Leases {
   readonly #caller: Caller;
   readonly #hub: KeepAliveHub;
+  readonly #claimedKeys = new Set<string>();
 
   constructor(caller: Caller, options: StreamOptions = {}) {
     this.#caller = caller;
@@ -62,11 +72,14 @@ export class Leases {
 
   /** A lease that nobody renews. Members raise a TTL that is too short for them. @throws ClientError */
   async grant(ttlSeconds: number, options: GrantOptions = {}): Promise<GrantedLease> {
-    const answer = await this.#caller.call(
-      rpcs.leaseGrant,
-      { TTL: wholeSeconds(ttlSeconds), ID: options.id ?? 0n },
-      options,
-    );
+    // The ID is chosen here, so that the lease can be revoked even if the response never arrives.
+    const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
+    const onUncertain = () => {
+      if (request.ID === options.id) return;
+      void this.#undoGrant(request.ID, options);
+      request.ID = newLeaseId();
+    };
+    const answer = await this.#caller.call(rpcs.leaseGrant, request, { ...options, onUncertain });
     return { header: headerOf(answer), id: answer.ID, ttlSeconds: Number(answer.TTL) };
   }
 
@@ -134,25 +147,41 @@ export class Leases {
     sentMs: number,
     options: Pick<HoldOptions, "onLost" | "onRenewed">,
   ): HeldLease {
+    this.#caller.checkActive(undefined);
+    const listener: LeaseListener = {
+      lost: (error) => held.lose(error),
+      renewed: (header, ttlSeconds) => options.onRenewed?.({ header, ttlSeconds }),
+    };
     const held = new HeldLease(
       lease,
-      { forget: () => this.#hub.remove(lease.id), revoke: (call) => this.#revokeReleased(lease.id, call) },
+      {
+        forget: () => this.#hub.remove(lease.id, listener),
+        revoke: (call) => this.#revokeReleased(lease.id, call),
+        claimedKeys: this.#claimedKeys,
+        renewals: () => this.#hub.renewals(lease.id),
+      },
       options.onLost,
     );
     const ttlMs = lease.ttlSeconds * 1_000;
-    this.#hub.add(
-      lease.id,
-      { ttlMs, aliveUntilMs: sentMs + ttlMs },
-      {
-        lost: (error) => held.lose(error),
-        renewed: (header, ttlSeconds) => options.onRenewed?.({ header, ttlSeconds }),
-      },
-    );
+    this.#hub.add(lease.id, { ttlMs, aliveUntilMs: sentMs + ttlMs }, listener);
     return held;
+  }
+
+  async #undoGrant(id: bigint, { metadata }: CallOptions): Promise<void> {
+    for (const pauseMs of undoPausesMs) {
+      await this.#caller.pause(pauseMs);
+      try {
+        await this.revoke(id, { metadata });
+        return;
+      } catch {
+        // If all attempts fail, the lease expires: it has no keys, and nobody renews it.
+      }
+    }
   }
 
   /** To revoke twice does no harm: a lease that is gone is what was wanted. */
   async #revokeReleased(id: bigint, options: CallOptions | undefined): Promise<void> {
+    this.#hub.revoking(id);
     try {
       await this.revoke(id, { retryWrites: "always", ...options });
     } catch (error) {

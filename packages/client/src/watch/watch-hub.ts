@@ -5,6 +5,7 @@ import { ClientError, errorOfReason } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { PersistentStream } from "../persistent-stream.js";
 import { streamPaths } from "../rpc.js";
+import { ProgressRequests } from "./progress-requests.js";
 import type { Watcher } from "./watcher.js";
 
 const compactedText = "etcdserver: mvcc: required revision has been compacted";
@@ -21,9 +22,12 @@ export class WatchHub {
   /** Created on this stream and not answered yet. Members answer in order. */
   #creating: Watcher[] = [];
   readonly #byId = new Map<bigint, Watcher>();
-  #clusterId: bigint | undefined;
+  readonly #onEmpty: () => void;
+  #progress: ProgressRequests | undefined;
 
-  constructor(caller: Caller, options: StreamOptions) {
+  /** @param onEmpty called when the last watcher has ended. */
+  constructor(caller: Caller, options: StreamOptions, onEmpty: () => void) {
+    this.#onEmpty = onEmpty;
     this.#caller = caller;
     this.#options = options;
     this.#stream = new PersistentStream(caller, streamPaths.watch, options, {
@@ -65,8 +69,7 @@ export class WatchHub {
 
   /** Asks how far the stream is; the answer goes to all watchers, and only when all of them have caught up. */
   requestProgress(): void {
-    const request = WatchRequest.encode({ requestUnion: { kind: "progressRequest", value: {} } });
-    if (this.#stream.isOpen) this.#stream.send(request);
+    if (this.#stream.isOpen) this.#progress?.requestForApplication();
   }
 
   /** @param error what the readers get. */
@@ -80,10 +83,15 @@ export class WatchHub {
   #stop(): void {
     this.#creating = [];
     this.#byId.clear();
+    this.#progress?.stop();
     this.#stream.stop();
+    this.#onEmpty();
   }
 
   #createAll(): void {
+    this.#progress = new ProgressRequests(this.#caller, { ...this.#options, endpoint: this.#stream.endpoint }, () =>
+      this.#stream.send(WatchRequest.encode({ requestUnion: { kind: "progressRequest", value: {} } })),
+    );
     for (const watcher of this.#watchers) {
       if (!watcher.isSuspended) this.#create(watcher);
     }
@@ -91,6 +99,7 @@ export class WatchHub {
 
   #create(watcher: Watcher): void {
     watcher.forgetFragments();
+    watcher.followsProgressRequest = this.#progress?.isOutstanding === true;
     this.#creating.push(watcher);
     const value = watcher.createRequest();
     this.#stream.send(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
@@ -143,10 +152,10 @@ export class WatchHub {
       return;
     }
     const clusterId = response.header?.clusterId ?? 0n;
-    this.#clusterId ??= clusterId;
-    if (clusterId !== this.#clusterId) {
+    watcher.clusterId ??= clusterId;
+    if (clusterId !== watcher.clusterId) {
       this.#sendCancel(response.watchId);
-      this.#fail(watcher, otherCluster(this.#clusterId, clusterId));
+      this.#fail(watcher, otherCluster(watcher.clusterId, clusterId));
       return;
     }
     this.#stream.proved();
@@ -176,8 +185,13 @@ export class WatchHub {
   }
 
   #progressOfAll(response: WatchResponse): void {
-    // The resume points stay: members before 3.4.25 and 3.5.8 send this while events are still on their way.
-    for (const watcher of this.#byId.values()) watcher.notifyProgress(headerOf(response));
+    const header = headerOf(response);
+    const isWanted = this.#progress?.received();
+    for (const watcher of this.#byId.values()) {
+      if (watcher.mayAdvanceTo(header.revision) && this.#progress?.isReliable(header.memberId))
+        watcher.advanceTo(header.revision);
+      if (isWanted) watcher.notifyProgress(header);
+    }
   }
 
   /** A watch that a member does not want, or wants no longer, for a reason other than compaction. */
@@ -195,6 +209,7 @@ export class WatchHub {
   }
 
   #broken(error: ClientError, isFinal: boolean): void {
+    this.#progress?.stop();
     this.#creating = [];
     this.#byId.clear();
     const nowMs = this.#caller.ports.clock.nowMs();

@@ -1,6 +1,7 @@
 import { type Event, Event_EventType, WatchCreateRequest_FilterType } from "@quorate/proto";
 import { AsyncQueue } from "../async-queue.js";
 import type { StreamOptions } from "../call-options.js";
+import { checkedBigInt } from "../checks.js";
 import { abortedError, ClientError } from "../client-error.js";
 import type { Clock } from "../clock.js";
 import { type Codecs, decodeKey, type Entry, entryOf } from "../kv/entry.js";
@@ -81,7 +82,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   constructor(target: K | Span<K>, options: WatchOptions, codecs: Codecs<K, V>, ports: WatchPorts) {
     this.#codecs = codecs;
     this.#ports = ports;
-    this.#resumeRevision = options.startRevision ?? 0n;
+    this.#resumeRevision = checkedBigInt(options.startRevision ?? 0n, "startRevision");
     this.#signal = options.signal;
     const waitingMax = options.bufferedEventsMax ?? 10_000;
     this.ready = new Promise((resolve, reject) => Object.assign(this.#started, { resolve, reject }));

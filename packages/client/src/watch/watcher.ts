@@ -28,6 +28,10 @@ export type Patience = { readonly toStartMs: number; readonly toGoOnMs: number }
 export class Watcher {
   /** Its id on the present stream, once it was created there. */
   id: bigint | undefined;
+  /** The cluster in which it began. Its revisions mean nothing in another. */
+  clusterId: bigint | undefined;
+  /** Whether a progress request was outstanding when its creation was requested. */
+  followsProgressRequest = false;
   isSuspended = false;
   renewals = 0;
   silentSinceMs = 0;
@@ -37,6 +41,7 @@ export class Watcher {
   readonly #sink: WatcherSink;
   readonly #patience: Patience;
   #next: bigint;
+  #createdRevision = 0n;
   #isStarted = false;
   #isConnected = false;
   #fragments: Event[] = [];
@@ -64,12 +69,14 @@ export class Watcher {
   }
 
   createRequest(): WatchCreateRequest {
-    return createRequestCodec.create({ ...this.#request, startRevision: this.#next });
+    // Periodic notifications advance the resume revision, also if the application does not want to see them.
+    return createRequestCodec.create({ ...this.#request, progressNotify: true, startRevision: this.#next });
   }
 
   created(revision: bigint): void {
     // From now on the beginning is fixed: what happens between here and a first event must not be lost with the stream.
     if (this.#next === 0n) this.#next = revision + 1n;
+    this.#createdRevision = revision;
     this.#isConnected = true;
     this.renewals = 0;
     if (this.#isStarted) return;
@@ -92,8 +99,21 @@ export class Watcher {
 
   /** The member says that this watcher has everything up to the header's revision. */
   progress(header: Header): void {
-    if (header.revision >= this.#next) this.#next = header.revision + 1n;
+    this.advanceTo(header.revision);
     this.notifyProgress(header);
+  }
+
+  /**
+   * Whether the stream's progress to this revision is news for this watcher, and covers it. In etcd, the
+   * response to an earlier progress request can arrive after the creation, ahead of the watcher's history.
+   */
+  mayAdvanceTo(revision: bigint): boolean {
+    if (revision < this.#next || this.#fragments.length > 0) return false;
+    return !this.followsProgressRequest || revision > this.#createdRevision;
+  }
+
+  advanceTo(revision: bigint): void {
+    if (revision >= this.#next) this.#next = revision + 1n;
   }
 
   notifyProgress(header: Header): void {

@@ -59,8 +59,11 @@ describe("lock", () => {
     expect(await client.text.get(decode(first.key))).toBeUndefined();
     expect(await client.text.get(decode(second.key))).toBeDefined();
     expect(member.store.leases.size).toBe(1);
-    // The same lease has the lock already: it gets it again.
-    expect((await client.lock("b", { lease })).revision).toBe(second.revision);
+    const third = client.lock("b", { lease });
+    expect(await errorOf(client.lock("b", { lease, timeoutMs: 20 }))).toMatchObject({ code: "client/deadline" });
+    expect(await client.text.get(decode(second.key))).toBeDefined();
+    await second.release();
+    expect((await third).revision).toBeGreaterThan(second.revision);
   });
 
   it("fails when the lease ends while it waits", async () => {

@@ -15,6 +15,7 @@ import { testdata } from "../replay/expectations.js";
 
 // What the Lock and Election services of etcd were recorded to do, done by our client library, which takes the same steps itself and
 // needs neither service. What stands in the store after each step has to be the same, revisions included.
+// One difference is deliberate: a second call with the same lease waits. The replay uses the lock or leadership that it has instead.
 
 const cases = [
   "api/lock/basics",
@@ -138,12 +139,15 @@ class Replay {
       case "Range":
         return this.#everything(key);
       case "Lock": {
+        const held = `${name}/${lease?.id.toString(16)}`;
+        if (this.#locks.has(held)) return { key: held };
         const lock = await this.#client.lock(name ?? "", { lease, signal });
         this.#locks.set(text(lock.key), lock);
         return { key: text(lock.key) };
       }
       case "Unlock":
         await this.#locks.get(key)?.release();
+        this.#locks.delete(key);
         return key === "" ? notOurs : {};
       case "Leader": {
         const leader = await this.#client.election(name ?? "").leader();
@@ -151,8 +155,11 @@ class Replay {
       }
       case "Campaign": {
         if (lease === undefined) return notOurs;
-        const leadership = await this.#client.election(name ?? "").campaign(lease, value, { signal });
         const id = `${name}/${lease.id.toString(16)}`;
+        const entry = await this.#client.text.get(id);
+        const won = this.#leaderships.get(`${id} ${entry?.createRevision}`);
+        if (entry?.value !== value) await won?.proclaim(value);
+        const leadership = won ?? (await this.#client.election(name ?? "").campaign(lease, value, { signal }));
         this.#leaderships.set(`${id} ${leadership.revision}`, leadership);
         return { leader: { name, key: id, rev: Number(leadership.revision), lease: Number(lease.id) } };
       }

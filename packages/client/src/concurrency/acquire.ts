@@ -1,0 +1,62 @@
+import { abortedError, ClientError } from "../client-error.js";
+import { checkedMs } from "../clock.js";
+import type { HeldLease } from "../lease/held-lease.js";
+import { Claim } from "./claim.js";
+import type { LinePorts, Place, WaitingLine } from "./queue.js";
+import { Tenure } from "./tenure.js";
+
+type Request = Readonly<{
+  line: WaitingLine;
+  /** The caller's lease, or the TTL in seconds of one that is granted for this call alone. */
+  lease: HeldLease | { readonly ownTtlSeconds: number };
+  signal: AbortSignal | undefined;
+  timeoutMs: number | undefined;
+  timeoutMessage: string;
+  enter(claim: Claim, signal: AbortSignal): Promise<Place>;
+}>;
+
+type Acquired = Readonly<{ place: Place; tenure: Tenure; release(): Promise<void> }>;
+
+/** Waits to be first in a line, for a lock or an election. A failure releases whatever the call has created. */
+export async function acquire({ caller, leases }: LinePorts, request: Request): Promise<Acquired> {
+  const { line, signal, timeoutMs } = request;
+  const late = new AbortController();
+  const timer =
+    timeoutMs === undefined
+      ? undefined
+      : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => late.abort());
+  try {
+    // The tenure reports a loss of the call's own lease. Until there is one, the wait fails with it.
+    const lease =
+      "ownTtlSeconds" in request.lease
+        ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })
+        : request.lease;
+    const belongsTo = lease === request.lease ? "caller" : "own";
+    const claim = new Claim(caller, line, lease);
+    // No other call knows an own lease, and its revocation also makes delayed requests fail.
+    if (belongsTo === "own") claim.forget();
+    const leave = () => (belongsTo === "own" ? lease.release() : claim.leave());
+    try {
+      const any = AbortSignal.any([lease.quietSignal, late.signal, ...(signal === undefined ? [] : [signal])]);
+      const place = await request.enter(claim, any);
+      const since = await line.waitForTurn(place, any);
+      caller.checkActive(any);
+      const tenure = new Tenure(line, { ...place, since }, { lease, belongsTo }, () => claim.lost());
+      const release = () => {
+        tenure.end();
+        return leave();
+      };
+      return { place, tenure, release };
+    } catch (error) {
+      let failure = error;
+      if (lease.quietSignal.aborted) failure = lease.quietSignal.reason;
+      else if (late.signal.aborted)
+        failure = new ClientError({ code: "client/deadline", message: request.timeoutMessage });
+      else if (signal?.aborted === true) failure = abortedError(signal, {}, false);
+      await caller.awaitCleanup(leave());
+      throw failure;
+    }
+  } finally {
+    timer?.cancel();
+  }
+}

@@ -1,0 +1,101 @@
+import type { StreamOptions } from "../call-options.js";
+import type { Caller } from "../caller.js";
+import { ClientError } from "../client-error.js";
+import { rpcs } from "../rpc.js";
+
+const intervalMs = 2_000;
+/** The interval doubles up to this while there is no response, as behind etcd's gRPC proxy. */
+const intervalMaxMs = 60_000;
+
+/**
+ * The progress requests of one watch stream. They are sent periodically, because an idle watch would
+ * otherwise resume at the revision of its last event, which may have been compacted long ago.
+ */
+export class ProgressRequests {
+  readonly #caller: Caller;
+  readonly #options: StreamOptions;
+  readonly #send: () => void;
+  readonly #stopped = new AbortController();
+  /** Whether the responses of a member are reliable, by its ID. A proxy relays several members. */
+  readonly #reliable = new Map<bigint, boolean>();
+  #isAskingVersion = false;
+  /** An upper bound: a member ignores a request while a watcher is behind. */
+  #outstanding = 0;
+  /** How many of the next responses may be for a request of the application. */
+  #wanted = 0;
+  #timer: { cancel(): void } | undefined;
+
+  /** @param options name the endpoint of the stream. */
+  constructor(caller: Caller, options: StreamOptions, send: () => void) {
+    this.#caller = caller;
+    this.#options = options;
+    this.#send = send;
+    this.#schedule(intervalMs);
+  }
+
+  get isOutstanding(): boolean {
+    return this.#outstanding > 0;
+  }
+
+  requestForApplication(): void {
+    this.#request();
+    this.#wanted = this.#outstanding;
+  }
+
+  /** Counts a response. @returns whether the application is to see it. */
+  received(): boolean {
+    this.#schedule(intervalMs);
+    this.#outstanding = Math.max(0, this.#outstanding - 1);
+    if (this.#wanted === 0) return false;
+    this.#wanted -= 1;
+    return true;
+  }
+
+  /** Whether the member is known to respond only after it has sent all events. Finds out if that is unknown. */
+  isReliable(memberId: bigint): boolean {
+    if (!this.#reliable.has(memberId) && !this.#isAskingVersion) void this.#askVersion(memberId);
+    return this.#reliable.get(memberId) === true;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#stopped.abort();
+  }
+
+  #request(): void {
+    this.#outstanding += 1;
+    this.#send();
+  }
+
+  #schedule(delayMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = this.#caller.ports.clock.after(delayMs, () => {
+      this.#schedule(Math.min(intervalMaxMs, delayMs * 2));
+      this.#request();
+    });
+  }
+
+  async #askVersion(memberId: bigint): Promise<void> {
+    const { signal } = this.#stopped;
+    this.#isAskingVersion = true;
+    try {
+      const { header, version } = await this.#caller.call(rpcs.status, {}, { ...this.#options, signal });
+      this.#reliable.set(header?.memberId ?? 0n, hasReliableProgress(version));
+      if (this.#reliable.get(memberId) === true && !signal.aborted) this.#request();
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      // After any other failure, the next response leads to another attempt.
+      if (error.code === "etcd/permission-denied" || error.code === "etcd/unimplemented")
+        this.#reliable.set(memberId, false);
+    } finally {
+      this.#isAskingVersion = false;
+    }
+  }
+}
+
+/** Older releases of etcd can respond ahead of events. Kubernetes requires the same versions. */
+function hasReliableProgress(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  if (major !== 3) return major > 3;
+  return minor > 5 || (minor === 5 && patch >= 13) || (minor === 4 && patch >= 31);
+}

@@ -1,0 +1,187 @@
+import { WatchRequest, WatchResponse, StatusResponse } from "@quorate/proto";
+import { setImmediate } from "node:timers/promises";
+import { describe, expect, it } from "vitest";
+import { type Client, type ClientOptions, createClient, text } from "../../src/index.js";
+import { errorOf } from "../build.js";
+import { FakeStore } from "../fake/fake-store.js";
+import { ScriptedTransport } from "../fake/scripted-transport.js";
+import { Simulation } from "../fake/simulation.js";
+import { ManualClock } from "../manual-clock.js";
+
+function simulate(
+  body: (simulation: Simulation, client: Client) => Promise<void>,
+  options: Partial<ClientOptions> = {},
+): Promise<void> {
+  const simulation = new Simulation(Number(process.env.SEED ?? 1));
+  return simulation.run(body(simulation, simulation.client(options)));
+}
+
+describe("a held lease", () => {
+  it.each([
+    [2, 1],
+    [10, 1],
+    [10, 2],
+  ])("of %i s survives %i frozen endpoints", (ttlSeconds, frozen) =>
+    simulate(async (simulation) => {
+      const leases = [];
+      for (let index = 0; index < 30; index += 1) {
+        const client = simulation.client();
+        for (let turn = 0; turn < index % 3; turn += 1) await client.text.get("a");
+        leases.push(await client.leases.hold({ ttlSeconds, onLost() {} }));
+        for (let turn = 0; turn < index % 4; turn += 1) await client.text.get("a");
+        await simulation.sleep(100);
+      }
+      simulation.fateOf = ({ url }) => (simulation.urls.indexOf(url) < frozen ? "drop" : "deliver");
+      await simulation.sleep(30_000);
+      expect(leases.filter((lease) => lease.isLost).length).toBe(0);
+    }),
+  );
+
+  it("ends its locks, waiters and other handles as soon as it is released", () =>
+    simulate(async (_, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60 });
+      const other = await client.leases.keepAlive(lease.id, { onLost() {} });
+      const { signal } = await client.lock("a", { lease });
+      const waiting = errorOf(client.lock("a", { lease }));
+      const released = lease.release();
+      expect([signal.aborted, other.isLost, lease.isLost]).toEqual([true, true, false]);
+      expect(await waiting).toMatchObject({ code: "client/lock-lost" });
+      await released;
+    }));
+});
+
+describe("a lock that timed out", () => {
+  it("rejects without waiting for an unreachable cluster, and is freed when that returns", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 10_000 });
+      simulation.fateOf = ({ isRequest }) => (isRequest ? "deliver" : "drop");
+      expect(await errorOf(client.lock("a", { lease, timeoutMs: 400 }))).toMatchObject({ code: "client/deadline" });
+      expect(simulation.clock.nowMs()).toBeLessThan(1_500);
+      await simulation.sleep(700_000);
+      expect(simulation.keys("a/").length).toBe(1);
+      simulation.fateOf = () => "deliver";
+      await simulation.sleep(30_000);
+      expect(simulation.keys("a/")).toEqual([]);
+    }));
+
+  it("watches for its lost request for ten minutes", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60 });
+      simulation.fateOf = ({ method }) => (method === "Txn" ? "drop" : "deliver");
+      await errorOf(client.lock("a", { lease, timeoutMs: 400 }));
+      await simulation.sleep(590_000);
+      expect(simulation.watchStreams.size).toBe(1);
+      await simulation.sleep(20_000);
+      expect([simulation.watchStreams.size, lease.claimedKeys.size]).toEqual([0, 0]);
+    }));
+});
+
+describe("transact", () => {
+  it("commits 100 concurrent increments of one key", () =>
+    simulate(async (_, client) => {
+      const increment = () =>
+        client.transact(async (view) =>
+          view.put(client.text, "n", String(Number((await view.get(client.text, "n")) ?? 0) + 1)),
+        );
+      await Promise.all(Array.from({ length: 100 }, increment));
+      expect(await client.text.get("n")).toMatchObject({ value: "100" });
+    }));
+
+  it("has one deadline for all runs", () =>
+    simulate(async (simulation, client) => {
+      const conflicting = client.transact(
+        async (view) => {
+          view.put(client.text, "n", (await view.get(client.text, "n")) ?? "");
+          simulation.store.put({ key: Buffer.from("n") });
+        },
+        { timeoutMs: 300 },
+      );
+      expect(await errorOf(conflicting)).toMatchObject({ code: "client/deadline" });
+      expect(simulation.clock.nowMs()).toBeLessThan(310);
+    }));
+});
+
+describe("a watch", () => {
+  const resumed = { value: { events: [{ key: "idle" }] } };
+  it.each([
+    ["3.7.1", resumed],
+    ["3.5.13", resumed],
+    ["3.5.7", { code: "etcd/compacted" }],
+  ])("that is idle resumes after a compaction only if progress is reliable: %s", (version, expected) =>
+    simulate(async (simulation, client) => {
+      simulation.version = version;
+      const watch = client.text.watch("idle", { progress: true });
+      await watch.ready;
+      for (let index = 0; index < 5; index += 1) await client.text.put("other", "");
+      await simulation.sleep(2_100);
+      simulation.store.compact(simulation.store.revision);
+      simulation.restart();
+      await client.text.put("idle", "");
+      expect(
+        await watch
+          .batches()
+          .next()
+          .catch((error: unknown) => error),
+      ).toMatchObject(expected);
+    }),
+  );
+
+  it("does not skip its history because of a progress request from before its creation", async () => {
+    const [transport, clock] = [new ScriptedTransport(), new ManualClock()];
+    const header = { clusterId: 1n, memberId: 1n, revision: 9n, raftTerm: 1n };
+    const message = StatusResponse.encode({ header, version: "3.7.1" });
+    transport.answers.set("/etcdserverpb.Maintenance/Status", () => ({ kind: "answer", message }));
+    await using client = createClient({ endpoints: "http://a:1" }, { clock, transport: () => transport });
+    const respond = (response: Partial<WatchResponse>) =>
+      transport.streams[0]?.handlers.onMessage(WatchResponse.encode({ header, ...response }));
+    client.text.watch("a", { startRevision: 2n });
+    respond({ created: true, watchId: 0n });
+    clock.advance(2_000);
+    respond({ watchId: -1n });
+    await setImmediate(); // The client learns the version, and requests progress again.
+    client.text.watch("b", { startRevision: 2n });
+    respond({ created: true, watchId: 1n });
+    respond({ watchId: -1n });
+    transport.streams[0]?.handlers.onEnd(undefined);
+    clock.advance(100);
+    const requests = transport.streams[1]?.sent.map((bytes) => WatchRequest.decode(bytes).requestUnion?.value);
+    expect(requests).toMatchObject([{ startRevision: 10n }, { startRevision: 2n }]);
+  });
+
+  it("fails after a restore only if it began before, and a lock that the snapshot lacks is lost", () =>
+    simulate(async (simulation, client) => {
+      const { signal } = await client.lock("lock", { ttlSeconds: 1_000 });
+      const before = client.text.watch("a");
+      await simulation.sleep(100);
+      const [id = 0n] = simulation.store.leases.keys();
+      simulation.store = new FakeStore(2n);
+      simulation.store.grant(1_000n, id);
+      simulation.restart();
+      expect(await client.text.watch("a").ready).toBe(1n);
+      expect(await errorOf(before.batches().next())).toMatchObject({ code: "client/other-cluster" });
+      await simulation.sleep(2_000);
+      expect(signal.reason).toMatchObject({ code: "client/lock-lost" });
+    }));
+});
+
+it("observe leaves a member that has no leader", () =>
+  simulate(async (simulation, client) => {
+    const next = client.election("e").observe().next();
+    await simulation.sleep(100);
+    expect(simulation.calls.size).toBe(1);
+    for (const { url } of [...simulation.calls]) simulation.isolate(url);
+    simulation.store.put({ key: Buffer.from("e/1"), value: Buffer.from("ann") });
+    expect(text.decode((await next).value?.value ?? new Uint8Array(0))).toBe("ann");
+  }));
+
+it("a stream that waits for a login ends at its deadline", () =>
+  simulate(
+    async (simulation, client) => {
+      simulation.fateOf = () => "drop";
+      expect(await errorOf(client.leases.keepAliveOnce(1n, { timeoutMs: 100 }))).toMatchObject({
+        code: "client/deadline",
+      });
+      expect(simulation.clock.nowMs()).toBeLessThanOrEqual(100);
+    },
+    { credentials: { user: "ann", password: "secret" } },
+  ));

@@ -1,4 +1,4 @@
-import { checkInteger, checkNumber, checkType, compareBytes, type LogIndex } from "@quorate/common";
+import { checkInteger, checkNumber, checkType, compareBytes, type LogIndex, withCode } from "@quorate/common";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { allowed, type Decision, refusals } from "./decision.js";
 import { checkRange, equalRanges, isGrantable, type KeyRange, startOf } from "./key-range.js";
@@ -354,7 +354,8 @@ type PlainCode = Exclude<AuthFault["code"], "auth/password-too-long" | "auth/inv
 function checkRequest(identity: Identity, wanted: "read" | "write", range: KeyRange): void {
   checkType(identity, "identity (the result of identify)", "object");
   checkNumber(identity.revision, "identity.revision", Number.NEGATIVE_INFINITY);
-  if (wanted !== "read" && wanted !== "write") throw new TypeError('wanted must be "read" or "write"');
+  if (wanted !== "read" && wanted !== "write")
+    throw withCode("argument/invalid", new TypeError('wanted must be "read" or "write"'));
   checkRange(range);
 }
 

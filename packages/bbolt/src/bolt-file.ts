@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, fsyncSync, openSync, readSync, writevSync } from "node:fs";
+import { withCode } from "@quorate/common";
 
 /**
  * A file as `BoltDatabase` reads and `BoltWriter` writes it. Any other object with these functions
@@ -13,7 +14,7 @@ export class BoltFile {
 
   /** After `close`, the descriptor's number may belong to another file. */
   get #file(): number {
-    if (this.#descriptor === undefined) throw new Error("the file is closed");
+    if (this.#descriptor === undefined) throw withCode("bolt/closed", new Error("the file is closed"));
     return this.#descriptor;
   }
 

@@ -1,10 +1,11 @@
 // Run-time checks of arguments, for callers that no compiler has checked. A value of the wrong type
 // causes a TypeError, and a number out of range a RangeError. Messages never quote strings or bytes,
 // which may be secret.
+import { withCode } from "./coded-error.js";
 
 /** Throws the TypeError for an argument that is not `expected`, such as "a string". */
 export function invalidArgument(name: string, expected: string, value: unknown): never {
-  throw new TypeError(`${name} must be ${expected}, but is ${describe(value)}`);
+  throw withCode("argument/invalid", new TypeError(`${name} must be ${expected}, but is ${describe(value)}`));
 }
 
 /** True for a Uint8Array or Buffer, including one from another realm, as under Jest. */
@@ -41,20 +42,25 @@ export function checkPath(value: unknown, name: string): void {
 /** Requires a safe integer of at least `min`. */
 export function checkInteger(value: unknown, name: string, min = Number.MIN_SAFE_INTEGER): void {
   if (typeof value !== "number") invalidArgument(name, "an integer", value);
-  if (!Number.isSafeInteger(value)) throw new RangeError(`${name} must be an integer, but is ${value}`);
+  if (!Number.isSafeInteger(value))
+    throw withCode("argument/out-of-range", new RangeError(`${name} must be an integer, but is ${value}`));
   checkNumber(value, name, min);
 }
 
 /** Requires a number of at least `min`. Infinity is allowed, and NaN is not. */
 export function checkNumber(value: unknown, name: string, min = 0): void {
   if (typeof value !== "number") invalidArgument(name, "a number", value);
-  if (!(value >= min)) throw new RangeError(`${name} must be at least ${min}, but is ${value}`);
+  if (!(value >= min))
+    throw withCode("argument/out-of-range", new RangeError(`${name} must be at least ${min}, but is ${value}`));
 }
 
 /** Requires one of the listed values. */
 export function checkOneOf(value: unknown, name: string, allowed: readonly (string | number)[]): void {
   if (allowed.includes(value as string)) return;
-  throw new TypeError(`${name} must be one of ${allowed.map((one) => JSON.stringify(one)).join(", ")}`);
+  throw withCode(
+    "argument/invalid",
+    new TypeError(`${name} must be one of ${allowed.map((one) => JSON.stringify(one)).join(", ")}`),
+  );
 }
 
 /** Requires an object whose listed properties are absent, booleans, or numbers of at least the given minimum. */
@@ -79,7 +85,8 @@ export function checkOptions<Options extends object>(
 export function toBytes(value: string | Uint8Array, name: string): Uint8Array {
   if (isBytes(value)) return value;
   if (typeof value !== "string") invalidArgument(name, "a string or a Uint8Array", value);
-  if (!value.isWellFormed()) throw new TypeError(`${name} has a lone surrogate, which UTF-8 cannot encode`);
+  if (!value.isWellFormed())
+    throw withCode("argument/invalid", new TypeError(`${name} has a lone surrogate, which UTF-8 cannot encode`));
   return Buffer.from(value);
 }
 

@@ -1,6 +1,7 @@
 /** A broken invariant: the process must stop before it serves guesses. Never caught to go on. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
+  readonly code = "invariant/broken";
 }
 
 /**

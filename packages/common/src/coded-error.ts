@@ -2,17 +2,34 @@
 export type CodedFault = { readonly code: string };
 
 /**
- * The base of each package's one error class. Look a failure up by `fault.code`, never by message or identity.
+ * The base of each package's one error class. Look a failure up by `code`, never by message or identity.
  * The message is the code followed by the fault's other fields, for people.
  */
 export class CodedError<Fault extends CodedFault> extends Error {
+  /** The same as `fault.code`. */
+  readonly code: Fault["code"];
   readonly fault: Fault;
 
   constructor(fault: Fault, options?: ErrorOptions) {
     super(describeFault(fault), options);
     this.name = new.target.name;
+    this.code = fault.code;
     this.fault = fault;
   }
+}
+
+/** Gives a stable code to an error of a built-in class, such as a `TypeError`. */
+export function withCode<Base extends Error>(
+  code: `${string}/${string}`,
+  error: Base,
+): Base & { readonly code: string } {
+  return Object.assign(error, { code });
+}
+
+/** The code of an error from the system, Node or a dependency, such as "ENOENT". Only Quorate's own codes have a slash. */
+export function systemCodeOf(error: unknown): string | undefined {
+  const code = (error as { code?: unknown } | undefined)?.code;
+  return typeof code === "string" && !code.includes("/") ? code : undefined;
 }
 
 /** `code key=value key=value`, in the order of the fault's fields. Bytes are shown by their length only. */

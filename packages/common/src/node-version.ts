@@ -1,3 +1,5 @@
+import { withCode } from "./coded-error.js";
+
 /**
  * Refuses a Node that is older than `engines` allows. A native addon would crash it without a message.
  * @param name the package that the message names.
@@ -6,5 +8,8 @@ export function checkNodeVersion(name: string): void {
   const { node } = process.versions;
   const [major = 0, minor = 0] = node.split(".").map(Number);
   if (major >= 24 || (major === 22 && minor >= 15)) return;
-  throw new Error(`${name} needs Node 22.15 or later in the 22 line, or 24 and later; this is v${node}`);
+  throw withCode(
+    "node/unsupported",
+    new Error(`${name} needs Node 22.15 or later in the 22 line, or 24 and later; this is v${node}`),
+  );
 }

@@ -1,4 +1,4 @@
-import { CodedError } from "@quorate/common";
+import { CodedError, systemCodeOf } from "@quorate/common";
 
 /** Why a file or a directory cannot be read, made or translated. */
 export type DatadirFault =
@@ -76,8 +76,7 @@ function faultOf(fault: FileFault, message: string, path: string): DatadirFault 
 }
 
 function systemFault(error: Error, path: string): DatadirFault | undefined {
-  if (!("code" in error)) return undefined;
-  return error.code === "ENOENT"
-    ? { code: "datadir/missing", path }
-    : { code: "datadir/io", path, reason: error.message };
+  const code = systemCodeOf(error);
+  if (code === undefined) return undefined;
+  return code === "ENOENT" ? { code: "datadir/missing", path } : { code: "datadir/io", path, reason: error.message };
 }

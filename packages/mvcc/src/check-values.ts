@@ -7,6 +7,7 @@ import {
   checkPath,
   checkType,
   invalidArgument,
+  withCode,
 } from "@quorate/common";
 import type { BucketChange, EntryId, KeyPut, MvccOptions, RangeQuery, Write } from "./mvcc.js";
 import type { KeyRange } from "./record/key-range.js";
@@ -30,7 +31,10 @@ export function checkStoreOptions(options: MvccOptions): void {
   checkPath(path, "options.path");
   // The SQLite library trims a path, and gives each connection its own database for ":memory:".
   if (path === ":memory:" || path !== path.trim()) {
-    throw new TypeError('options.path must name a file; ":memory:" and surrounding spaces are not supported');
+    throw withCode(
+      "argument/invalid",
+      new TypeError('options.path must name a file; ":memory:" and surrounding spaces are not supported'),
+    );
   }
 }
 
@@ -82,13 +86,14 @@ export function checkKey(key: Uint8Array): void {
 
 export function checkLease(lease: bigint): void {
   checkType(lease, "lease", "bigint");
-  if (BigInt.asIntN(64, lease) !== lease) throw new RangeError(`lease must be a signed 64-bit ID, but is ${lease}`);
+  if (BigInt.asIntN(64, lease) !== lease)
+    throw withCode("argument/out-of-range", new RangeError(`lease must be a signed 64-bit ID, but is ${lease}`));
 }
 
 export function checkPut(put: KeyPut): void {
   checkType(put, "put", "object");
   checkKey(put.key);
-  if (put.key.length === 0) throw new RangeError("key must not be empty");
+  if (put.key.length === 0) throw withCode("argument/out-of-range", new RangeError("key must not be empty"));
   if (put.value !== "keep") checkBytes(put.value, "value");
   if (put.lease !== "keep" && put.lease !== undefined) checkLease(put.lease);
 }
@@ -96,7 +101,8 @@ export function checkPut(put: KeyPut): void {
 export function checkBucketChange({ bucket, key, value }: BucketChange): void {
   checkType(bucket, "bucket", "string");
   checkType(key, "key", "string");
-  if (/[^\0-\xff]/.test(key)) throw new RangeError("the key in a bucket must consist of Latin-1 characters");
+  if (/[^\0-\xff]/.test(key))
+    throw withCode("argument/out-of-range", new RangeError("the key in a bucket must consist of Latin-1 characters"));
   if (value !== undefined) checkBytes(value, "value");
 }
 

@@ -35,6 +35,14 @@ export function rangeOfPrefix(prefix: string): KeyRange {
   return prefixRange(textCodec.encode(prefix, "prefix"));
 }
 
+/** The keys with the prefix that sort after `after`, which need not exist or have the prefix. */
+function rangeAfter(prefix: string, after: string | undefined): KeyRange {
+  const range = rangeOfPrefix(prefix);
+  if (after === undefined || range.kind !== "span") return range;
+  const start = Buffer.concat([textCodec.encode(after, "options.after"), new Uint8Array(1)]);
+  return Buffer.compare(start, range.start) > 0 ? { ...range, start } : range;
+}
+
 export function readerOf<Value>(source: Pick<Mvcc, "range">, codec: Codec<Value>): KeyValueReader<Value> {
   return {
     get(key, options = {}) {
@@ -43,10 +51,10 @@ export function readerOf<Value>(source: Pick<Mvcc, "range">, codec: Codec<Value>
       return entry && codec.decode(entry.value);
     },
     list(prefix = "", options = {}) {
-      checkOptionNames(options, ["revision", "limit"]);
+      checkOptionNames(options, ["revision", "limit", "after"]);
       const [revision, limit] = [revisionOf(options), options.limit];
       if (limit !== undefined) checkInteger(limit, "options.limit", 1);
-      const { entries } = readRange(source, { range: rangeOfPrefix(prefix), revision, limit });
+      const { entries } = readRange(source, { range: rangeAfter(prefix, options.after), revision, limit });
       return entries.map(({ key, value, createRevision, modRevision, version }) => ({
         key: textCodec.decode(key),
         value: codec.decode(value),

@@ -1,5 +1,13 @@
 import { dirname } from "node:path";
-import { checkInteger, checkOneOf, checkPath, checkType, type LogIndex, type Revision } from "@quorate/common";
+import {
+  checkInteger,
+  checkOneOf,
+  checkPath,
+  checkType,
+  type LogIndex,
+  type Revision,
+  withCode,
+} from "@quorate/common";
 import {
   bytesCodec,
   type Codec,
@@ -70,7 +78,11 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
   /** Commits synchronously, and then waits for the disk. */
   function write(change: (transaction: WriteTransaction) => void): Promise<number> {
     // This is thrown instead of rejected, so that it aborts the enclosing transaction.
-    if (isInTransaction) throw new TypeError("inside a transaction, write through its argument, not through the store");
+    if (isInTransaction)
+      throw withCode(
+        "argument/invalid",
+        new TypeError("inside a transaction, write through its argument, not through the store"),
+      );
     return (async () => {
       const revision = commit(change);
       watches.wake();
@@ -103,7 +115,10 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") return;
       // The function fails at its next write. The error below reports the cause.
       (result as PromiseLike<unknown>).then(undefined, () => {});
-      throw new TypeError("the function of a transaction must be synchronous; nothing was written");
+      throw withCode(
+        "argument/invalid",
+        new TypeError("the function of a transaction must be synchronous; nothing was written"),
+      );
     });
 
   const close = (): Promise<void> => {

@@ -34,8 +34,14 @@ export type KeyValueEvent<Value = string> = Readonly<{
 export interface KeyValueReader<Value = string> {
   /** The value of a key, or undefined if the key does not exist. */
   get(key: string, options?: Readonly<{ revision?: number }>): Value | undefined;
-  /** The keys that begin with `prefix`, in the order of their UTF-8 bytes. Without a prefix, all keys. */
-  list(prefix?: string, options?: Readonly<{ revision?: number; limit?: number }>): KeyValueEntry<Value>[];
+  /**
+   * The keys that begin with `prefix`, in the order of their UTF-8 bytes. Without a prefix, all keys.
+   * For the next page, pass the last key as `after`. Pages with the same `revision` are consistent.
+   */
+  list(
+    prefix?: string,
+    options?: Readonly<{ revision?: number; limit?: number; after?: string | undefined }>,
+  ): KeyValueEntry<Value>[];
 }
 
 /** The operations inside `KeyValueStore.transaction`. Reads see the transaction's own writes. */

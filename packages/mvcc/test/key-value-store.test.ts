@@ -27,6 +27,25 @@ describe("openKeyValueStore", () => {
     await expect(store.compact(99)).rejects.toThrow("mvcc/future-revision");
   });
 
+  it.each([1, 2, 5, 9])("pages through one revision, %i keys at a time, while keys change", async (limit) => {
+    await using store = open();
+    const keys = ["a/", "a/\0", "a/1", "a/\uffff", "a/\u{10000}"];
+    await Promise.all(["a", ...keys, "a0"].map((key) => store.put(key, key)));
+    const { revision } = store;
+    const seen: string[] = [];
+    for (;;) {
+      const page = store.list("a/", { revision, limit, after: seen.at(-1) });
+      if (page.length === 0) break;
+      expect(page.length).toBe(Math.min(limit, keys.length - seen.length));
+      seen.push(...page.map(({ key }) => key));
+      await Promise.all([store.delete("a/1"), store.put("a/2", "new")]);
+    }
+    expect(seen).toEqual(keys);
+    expect(["", "a/15", "b"].map((after) => store.list("a/", { after }).length)).toEqual([5, 3, 0]);
+    expect(store.list("", { after: "a/\u{10000}" })).toMatchObject([{ key: "a0" }]);
+    expect(() => store.list("", { after: 1 as never })).toThrow("options.after must be a string");
+  });
+
   it("applies a transaction wholly or not at all", async () => {
     await using store = open();
     const revision = await store.transaction((txn) => {

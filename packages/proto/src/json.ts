@@ -115,7 +115,8 @@ function integer(json: JsonValue, path: string, least: bigint, most: bigint): bi
 
 function fieldsOf(name: string): readonly FieldDescriptor[] {
   const message = messages.get(name);
-  if (message === undefined) throw new RangeError(`no message is called ${name}`);
+  if (message === undefined)
+    throw Object.assign(new RangeError(`no message is called ${name}`), { code: "argument/out-of-range" });
   return message.fields;
 }
 

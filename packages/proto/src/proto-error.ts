@@ -4,10 +4,11 @@ export type ProtoFault =
   | { readonly code: "proto/json"; readonly path: string; readonly reason: string };
 
 /**
- * The one error of this package. Look at `fault.code`: "proto/malformed" for bytes that are not a message of the asked
+ * The one error of this package. Look at `code`: "proto/malformed" for bytes that are not a message of the asked
  * type, "proto/json" for JSON that is not one. Built like the coded errors of the other packages, which this one may not import.
  */
 export class ProtoError extends Error {
+  readonly code: ProtoFault["code"];
   readonly fault: ProtoFault;
 
   constructor(fault: ProtoFault, options?: ErrorOptions) {
@@ -18,6 +19,7 @@ export class ProtoError extends Error {
       options,
     );
     this.name = "ProtoError";
+    this.code = fault.code;
     this.fault = fault;
   }
 }

@@ -40,7 +40,9 @@ export class Reader {
 
   start(bytes: Uint8Array, from: number, to: number, depthMax: number): void {
     if (!(from >= 0 && from <= to && to <= bytes.length)) {
-      throw new RangeError(`no range ${from} to ${to} in ${bytes.length} bytes`);
+      throw Object.assign(new RangeError(`no range ${from} to ${to} in ${bytes.length} bytes`), {
+        code: "argument/out-of-range",
+      });
     }
     this.bytes = bytes;
     this.buffer = bytes.buffer;

@@ -18,6 +18,7 @@ const codecs: ReadonlyMap<string, MessageCodec<unknown>> = new NamedList(codecLi
  */
 export function codecOf(fullName: string): MessageCodec<unknown> {
   const codec = codecs.get(fullName);
-  if (codec === undefined) throw new RangeError(`no message is called ${fullName}`);
+  if (codec === undefined)
+    throw Object.assign(new RangeError(`no message is called ${fullName}`), { code: "argument/out-of-range" });
   return codec;
 }

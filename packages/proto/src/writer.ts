@@ -270,5 +270,7 @@ export class Writer {
 
 /** A string would be copied as zeros. */
 export function notBytes(value: unknown): TypeError {
-  return new TypeError(`bytes must be a Uint8Array, but are of type ${typeof value}`);
+  return Object.assign(new TypeError(`bytes must be a Uint8Array, but are of type ${typeof value}`), {
+    code: "argument/invalid",
+  });
 }

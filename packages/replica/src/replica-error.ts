@@ -28,7 +28,6 @@ export type ReplicaFault = Readonly<{ code: ReplicaErrorCode; outcome: Outcome }
 
 /** The one error class of this package. */
 export class ReplicaError extends CodedError<ReplicaFault> {
-  readonly code: ReplicaErrorCode;
   readonly outcome: Outcome;
 
   constructor(
@@ -38,7 +37,6 @@ export class ReplicaError extends CodedError<ReplicaFault> {
   ) {
     super({ code, outcome }, cause === undefined ? undefined : { cause });
     this.message = cause === undefined ? message : `${message}: ${messageOf(cause)}`;
-    this.code = code;
     this.outcome = outcome;
   }
 }

@@ -27,6 +27,7 @@ export function systemError(code: string, path: string): Error {
 /** The power went away at this operation. */
 export class PowerLoss extends Error {
   override readonly name = "PowerLoss";
+  readonly code = "testkit/power-loss";
 }
 
 /**

@@ -1,6 +1,7 @@
 import { closeSync, constants, fstatSync, openSync } from "node:fs";
 import { createRequire } from "node:module";
 import { getSystemErrorName } from "node:util";
+import { withCode } from "@quorate/common";
 
 /**
  * Tries to lock a file against all other owners, and creates it if necessary. The operating system
@@ -31,12 +32,13 @@ export const lockFileNatively: LockFile = (path) => {
   };
   if (fstatSync(descriptor).size === 0) return release;
   release();
-  throw new Error("the file is not empty, so it is not a lock file");
+  throw withCode("wal/not-a-lock-file", new Error("the file is not empty, so it is not a lock file"));
 };
 
 function openExclusively(path: string): number | undefined {
   const flag = exclusiveOpenFlags[process.platform];
-  if (flag === undefined) throw new Error(`file locks are not supported on ${process.platform}`);
+  if (flag === undefined)
+    throw withCode("wal/lock-unsupported", new Error(`file locks are not supported on ${process.platform}`));
   try {
     return openSync(path, createFlags | flag | constants.O_NONBLOCK, 0o600);
   } catch (error) {
@@ -54,7 +56,7 @@ function openAndLock(path: string): number | undefined {
     isLocked = failure === undefined;
     if (isLocked) return descriptor;
     if (failure === "EAGAIN" || failure === "EACCES") return undefined;
-    throw new Error(`fcntl failed with ${failure}`);
+    throw withCode("wal/lock-failed", new Error(`fcntl failed with ${failure}`));
   } finally {
     if (!isLocked) closeSync(descriptor);
   }

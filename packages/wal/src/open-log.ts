@@ -1,5 +1,5 @@
 import { resolve as resolvePath } from "node:path";
-import { checkInteger, checkPath, checkType, equalBytes, type LogIndex, toBytes } from "@quorate/common";
+import { checkInteger, checkPath, checkType, equalBytes, type LogIndex, toBytes, withCode } from "@quorate/common";
 import { scanEntries } from "./entry-scanner.js";
 import type { Log, LogOptions, LogRecord } from "./log.js";
 import { openWal } from "./open-wal.js";
@@ -75,7 +75,8 @@ class PromisedLog implements Log {
   }
 
   async append(data: Parameters<Log["append"]>[0], ...more: unknown[]): Promise<number> {
-    if (more.length > 0) throw new TypeError("append takes one argument; pass several entries as an array");
+    if (more.length > 0)
+      throw withCode("argument/invalid", new TypeError("append takes one argument; pass several entries as an array"));
     const first = this.#appendedIndex + 1;
     const entries = Array.from(Array.isArray(data) ? data : [data], (one, position) => ({
       index: (first + position) as LogIndex,
@@ -102,7 +103,10 @@ class PromisedLog implements Log {
   async saveSnapshot(index: number, data: string | Uint8Array = ""): Promise<void> {
     checkInteger(index, "index", this.#coveredIndex);
     if (index > this.#appendedIndex) {
-      throw new RangeError(`index must be at most ${this.#appendedIndex}, that of the last entry, but is ${index}`);
+      throw withCode(
+        "argument/out-of-range",
+        new RangeError(`index must be at most ${this.#appendedIndex}, that of the last entry, but is ${index}`),
+      );
     }
     const snapshot = { index: index as LogIndex, data: Buffer.from(toBytes(data, "data")) };
     await this.#write((done) => {

@@ -1,8 +1,9 @@
 // Packs all packages once, and uses the tarballs in projects outside the repository.
-// Arguments: "readmes", "pnpm-add", "examples", "commonjs"; all when absent. Ends with "N passed, N failed".
+// Arguments: "readmes", "pnpm-add", "examples", "commonjs", "bundles"; all when absent. Ends with "N passed, N failed".
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkBundles } from "./bundles.ts";
 import { checkCommonJs } from "./commonjs.ts";
 import { checkExamples } from "./examples.ts";
 import { checkReadmes } from "./readmes.ts";
@@ -11,7 +12,13 @@ import { startTlsFront } from "./tls-front.ts";
 import { directoryOf, libraries, packPackages, product } from "../pack-packages.ts";
 import { startMember } from "../../ci/member.mjs";
 
-const groups = { readmes: checkReadmes, "pnpm-add": checkPnpmAdd, examples: checkExamples, commonjs: checkCommonJs };
+const groups = {
+  readmes: checkReadmes,
+  "pnpm-add": checkPnpmAdd,
+  examples: checkExamples,
+  commonjs: checkCommonJs,
+  bundles: checkBundles,
+};
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in groups));
 if (unknown.length > 0) throw new Error(`unknown group ${unknown.join(", ")}`);

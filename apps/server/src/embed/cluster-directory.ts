@@ -1,5 +1,6 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { withCode } from "@quorate/common";
 
 /** Members dial each other at the URLs in their data, so a cluster that is started again needs the same peer ports. */
 const fileName = "peer-urls.json";
@@ -11,7 +12,7 @@ export async function readPeerUrls(directory: string): Promise<string[][] | unde
     return JSON.parse(await readFile(path, "utf8")) as string[][];
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw new Error(`cannot read ${path}: ${(cause as Error).message}`, { cause });
+    throw withCode("member/start-failed", new Error(`cannot read ${path}: ${(cause as Error).message}`, { cause }));
   }
 }
 

@@ -1,4 +1,5 @@
 import { performance } from "node:perf_hooks";
+import { withCode } from "@quorate/common";
 import type { Cluster, ClusterMember } from "./api.js";
 import type { EmbeddedMember } from "./embedded-member.js";
 import { setTimeout } from "./real-timers.js";
@@ -28,17 +29,20 @@ export class EmbeddedCluster implements Cluster {
       if (leader !== undefined) return leader;
       if (performance.now() >= deadlineMs) {
         const connected = `${this.#connected().length} of ${this.members.length} members are running and not isolated`;
-        throw new Error(`the cluster has no leader after ${timeoutMs} ms: ${connected}`);
+        throw withCode("cluster/no-leader", new Error(`the cluster has no leader after ${timeoutMs} ms: ${connected}`));
       }
       await new Promise((resolve) => setTimeout(resolve, leaderPollMs));
     }
-    throw new Error("the cluster has no leader: it is stopped");
+    throw withCode("cluster/no-leader", new Error("the cluster has no leader: it is stopped"));
   }
 
   async isolate(which: number | ClusterMember): Promise<void> {
     const member = this.members.find((one) => one === which || one.index === which);
     if (member === undefined) {
-      throw new RangeError(`isolate() takes a member of this cluster or an index from 0 to ${this.members.length - 1}`);
+      throw withCode(
+        "argument/out-of-range",
+        new RangeError(`isolate() takes a member of this cluster or an index from 0 to ${this.members.length - 1}`),
+      );
     }
     this.#isolated.add(member);
     await this.#partition();

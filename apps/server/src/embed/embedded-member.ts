@@ -1,3 +1,4 @@
+import { withCode } from "@quorate/common";
 import type { ClusterMember, MemberFailure, MemberOptions } from "./api.js";
 import { MemberError } from "./member-error.js";
 import { type MemberPlace, placeMember } from "./member-place.js";
@@ -127,9 +128,12 @@ export class EmbeddedMember implements ClusterMember {
 
 function checkOptions({ rootPassword, startTimeoutMs }: OwnOptions): void {
   if (rootPassword !== undefined && (typeof rootPassword !== "string" || rootPassword === "")) {
-    throw new TypeError("rootPassword must be a string that is not empty");
+    throw withCode("argument/invalid", new TypeError("rootPassword must be a string that is not empty"));
   }
   if (startTimeoutMs !== undefined && !(startTimeoutMs > 0)) {
-    throw new RangeError(`startTimeoutMs must be a positive number, not ${startTimeoutMs}`);
+    throw withCode(
+      "argument/out-of-range",
+      new RangeError(`startTimeoutMs must be a positive number, not ${startTimeoutMs}`),
+    );
   }
 }

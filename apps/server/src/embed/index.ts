@@ -1,6 +1,6 @@
 // What `import "quorate"` gives. This side loads nothing of the server: that runs in each member's thread.
 import { join } from "node:path";
-import { checkNodeVersion } from "@quorate/common";
+import { checkNodeVersion, withCode } from "@quorate/common";
 import type { Cluster, ClusterOptions, Member, MemberOptions } from "./api.js";
 import { readPeerUrls, writePeerUrls } from "./cluster-directory.js";
 import { EmbeddedCluster } from "./embedded-cluster.js";
@@ -27,11 +27,15 @@ export async function startMember(options: MemberOptions = {}): Promise<Member> 
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkNodeVersion("quorate");
   const { size = 3, member: optionsOf, ...common } = options;
-  if (!Number.isInteger(size) || size < 1) throw new RangeError(`size must be a positive integer, not ${size}`);
+  if (!Number.isInteger(size) || size < 1)
+    throw withCode("argument/out-of-range", new RangeError(`size must be a positive integer, not ${size}`));
   const root = common.dataDir ? String(common.dataDir) : undefined;
   const known = root === undefined ? undefined : await readPeerUrls(root);
   if (known !== undefined && known.length !== size) {
-    throw new RangeError(`${root} holds a cluster of ${known.length} members, not ${size}`);
+    throw withCode(
+      "argument/out-of-range",
+      new RangeError(`${root} holds a cluster of ${known.length} members, not ${size}`),
+    );
   }
   const members: EmbeddedMember[] = [];
   try {

@@ -1,3 +1,5 @@
+import { systemCodeOf } from "@quorate/common";
+
 const reasons: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
   EADDRINUSE: "address already in use",
@@ -22,7 +24,7 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** The code of a failure of the system: "ENOENT", ... */
 export function codeOf(error: unknown): string | undefined {
-  return error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
+  return error instanceof Error ? systemCodeOf(error) : undefined;
 }
 
 /** A failure of the system in the words that etcd has for it. */

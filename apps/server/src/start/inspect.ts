@@ -1,6 +1,14 @@
 // Looks at a data directory. Nothing here changes it.
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
-import { type Clock, type ClusterId, type Disk, type Logger, type MemberId, productVersion } from "@quorate/common";
+import {
+  type Clock,
+  type ClusterId,
+  type Disk,
+  type Logger,
+  type MemberId,
+  productVersion,
+  systemCodeOf,
+} from "@quorate/common";
 import { decodeMark, type MemberFiles, migrationOf } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
@@ -48,7 +56,7 @@ export function hasSegments(directory: string, disk: Disk): boolean {
     return disk.list(directory).some((name) => name.endsWith(".wal"));
   } catch (error) {
     // Preparing the directory reports why it cannot be read.
-    if ((error as { code?: unknown }).code === undefined) throw error;
+    if (systemCodeOf(error) === undefined) throw error;
     return false;
   }
 }

@@ -28,9 +28,9 @@ describe("Keyspace", () => {
   });
 
   it("keeps identities of 64 bits exact", async () => {
-    await using member = await FakeMember.start(); // its first lease is 7587870152021180417, which no double can hold
+    await using member = await FakeMember.start();
     await using client = buildClient(member);
-    const lease = await client.leases.grant(60, { id: 7_587_870_152_021_180_417n });
+    const lease = await client.leases.grant(60, { id: 7_587_870_152_021_180_417n }); // no double can hold this
     expect(lease.id).toBe(7_587_870_152_021_180_417n);
     await client.text.put("a", "1", { lease: lease.id });
     expect((await client.text.get("a"))?.lease).toBe(lease.id);

@@ -1,4 +1,5 @@
 import type { NetConnectOpts, Socket } from "node:net";
+import { withCode } from "../coded-error.js";
 import { type HostPort, nodeNet, tcpKeepAliveMs } from "./address.js";
 import { lookUpAddresses } from "./name-lookup.js";
 import type { HttpProxy } from "./proxy-rules.js";
@@ -137,5 +138,5 @@ function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Prom
 }
 
 function givenUp(): Error {
-  return new Error("no connection in time");
+  return withCode("net/timeout", new Error("no connection in time"));
 }

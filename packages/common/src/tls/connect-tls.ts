@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import process from "node:process";
 import type { PeerCertificate, SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
+import { withCode } from "../coded-error.js";
 import { acceptedNames, announcedName, checkServerName, type SocketPlace } from "../net/server-address.js";
 import { type Authorities, authoritiesOf, loadPeerVerifier } from "./verify-peer.js";
 import { presentedCertificates } from "./presented-certificates.js";
@@ -79,7 +80,7 @@ export async function connectTls(
   }
 
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => void socket.destroy(new Error("given up"));
+    const giveUp = (): void => void socket.destroy(withCode("net/aborted", new Error("given up")));
     signal.addEventListener("abort", giveUp, { once: true });
     socket.on("error", reject);
     socket.once("close", () => signal.removeEventListener("abort", giveUp));
@@ -93,7 +94,9 @@ export async function connectTls(
         return reject(error);
       }
       // A second handshake could bring another certificate. Go refuses it too.
-      socket.on("secureConnect", () => socket.destroy(new Error("tls: the server renegotiated the connection")));
+      socket.on("secureConnect", () =>
+        socket.destroy(withCode("net/tls-renegotiated", new Error("tls: the server renegotiated the connection"))),
+      );
       resolve(socket);
     });
   });

@@ -1,5 +1,5 @@
 import { Worker } from "node:worker_threads";
-import type { MemberId } from "@quorate/common";
+import { type MemberId, withCode } from "@quorate/common";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
 import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
@@ -56,7 +56,8 @@ export async function convertInThread<C extends Conversion>(
   await new Promise((resolve) => worker.once("exit", resolve));
   signal?.removeEventListener("abort", stop);
   signal?.throwIfAborted();
-  if (outcome === undefined) throw new Error("the conversion thread ended without a result");
+  if (outcome === undefined)
+    throw withCode("datadir/thread-ended", new Error("the conversion thread ended without a result"));
   if ("error" in outcome) throw outcome.error;
   return outcome.result as ConversionResults[C["kind"]];
 }

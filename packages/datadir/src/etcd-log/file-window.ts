@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { withCode } from "@quorate/common";
 
 const windowBytes = 1024 * 1024;
 
@@ -24,7 +25,7 @@ export class FileWindow {
       for (this.#end = start; this.#end < end; ) {
         const filled = this.#end - start;
         const count = readSync(this.#file, this.#buffer, filled, this.#buffer.length - filled, this.#end);
-        if (count === 0) throw new Error("the file became shorter while it was read");
+        if (count === 0) throw withCode("datadir/file-changed", new Error("the file became shorter while it was read"));
         this.#end += count;
       }
     }

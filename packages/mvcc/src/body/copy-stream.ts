@@ -1,6 +1,6 @@
 import { parentPort } from "node:worker_threads";
 import { crc32c } from "@node-rs/crc32";
-import { assert } from "@quorate/common";
+import { assert, withCode } from "@quorate/common";
 import type { CopyRequest } from "../mvcc.js";
 import { checkedPieceBytes, OverflowFile } from "./files.js";
 import { ThreadPace } from "./thread-pace.js";
@@ -95,8 +95,9 @@ export class CopyOutput {
       this.#overflow = OverflowFile.createIfRoom(this.#request.to, this.#restBytes);
       if (this.#overflow !== undefined) return;
       if (stalledMs >= stalledMsMax) {
-        throw new Error(
-          "the client has stopped reading while a compaction waits, and the disk has no room for the rest",
+        throw withCode(
+          "mvcc/copy-stalled",
+          new Error("the client has stopped reading while a compaction waits, and the disk has no room for the rest"),
         );
       }
     }

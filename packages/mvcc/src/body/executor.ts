@@ -1,4 +1,4 @@
-import { assert, assertNever } from "@quorate/common";
+import { assert, assertNever, withCode } from "@quorate/common";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import { fitSlice } from "./compaction-space.js";
 import { type CompactionSlice, Compactor } from "./compactor.js";
@@ -218,7 +218,10 @@ export class BodyExecutor {
     } catch (cause) {
       this.#db.close();
       // Without a code the error stops the store, which cannot go back to the old file. Either file is whole.
-      throw new Error(`the defragmented file could not be put to use: ${(cause as Error).message}`, { cause });
+      throw withCode(
+        "mvcc/defragment-failed",
+        new Error(`the defragmented file could not be put to use: ${(cause as Error).message}`, { cause }),
+      );
     } finally {
       guard.release();
     }

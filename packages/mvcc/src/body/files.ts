@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import { freeBytesOf } from "@quorate/common";
+import { freeBytesOf, withCode } from "@quorate/common";
 import {
   chmodSync,
   chownSync,
@@ -208,11 +208,13 @@ export class PieceFile {
     let number = Math.floor(fromByte / checkedPieceBytes);
     let from = fromByte - number * checkedPieceBytes;
     for await (const piece of this.#unverified(checkedPieceBytes, number * checkedPieceBytes)) {
-      if (crc32c(piece) !== this.#checksums[number++]) throw new Error("the temporary copy has been corrupted on disk");
+      if (crc32c(piece) !== this.#checksums[number++])
+        throw withCode("mvcc/copy-corrupt", new Error("the temporary copy has been corrupted on disk"));
       for (; from < piece.length; from += bytes) yield piece.subarray(from, from + bytes);
       from = 0;
     }
-    if (number < this.#checksums.length) throw new Error("the temporary copy has been truncated");
+    if (number < this.#checksums.length)
+      throw withCode("mvcc/copy-corrupt", new Error("the temporary copy has been truncated"));
   }
 
   async *#unverified(bytes: number, fromByte: number): AsyncGenerator<Uint8Array> {
@@ -233,7 +235,7 @@ export class PieceFile {
   }
 
   async #read(piece: Buffer, position: number): Promise<number> {
-    if (this.#isClosed) throw new Error("the copy was closed while it was read");
+    if (this.#isClosed) throw withCode("mvcc/copy-closed", new Error("the copy was closed while it was read"));
     if (!this.#readsAside) return readSync(this.#file, piece, 0, piece.length, position);
     this.#reading += 1;
     try {
@@ -314,7 +316,10 @@ export class OverflowFile {
     fdatasyncSync(this.#file);
     this.#unsyncedBytes = 0;
     if (freeBytesBeside(this.#path) < overflowFreeBytesMin / 2) {
-      throw new Error("the client reads slowly while a compaction waits, and the disk has no room for the rest");
+      throw withCode(
+        "mvcc/copy-stalled",
+        new Error("the client reads slowly while a compaction waits, and the disk has no room for the rest"),
+      );
     }
   }
 

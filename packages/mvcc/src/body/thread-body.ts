@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { withCode } from "@quorate/common";
 import { MvccError, type MvccFault } from "../mvcc-error.js";
 import type { FileIdentities } from "./file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "./jobs.js";
@@ -104,7 +105,7 @@ class StoreThread implements Omit<Body, "opened"> {
     this.#exited = new Promise((resolve) => {
       this.#worker.once("exit", () => {
         resolve();
-        if (!this.#isExitExpected) this.#lose(new Error("the store thread has ended"));
+        if (!this.#isExitExpected) this.#lose(withCode("mvcc/thread-ended", new Error("the store thread has ended")));
       });
     });
   }

@@ -1,4 +1,4 @@
-import { assert, type Clock, type Pacing, type Revision } from "@quorate/common";
+import { assert, type Clock, type Pacing, type Revision, withCode } from "@quorate/common";
 import { CopyThread, ownCopy } from "../body/copy-thread.js";
 import {
   backupPath,
@@ -174,7 +174,7 @@ export class Backups {
       signal.throwIfAborted();
       await new CopyThread(program.thread, this.#requestFor(to), receive).finished(signal);
       if (program === ownCopy && checksums === undefined)
-        throw new Error("the thread ended before the copy was verified");
+        throw withCode("mvcc/thread-ended", new Error("the thread ended before the copy was verified"));
     } else {
       removeFile(to);
       createPrivateFile(to);
@@ -212,7 +212,7 @@ class CopiedFile implements StoreCopy {
   }
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
-    if (this.#isClosed) throw new Error("the copy is closed");
+    if (this.#isClosed) throw withCode("mvcc/copy-closed", new Error("the copy is closed"));
     this.#file ??= new PieceFile(this.path, { readsAside: this.#readsAside, checksums: this.#checksums });
     const { clock, pacing } = this.#ports;
     let fromMs = clock.monotonicMs();

@@ -1,4 +1,4 @@
-import { assert } from "@quorate/common";
+import { assert, withCode } from "@quorate/common";
 import { copyBytes, ring, type StreamMessage } from "../body/copy-stream.js";
 import { PieceFile, removeAside } from "../body/files.js";
 import type { StoreCopy } from "../mvcc.js";
@@ -81,7 +81,7 @@ export class StreamedCopy implements StoreCopy {
 
   close(): void {
     if (this.signal.aborted) return;
-    this.#stopping.abort(new Error("the copy was closed while it was read"));
+    this.#stopping.abort(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
     void this.#making?.then(() => removeAside(this.#overflowPath));
     this.#overflow?.close();
   }

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import process from "node:process";
-import { authorityOf, type DialRoute, type SocketPlace } from "@quorate/common";
+import { authorityOf, type DialRoute, type SocketPlace, withCode } from "@quorate/common";
 import { type ClientTls, openSocket } from "./open-socket.js";
 
 /** A server, and how it is reached. */
@@ -25,11 +25,15 @@ export async function httpGet(
         response.on("error", reject);
         response.on("data", (chunk: Buffer) => {
           bytes += chunk.length;
-          if (bytes > bodyBytesMax) response.destroy(new Error("the answer is too long"));
+          if (bytes > bodyBytesMax)
+            response.destroy(withCode("transport/response-too-large", new Error("the answer is too long")));
           else chunks.push(chunk);
         });
         response.on("end", () => {
-          if (response.statusCode !== 200) return reject(new Error(`unexpected status ${response.statusCode}`));
+          if (response.statusCode !== 200)
+            return reject(
+              withCode("transport/unexpected-status", new Error(`unexpected status ${response.statusCode}`)),
+            );
           resolve({ body: Buffer.concat(chunks).toString(), headers: response.headers });
         });
       });

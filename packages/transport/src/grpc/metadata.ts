@@ -1,3 +1,5 @@
+import { withCode } from "@quorate/common";
+
 /** A value of metadata: text, or bytes where the key ends in `-bin`. */
 export type MetadataValue = string | Uint8Array;
 
@@ -59,12 +61,12 @@ export const emptyMetadata: Metadata = new Metadata();
 
 function toWire(name: string, value: MetadataValue): readonly [string, string] {
   if (!/^[a-z0-9_.-]+$/.test(name) || name.startsWith("grpc-"))
-    throw new TypeError(`metadata key ${JSON.stringify(name)}`);
+    throw withCode("argument/invalid", new TypeError(`metadata key ${JSON.stringify(name)}`));
   if (typeof value !== "string") {
-    if (!name.endsWith("-bin")) throw new TypeError(`bytes for metadata key ${name}`);
+    if (!name.endsWith("-bin")) throw withCode("argument/invalid", new TypeError(`bytes for metadata key ${name}`));
     return [name, Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64").replace(/=+$/, "")];
   }
-  if (name.endsWith("-bin")) throw new TypeError(`text for metadata key ${name}`);
-  if (!/^[\x20-\x7e]*$/.test(value)) throw new TypeError(`value of metadata key ${name}`);
+  if (name.endsWith("-bin")) throw withCode("argument/invalid", new TypeError(`text for metadata key ${name}`));
+  if (!/^[\x20-\x7e]*$/.test(value)) throw withCode("argument/invalid", new TypeError(`value of metadata key ${name}`));
   return [name, value];
 }

@@ -1,4 +1,4 @@
-import { checkType } from "@quorate/common";
+import { checkType, withCode } from "@quorate/common";
 import type { CallKind, Interceptor, ServerStreamHandler, StreamHandler, UnaryHandler } from "./call.js";
 import { Code, type Status } from "./status.js";
 
@@ -96,8 +96,9 @@ export class GrpcServices {
   private add(path: string, kind: CallKind, handler: HandledRoute["handler"]): void {
     checkType(handler, "handler", "function");
     const [, service, method] = /^\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
-    if (service === undefined || method === undefined) throw new TypeError(`not a gRPC method: ${path}`);
-    if (this.routes.has(path)) throw new TypeError(`already there: ${path}`);
+    if (service === undefined || method === undefined)
+      throw withCode("argument/invalid", new TypeError(`not a gRPC method: ${path}`));
+    if (this.routes.has(path)) throw withCode("argument/invalid", new TypeError(`already there: ${path}`));
     this.services.add(service);
     this.routes.set(path, {
       path,

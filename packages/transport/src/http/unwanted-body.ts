@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import { withCode } from "@quorate/common";
 
 /** As much as Go's server reads of a body that its handler has left unread. */
 const unwantedBytesMax = 256 * 1024;
@@ -22,5 +23,8 @@ export function throwAwayBody(request: IncomingMessage): void {
  */
 export function bodyError(error: Error & { code?: string }): Error {
   const isChunk = error.code === "HPE_INVALID_CHUNK_SIZE";
-  return new Error(isChunk ? "invalid byte in chunk length" : error.message, { cause: error });
+  return withCode(
+    "transport/bad-body",
+    new Error(isChunk ? "invalid byte in chunk length" : error.message, { cause: error }),
+  );
 }

@@ -11,6 +11,7 @@ import {
   type Random,
   tcpKeepAliveMs,
   type Tracer,
+  withCode,
 } from "@quorate/common";
 import { readBare } from "../bare-socket.js";
 import type { HandledListener } from "../grpc/call.js";
@@ -208,7 +209,8 @@ class PortListener implements Listener {
   }
 
   async listen(address: ListenAddress): Promise<{ port: number }> {
-    if (this.isStopping) throw new Error("the listener has been stopped; create a new one");
+    if (this.isStopping)
+      throw withCode("transport/stopped", new Error("the listener has been stopped; create a new one"));
     checkType(address, "address", "object");
     if (!("path" in address)) {
       checkType(address.host, "address.host", "string");

@@ -8,6 +8,7 @@ import {
   proxyFor,
   serverNameOf,
   type SocketPlace,
+  withCode,
 } from "@quorate/common";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
 import type { DialTarget } from "../calls/http-get.js";
@@ -61,9 +62,10 @@ export function openPeerClient(
  * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
  */
 export function peerTarget(url: string, tls: PeerTls | undefined): DialTarget {
-  if (!/^(?:https?|unixs?):/i.test(url)) throw new TypeError(`not a peer URL: ${url}`);
+  if (!/^(?:https?|unixs?):/i.test(url)) throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}`));
   const address = parseServerAddress(url, /^https:/i.test(url) ? 443 : 80);
-  if (typeof address === "string") throw new TypeError(`not a peer URL: ${url}: ${address}`);
+  if (typeof address === "string")
+    throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}: ${address}`));
   const { place, isTls = false } = address;
   const proxy = proxyFor(place, isTls ? "https" : "http", process.env);
   return { place, tls: isTls ? clientTls(place, tls) : undefined, route: { proxy, isDirectFirst: true } };

@@ -1,4 +1,4 @@
-import { type ClusterId, type MemberId, type PeerAddress, PeerError, type PeerStatus } from "@quorate/common";
+import { type ClusterId, type MemberId, type PeerAddress, PeerError, type PeerStatus, withCode } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
 import type { PeerTls } from "../peers/peer-client.js";
 import { defaultPeerLimits, type PeerLimits } from "../peers/peer-limits.js";
@@ -134,7 +134,11 @@ export class Rafthttp {
       });
       isGood = response.status === 204;
       const text = Buffer.from(response.body.subarray(0, 200)).toString().trim();
-      if (!isGood) throw new Error(`the snapshot was refused with status ${response.status}: ${text}`);
+      if (!isGood)
+        throw withCode(
+          "transport/unexpected-status",
+          new Error(`the snapshot was refused with status ${response.status}: ${text}`),
+        );
     } finally {
       ended({ isGood, tookMs: clock.monotonicMs() - startMs });
     }

@@ -74,7 +74,7 @@ class Replay {
     else if (step.silent !== undefined) {
       await pause(step.for_ms ?? 0);
       expect(this.#waiting.get(step.silent)?.isOver, `${step.silent} has to wait`).toBe(false);
-    } else if (step.cancel !== undefined) this.#waiting.get(step.cancel)?.controller.abort();
+    } else if (step.cancel !== undefined) await this.#cancel(step.cancel);
     else if (step.drain !== undefined) await this.#drain(step.drain, step);
     else if (step.expect !== undefined) {
       const leaders = this.#waiting.get(step.expect)?.leaders;
@@ -96,6 +96,12 @@ class Replay {
       waiting.isOver = true;
     });
     this.#waiting.set(name, waiting);
+  }
+
+  async #cancel(name: string): Promise<void> {
+    const waiting = this.#waiting.get(name);
+    waiting?.controller.abort();
+    if (waiting?.leaders === undefined) await waiting?.answer;
   }
 
   async #drain(name: string, { messages = [], status }: Step): Promise<void> {

@@ -15,3 +15,7 @@ export {
   type PeerVerifier,
   presentedCertificates,
 } from "@quorate/common";
+export {
+  systemCodeOf,
+  withCode,
+} from "@quorate/common";

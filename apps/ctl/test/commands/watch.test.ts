@@ -41,7 +41,7 @@ describe("watch", () => {
     const run = await runFake(["watch", "a", "c", "--rev=3", "--prev-kv"], member(true, creates));
     expect(creates[0]?.requestUnion).toMatchObject({
       kind: "createRequest",
-      value: { key: bytes("a"), rangeEnd: bytes("c"), startRevision: 3n, prevKv: true, progressNotify: false },
+      value: { key: bytes("a"), rangeEnd: bytes("c"), startRevision: 3n, prevKv: true, progressNotify: true },
     });
     expect(run.stdout).toBe('PUT\na\nv "5"\n');
   });

@@ -18,6 +18,7 @@ import type { FlagTable } from "../../../apps/server/dist/proxy/words/flag-table
 import { gatewayFlags, grpcProxyFlags } from "../../../apps/server/dist/proxy/words/flags.js";
 import { formatGoDuration } from "../../../packages/common/dist/index.js";
 import { code, codeList, paragraphs, plain, type Sections, sortedEntries, table } from "../markdown.ts";
+import { etcdFlags } from "./etcd-flags.ts";
 
 const gates = gateStates(new Map());
 
@@ -26,6 +27,7 @@ export function flagSections(): Sections {
   const ignored = settingNames.filter((name) => reasons.has(`--${name}`));
   return {
     server: serverFlags(new Set(ignored)),
+    added: `${codeList(settingNames.filter((name) => !etcdFlags.has(name)).map((name) => `--${name}`))}.`,
     gates: table(
       ["Gate", "Stage", "Default", "Ignored because"],
       gates.map(({ name, stage, isOn }) => [

@@ -2,9 +2,9 @@ export {
   isInconsistent,
   isProbableBug,
 } from "@quorate/mvcc";
-export {
-  type HistorySearch,
-  type HistorySearchLimits,
+export type {
+  HistorySearch,
+  HistorySearchLimits,
 } from "@quorate/mvcc";
 export {
   type KeyUsage,

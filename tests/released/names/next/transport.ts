@@ -1,3 +1,1 @@
-export {
-  type ListenerScheduler,
-} from "@quorate/transport";
+export type { ListenerScheduler } from "@quorate/transport";

@@ -81,6 +81,7 @@ import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
 import { UsageScans } from "./jobs/usage-scans.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
+import { type Deletions, deletesMany, findDeletions } from "./write/find-deletions.js";
 import type { LargeHost } from "./write/large-transaction.js";
 import { LargeWrites } from "./write/large-writes.js";
 import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "./write/write-transaction.js";
@@ -152,6 +153,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #transaction: HeadTransaction | undefined;
   #failure: Error | undefined;
   #isClosed = false;
+  #isFindingDeletions = false;
   /** The work that cannot be done at the moment, and why. */
   readonly #failing = new Map<BodyJob["kind"], MvccError>();
 
@@ -295,15 +297,32 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   *write(entry: EntryId, writes: readonly Write[], options: WriteOptions = {}): WaitingSteps<Written> {
+    let deletions: Deletions | undefined;
+    if (writes.some(deletesMany)) {
+      deletions = yield* this.#findDeletions(entry, writes);
+      if (deletions === undefined) return yield* this.#largeWrites.write(entry, writes, options);
+    }
     const transaction = this.begin(entry, options.link);
     let counts: number[] | undefined;
     try {
-      counts = transaction.tryWrites(writes, this.#parts.settings.transactionBytes);
+      counts = transaction.tryWrites(writes, this.#parts.settings.transactionBytes, deletions);
     } finally {
       if (counts === undefined) transaction.abort();
     }
     if (counts !== undefined) return { committed: transaction.commit(), counts };
     return yield* this.#largeWrites.write(entry, writes, options);
+  }
+
+  *#findDeletions(entry: EntryId, writes: readonly Write[]): Steps<Deletions | undefined> {
+    this.#checkNext(entry);
+    this.#isFindingDeletions = true;
+    try {
+      return yield* findDeletions(this.view, writes, this.#parts.settings.transactionBytes, () => {
+        if (this.#isClosed) throw this.#failure ?? new MvccError({ code: "mvcc/closed" });
+      });
+    } finally {
+      this.#isFindingDeletions = false;
+    }
   }
 
   finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void {
@@ -651,7 +670,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   #checkNext(entry: EntryId): void {
-    assert(this.#transaction === undefined && !this.#largeWrites.isBusy, "one transaction at a time");
+    assert(
+      this.#transaction === undefined && !this.#largeWrites.isBusy && !this.#isFindingDeletions,
+      "one transaction at a time",
+    );
     assert(entry.index > this.#applied.index, "entries are applied in order, each once");
   }
 

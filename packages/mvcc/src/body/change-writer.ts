@@ -1,9 +1,9 @@
-import type { Statement } from "better-sqlite3";
 import type { DataFormat } from "../mvcc.js";
 import { keyEndOf, keyStartOf, parseRecord } from "../record/record.js";
 import type { PackedChanges } from "../record/run.js";
 import { BulkInsert } from "./bulk-insert.js";
 import type { FenceKeeper } from "./fence-keeper.js";
+import { LatestRemover } from "./latest-remover.js";
 import { RecordEncoder } from "./record-encoder.js";
 import { historyChecksum, latestChecksum } from "./row-checksums.js";
 import { noSavings, type Savings } from "./savings.js";
@@ -19,7 +19,7 @@ export class ChangeWriter {
   readonly #history: BulkInsert;
   readonly #latest: BulkInsert;
   readonly #versions: BulkInsert;
-  readonly #deleteLatest: Statement;
+  readonly #remover: LatestRemover;
   readonly #keys = new KeyList();
   /** Absent in format 1. */
   readonly #encoder: RecordEncoder | undefined;
@@ -37,7 +37,7 @@ export class ChangeWriter {
     this.#history = new BulkInsert(db, "INSERT OR FAIL INTO history", columns.history);
     this.#latest = new BulkInsert(db, "INSERT OR REPLACE INTO latest", columns.latest);
     this.#versions = new BulkInsert(db, "INSERT OR FAIL INTO versions", columns.versions);
-    this.#deleteLatest = db.prepare("DELETE FROM latest WHERE key = ?");
+    this.#remover = new LatestRemover(db);
   }
 
   /**
@@ -77,6 +77,7 @@ export class ChangeWriter {
   /** Keys in order, each once: the pages of `latest` are visited from left to right. */
   #writeKeys(changes: PackedChanges, keys: SortedKeys, firstSeq: number): void {
     const { bytes, starts, places } = keys;
+    const removed: number[] = [];
     for (let first = 0, next = 0; first < places.length; first = next) {
       next = keys.nextKey(first);
       const [start, end] = [starts[first] as number, starts[first + 1] as number];
@@ -105,9 +106,10 @@ export class ChangeWriter {
           const numbers = { seq, modRevision: changes.main, createRevision, version, lease };
           this.#latest.count(latestChecksum(bytes, start, end, numbers));
         }
-      } else if (existed) this.#deleteLatest.run(bytes.subarray(start, end));
+      } else if (existed) removed.push(first);
       this.#fences.note(bytes, start, end, existed === exists ? 0 : exists ? 1 : -1);
     }
+    this.#remover.remove(keys, removed);
     this.#latest.finish();
     this.#versions.finish();
   }

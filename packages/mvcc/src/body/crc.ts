@@ -18,6 +18,24 @@ export function closingChecksum(bytes: Uint8Array): number {
   return (~crc32c(bytes) ^ beforeInitial) >>> 0;
 }
 
+/** Up to this length, a loop is faster than making a view and calling native code. */
+const shortBytesMax = 64;
+
+const byteTable = Int32Array.from({ length: 256 }, (_, byte) => {
+  let register = byte;
+  for (let bit = 0; bit < 8; bit++) register = (register >>> 1) ^ (polynomial & -(register & 1));
+  return register;
+});
+
+/** `closingChecksum` of the bytes from `start` to `end`. */
+export function closingChecksumOf(bytes: Uint8Array, start: number, end: number): number {
+  if (end - start > shortBytesMax) return closingChecksum(bytes.subarray(start, end));
+  let register = -1;
+  for (let at = start; at < end; at++)
+    register = (register >>> 8) ^ (byteTable[(register ^ (bytes[at] as number)) & 255] as number);
+  return (register ^ beforeInitial) >>> 0;
+}
+
 /** x to the power of 8 * 2^n, modulo the polynomial. */
 const bytePowers = [0x0080_0000];
 while (bytePowers.length < 32) bytePowers.push(multiply(bytePowers.at(-1) as number, bytePowers.at(-1) as number));

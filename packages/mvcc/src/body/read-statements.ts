@@ -12,7 +12,10 @@ export type SpanStatement = Readonly<{ bounded: Statement; open: Statement }>;
 export type ReadStatements = Readonly<
   Record<"meta" | "lease" | "record" | "latestOne" | "row" | "leasedKeys" | "leaseVolume" | "signpost", Statement> &
     Record<"history" | "historyAt" | "changes" | "bounds" | "unconverted", Statement> &
-    Record<"latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "nextSignpost", SpanStatement> & {
+    Record<
+      "latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "nextSignpost" | "signedKeyAfter",
+      SpanStatement
+    > & {
       format: DataFormat;
       mainAt: RowProbe;
     }
@@ -80,6 +83,7 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
       raw,
     ),
+    signedKeyAfter: span("SELECT key FROM versions WHERE SPAN ORDER BY key LIMIT 1 OFFSET ?", pluck),
     nextSignpost: { bounded: nextSignpost(`AND key < ${givenValue}`), open: nextSignpost("") },
     history: historyOf(`seq >= ? ORDER BY seq ${givenLimit}`),
     historyAt: historyOf(`seq IN (SELECT value FROM json_each(?)) ORDER BY seq ${givenLimit}`),

@@ -6,9 +6,10 @@ import { isBlank, keyLatin1Of, keyOf } from "../record/record.js";
 import { decoderOf } from "./body-state.js";
 import { corruption, unsoundRow } from "./corruption.js";
 import { isStandIn, seqOfStandIn } from "./large-records.js";
+import { NumberList } from "./number-list.js";
 import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
 import type { DecodeOptions, RecordDecoder } from "./record-decoder.js";
-import { type LatestNumbers, latestChecksum, leaseFromText } from "./row-checksums.js";
+import { type LatestNumbers, latestChecksum } from "./row-checksums.js";
 import { type Connection, formatOf, rowKind } from "./schema.js";
 
 /** What the body knows of a key beside its value. */
@@ -55,6 +56,8 @@ export type HistoryRow = Readonly<{
   record: Uint8Array;
 }>;
 
+/** SQLite passes this many rows in the time of one lookup. */
+const skippedRowsPerLookup = 16;
 const nothing = Buffer.alloc(0);
 const keysOnly: DecodeOptions = { lengthsOnly: true };
 
@@ -67,6 +70,9 @@ const keysOnly: DecodeOptions = { lengthsOnly: true };
 export class BodyReader {
   /** Bytes of all records that were read one at a time. A scan reads some that it does not return. */
   recordBytesRead = 0;
+  /** Statements that looked up one row, and rows that were read in key order. Readers size their steps by them. */
+  lookups = 0;
+  scannedRows = 0;
   #db: Connection;
   #sql: ReadStatements;
   readonly #decoder: RecordDecoder;
@@ -122,16 +128,18 @@ export class BodyReader {
   }
 
   meta(key: Uint8Array): BodyMeta | undefined {
+    this.lookups++;
     const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
     if (row === undefined) return undefined;
     const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
     const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
-    this.#verifyLatest(key, numbers, row[5]);
+    this.#verifyLatest(key, 0, key.length, numbers, row[5]);
     return { kind: "put", seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
   }
 
   /** The record of a row that is known to be there. */
   record(seq: number, options?: DecodeOptions): Uint8Array {
+    this.lookups++;
     const stored = this.#sql.record.get(seq);
     if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, "an index names a record that is missing");
     const record = this.#decoder.decode(stored, options);
@@ -147,6 +155,7 @@ export class BodyReader {
   }
 
   row(seq: number): BodyRow | undefined {
+    this.lookups++;
     const row = this.#sql.row.get(seq) as [number, number, number, number] | undefined;
     if (row === undefined) return undefined;
     if (row[3] === 0) throw corruption(this.#db.name, unsoundRow);
@@ -161,10 +170,9 @@ export class BodyReader {
 
   /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
   latest(span: TextSpan, limit: number, options?: DecodeOptions): Block {
-    return this.#inSpan(
-      this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options),
-      span,
-    );
+    const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options);
+    this.scannedRows += block.length;
+    return this.#inSpan(block, span);
   }
 
   /** The latest records of a span that were written after `seq`, in key order, and how many others there are. */
@@ -183,6 +191,7 @@ export class BodyReader {
 
   /** The latest record of a key. */
   latestOf(key: Uint8Array): Uint8Array | undefined {
+    this.lookups++;
     const stored = this.#sql.latestOne.get(key);
     if (stored === undefined) return undefined;
     const record = stored instanceof Uint8Array && stored[0] !== 0 ? this.#decoder.decode(stored) : nothing;
@@ -203,29 +212,33 @@ export class BodyReader {
   *#splitKeys(row: unknown): Generator<BodyKey> {
     const [bytes, text] = row as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return;
-    const numbers = text.split(",");
-    for (let i = 0, at = 0; i < numbers.length; i += 7) {
-      const end = at + Number(numbers[i]);
-      const seq = Number(numbers[i + 1]);
-      const key = end > at ? bytes.subarray(at, end) : keyOf(this.record(seq));
+    const numbers = new NumberList(text);
+    for (let at = 0; !numbers.isOver; ) {
+      const size = numbers.number();
+      const seq = numbers.number();
+      const source = size > 0 ? bytes : keyOf(this.record(seq));
+      const start = size > 0 ? at : 0;
+      const end = size > 0 ? at + size : source.length;
       const found = {
-        key: latin1FromSlice(key, 0, key.length),
+        key: latin1FromSlice(source, start, end),
         seq,
-        createRevision: Number(numbers[i + 2]),
-        modRevision: Number(numbers[i + 3]),
-        version: Number(numbers[i + 4]),
-        lease: leaseFromText(numbers[i + 5] ?? null),
+        createRevision: numbers.number(),
+        modRevision: numbers.number(),
+        version: numbers.number(),
+        lease: numbers.lease(),
       };
-      this.#verifyLatest(key, found, numbers[i + 6] ? Number(numbers[i + 6]) : null);
+      this.#verifyLatest(source, start, end, found, numbers.numberOrNull());
+      this.scannedRows++;
       yield found;
-      at = end;
+      at += size;
     }
   }
 
-  #verifyLatest(key: Uint8Array, row: LatestNumbers, checksum: number | null): void {
-    if (checksum === null ? this.#decoder.acceptsUnchecked : checksum === latestChecksum(key, 0, key.length, row))
+  /** The key lies in `bytes` from `start` to `end`. */
+  #verifyLatest(bytes: Uint8Array, start: number, end: number, row: LatestNumbers, checksum: number | null): void {
+    if (checksum === null ? this.#decoder.acceptsUnchecked : checksum === latestChecksum(bytes, start, end, row))
       return;
-    throw corruption(this.#db.name, "an index entry does not match its checksum", key);
+    throw corruption(this.#db.name, "an index entry does not match its checksum", bytes.subarray(start, end));
   }
 
   /** Counts by walking: for stretches known to be short. */
@@ -243,14 +256,25 @@ export class BodyReader {
 
   /** The key's first signpost after a revision. */
   signpostAfter(key: Uint8Array, revision: number): number | undefined {
+    this.lookups++;
     const row = this.#sql.signpost.get(key, revision) as [number, number] | undefined;
     return row === undefined ? undefined : this.#verifiedSignpost(key, row[0], row[1]);
   }
 
   /** The first key of the span that has a signpost after a revision, and the first such signpost. */
   nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
+    this.lookups++;
     const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number, number] | undefined;
     return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: this.#verifiedSignpost(...row) };
+  }
+
+  /** The key of the signpost that comes after the first `rows` of a span. */
+  signedKeyAfter(span: TextSpan, rows: number): string | undefined {
+    const key = runSpan(this.#sql.signedKeyAfter, span, rows);
+    if (key === undefined) return undefined;
+    this.lookups += rows / skippedRowsPerLookup;
+    if (key instanceof Uint8Array && spanHas(span, latin1FromBytes(key))) return latin1FromBytes(key);
+    throw corruption(this.#db.name, "the index of old versions is out of order");
   }
 
   /** The signpost that follows a position, if its key is below `end`. It has not been verified. */

@@ -1,7 +1,7 @@
 import { crc32c } from "@node-rs/crc32";
 import { varintLength, writeVarint } from "@quorate/common";
 import { parseRecord } from "../record/record.js";
-import { closingChecksum } from "./crc.js";
+import { closingChecksumOf } from "./crc.js";
 import { addSavings, noSavings, type Savings } from "./savings.js";
 import { compress, compressedBytesMax } from "./zstd.js";
 
@@ -62,7 +62,7 @@ export class RecordEncoder {
       this.end = start + record.length;
     }
     bytes[this.end++] = isCompressed ? trailer.compressedEndTag : trailer.plainTag;
-    this.end = bytes.writeUInt32LE(closingChecksum(bytes.subarray(start, this.end)), this.end);
+    this.end = bytes.writeUInt32LE(closingChecksumOf(bytes, start, this.end), this.end);
     if (isCompressed) this.#savings = addSavings(this.#savings, record.length, this.end - start);
   }
 

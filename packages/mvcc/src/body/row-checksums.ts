@@ -7,6 +7,7 @@ const prime = 0x7fff_ffff;
 const two32 = 0x1_0000_0000;
 /** The checksum of a row of `latest` leaves the same remainder as its `seq`, so that SQL can verify a join. */
 const seqModulus = 251;
+const leaseHalves = new DataView(new ArrayBuffer(8));
 
 /** The numbers of a row of `history`. `previous` and `size` are 0 where the row has NULL. */
 type HistoryNumbers = Readonly<{ main: number; sub: number; kind: number; previous: number }>;
@@ -55,7 +56,8 @@ export function latestChecksum(bytes: Uint8Array, start: number, end: number, ro
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
   hash = mixNumber(mixNumber(mixNumber(mixNumber(hash, row.seq), row.modRevision), row.createRevision), row.version);
   if (row.lease !== undefined) {
-    hash = mix(mix(hash, Number(BigInt.asIntN(32, row.lease))), Number(BigInt.asIntN(32, row.lease >> 32n)));
+    leaseHalves.setBigInt64(0, row.lease);
+    hash = mix(mix(hash, leaseHalves.getInt32(4)), leaseHalves.getInt32(0));
   }
   return (hash >>> 9) * seqModulus + (row.seq % seqModulus);
 }

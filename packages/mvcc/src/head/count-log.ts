@@ -26,6 +26,11 @@ export class CountLog {
     return revision >= this.#since;
   }
 
+  /** How many keys were created or deleted after a revision that is covered. */
+  sizeAfter(revision: Revision): number {
+    return this.#keys.length - this.#firstAfter(revision);
+  }
+
   push(key: string, revision: Revision, change: -1 | 1): void {
     this.#keys.push(key);
     this.#keyBytes += key.length;

@@ -161,6 +161,12 @@ export class Head {
     return ends;
   }
 
+  /** True when `order` has work to do. */
+  get hasBacklog(): boolean {
+    for (const layer of this.#layers) if (layer.unordered > orderedPerStep) return true;
+    return false;
+  }
+
   /** Puts a backlog of versions in key order, which the next lookup would do all at once. It ends however fast new ones arrive. */
   *order(): Steps<void> {
     for (const layer of [...this.#layers]) {
@@ -199,7 +205,9 @@ export class Head {
   *walk(span: TextSpan, revision: Revision | undefined): Generator<HeadVersion> {
     const walks: KeyWalk<HeadKey>[] = [];
     for (let i = this.#layers.length - 1; i >= 0; i--) {
-      const walk = (this.#layers[i] as HeadLayer).walk(span);
+      const layer = this.#layers[i] as HeadLayer;
+      if (revision !== undefined && (layer.log[0]?.revision ?? 0) > revision) continue;
+      const walk = layer.walk(span);
       if (walk.current !== undefined) walks.push(walk);
     }
     for (;;) {

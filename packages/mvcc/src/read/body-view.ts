@@ -7,7 +7,7 @@ import type { DecodeOptions } from "../body/record-decoder.js";
 import { seqOfRevision } from "../body/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
 import { isStandIn, seqOfStandIn } from "../body/large-records.js";
-import { bytesFromLatin1, latin1FromBytes, spanHas, type TextSpan } from "../record/key-range.js";
+import { bytesFromLatin1, latin1FromBytes, spanAfter, spanHas, type TextSpan } from "../record/key-range.js";
 import { LentRecords } from "../cache/lent-records.js";
 import {
   encodeKeyRecord,
@@ -29,8 +29,11 @@ const pieceRowsMax = 512;
 const pieceShareMin = 1 / 16;
 
 /** What a row of the history costs to count, in bytes, at least and at most. */
-const rowBytesMin = 64;
+const rowBytesMin = 256;
 const rowBytesMax = 1024;
+
+/** Deleted keys are picked from at most this many entries of the count log, or signposts, at a time. */
+const siftedRowsMax = 1024;
 
 /** How much of a span is read. */
 export type ReadLimits = DecodeOptions & Readonly<{ limit: number; bytesMax: number }>;
@@ -83,6 +86,11 @@ export class BodyView {
   /** Bytes of all records that were read one at a time. */
   get recordBytesRead(): number {
     return this.#reader.recordBytesRead;
+  }
+
+  /** @see BodyReader.lookups */
+  get effort(): Readonly<Pick<BodyReader, "lookups" | "scannedRows">> {
+    return this.#reader;
   }
 
   /** The newest state of a key. */
@@ -234,9 +242,10 @@ export class BodyView {
    */
   *changeSince(span: TextSpan, from: number, to: number): Generator<number, number> {
     let change = 0;
-    for (let seq = from; seq <= to; seq += pieceRowsMax) {
+    const rows = rowsOfSize(this.averageRecordBytes);
+    for (let seq = from; seq <= to; seq += rows) {
       let bytes = this.recordBytesRead;
-      for (const row of this.#reader.countChanges(seq, Math.min(seq + pieceRowsMax - 1, to))) {
+      for (const row of this.#reader.countChanges(seq, Math.min(seq + rows - 1, to))) {
         if (spanHas(span, row.key)) change += row.change;
         if (this.recordBytesRead === bytes) continue;
         yield this.recordBytesRead - bytes;
@@ -249,14 +258,22 @@ export class BodyView {
 
   /** Keys of the span that were deleted after a revision, in order; some that were not may be among them. */
   *#deletedAfter(span: TextSpan, revision: Revision): Generator<GoneKey> {
-    if (this.#counts.covers(revision)) {
+    if (this.#counts.covers(revision) && this.#counts.sizeAfter(revision) <= siftedRowsMax) {
       for (const key of this.#counts.deletedAfter(span, revision)) yield { key };
       return;
     }
-    let signed = this.#reader.nextSigned(span, revision);
-    while (signed !== undefined) {
-      yield signed;
-      signed = this.#reader.nextSigned({ start: `${signed.key}\0`, end: span.end }, revision);
+    // Any number of older signposts may lie before the next match. Naming a key among them lets the caller pause.
+    for (let rest: TextSpan | undefined = span; rest !== undefined; ) {
+      const stop = this.#reader.signedKeyAfter(rest, siftedRowsMax);
+      const end = stop ?? span.end;
+      let signed = this.#reader.nextSigned({ start: rest.start, end }, revision);
+      while (signed !== undefined) {
+        yield signed;
+        signed = this.#reader.nextSigned({ start: `${signed.key}\0`, end }, revision);
+      }
+      if (stop === undefined) return;
+      yield { key: stop };
+      rest = spanAfter(span, stop);
     }
   }
 

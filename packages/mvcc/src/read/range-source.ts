@@ -3,7 +3,7 @@ import type { TakeRecords, ValueDemand } from "../mvcc.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 import type { WalkOptions } from "./body-view.js";
 import type { ReadPace } from "./read-pace.js";
-import { type Batch, overshootMax, type ReadView } from "./read-view.js";
+import { type Batch, batchLookupsMax, overshootMax, type ReadView } from "./read-view.js";
 
 /** Keys that are looked at in one batch at most. */
 const batchRowsMax = 1000;
@@ -39,6 +39,8 @@ export type CurrentRevision = () => Revision | undefined;
 /** The store at one revision. Every batch is a read of its own, so the store may change between steps. */
 export class RevisionSource implements RangeSource {
   readonly pace: ReadPace;
+  /** Lower after a batch that its lookups have ended, so that the next one does not fetch rows in vain. */
+  #rowsMax = batchRowsMax;
   readonly #view: ReadView;
   readonly #revision: CurrentRevision;
 
@@ -53,13 +55,18 @@ export class RevisionSource implements RangeSource {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
+    const { effort } = this.#view.body;
+    const { lookups, scannedRows } = effort;
     const record = this.#view.get(key, this.#revision());
+    this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
     this.pace.spend(1, record?.length ?? 0);
     return record;
   }
 
   *scan(span: TextSpan, { keysOnly, limit, needsValues, expect }: ScanOptions, take: TakeRecords): Steps<number> {
     let rest = isEmptySpan(span) ? undefined : span;
+    const preparation = this.#view.preparation();
+    if (preparation !== undefined) yield* preparation;
     let taken = 0;
     let { recordBytes } = this;
     let skippedRows = 0;
@@ -88,6 +95,8 @@ export class RevisionSource implements RangeSource {
 
   *count(span: TextSpan): Steps<number> {
     if (isEmptySpan(span)) return 0;
+    const preparation = this.#view.preparation();
+    if (preparation !== undefined) yield* preparation;
     const view = this.#view;
     const revision = this.#revision();
     this.pace.spend(rowsOfCount, 0);
@@ -123,9 +132,16 @@ export class RevisionSource implements RangeSource {
     const { recordBytes, keysOnly, lengthsOnly } = wanted;
     const bytes = this.pace.memory.stepBytes();
     const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
-    const rows = Math.min(wanted.rows, batchRowsMax, Math.ceil((bytes * overshoot) / recordBytes));
+    const rows = Math.min(wanted.rows, this.#rowsMax, Math.ceil((bytes * overshoot) / recordBytes));
+    const { effort } = this.#view.body;
+    const { lookups, scannedRows } = effort;
     const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly, lengthsOnly });
     this.pace.spend(batch.rows, batch.bytes);
+    this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
+    this.#rowsMax = Math.min(
+      batchRowsMax,
+      effort.lookups - lookups < batchLookupsMax ? 2 * this.#rowsMax : batch.rows + 1,
+    );
     return batch;
   }
 }

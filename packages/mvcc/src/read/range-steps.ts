@@ -18,6 +18,9 @@ import { type Rank, type Selected, Selection, selectedBytes } from "./selection.
 /** Where records are larger than this, filters and sorts scan only keys, and fetch the values that they return. */
 const scannedRecordBytesMax = 2048;
 
+/** What taking a record from a large selection costs, in keys that are looked at. */
+const rowsOfHeapRemoval = 3;
+
 const slab = new ByteSlab();
 
 /** Takes the next records of a result. */
@@ -154,7 +157,7 @@ class ArrangedRead {
         for (let last: Selected | undefined = selection.takeLast(); last !== undefined; last = selection.takeLast()) {
           if (reversed.length === 0) after = last;
           reversed.push(last.record);
-          pace.spend(1, 0);
+          pace.spend(rowsOfHeapRemoval, 0);
           if (pace.isStepOver()) yield;
         }
         emitted += reversed.length;

@@ -2,6 +2,9 @@ import type { ReadMemory } from "../mvcc.js";
 
 /** What looking at a key costs, in bytes of work, beside the bytes of its record. */
 const rowBytes = 96;
+/** What SQLite adds to that: for a row of a scan, and for a statement that looks up one row. */
+const scannedRowBytes = 192;
+const lookupBytes = 768;
 
 /** For callers that give no bounds: steps of a few milliseconds, and sorts in one pass. */
 export const unboundedMemory: ReadMemory = {
@@ -24,6 +27,11 @@ export class ReadPace {
   spend(rows: number, bytes: number): void {
     this.#spent += rows * rowBytes + bytes;
     this.memory.allocated(bytes);
+  }
+
+  /** Counts work that no cache has saved. */
+  spendQueries(lookups: number, scannedRows: number): void {
+    this.#spent += lookups * lookupBytes + scannedRows * scannedRowBytes;
   }
 
   /** True when the caller should yield. The next step begins with this call. */

@@ -1,4 +1,4 @@
-import { ByteSlab, free, type LeaseId, type Revision } from "@quorate/common";
+import { ByteSlab, free, type LeaseId, type Revision, type Steps } from "@quorate/common";
 import type { BodyView, Walked, WalkOptions } from "./body-view.js";
 import type { Head } from "../head/head.js";
 import type { HeadVersion } from "../head/head-layer.js";
@@ -30,6 +30,9 @@ export type BatchBounds = WalkOptions & Readonly<{ bytes: number }>;
 /** A batch takes what was read in one piece with its last record, up to this many times its bytes. */
 export const overshootMax = 8;
 
+/** A batch also ends after this many lookups: a key at an old revision takes about ten. */
+export const batchLookupsMax = 320;
+
 /** Keys that are read at first where nothing is known of their number and length. */
 const firstKeyRows = 16;
 
@@ -44,6 +47,11 @@ export class ReadView {
     this.#head = parts.head;
     this.#recent = parts.recent;
     this.body = parts.body;
+  }
+
+  /** Steps to take before a span is read, if there are any. @see Head.order */
+  preparation(): Steps<void> | undefined {
+    return this.#head.hasBacklog ? this.#head.order() : undefined;
   }
 
   /** The newest state of a key; undefined when it does not exist. */
@@ -81,6 +89,7 @@ export class ReadView {
     const records: Uint8Array[] = [];
     const isPlain = !bounds.keysOnly && (revision === undefined || revision >= body.revision);
     let [rows, bytes] = [0, 0];
+    const lookupsMax = body.effort.lookups + batchLookupsMax;
     let last: Walked | undefined;
     if (isPlain && this.#head.isEmptyIn(span)) {
       // The common case goes without a generator for each record.
@@ -96,10 +105,10 @@ export class ReadView {
         if (typeof last !== "string") records.push(last);
         bytes = Math.max(bytes + last.length, body.recordBytesRead - readBefore);
         // Not one step further: the next record may cost another read.
-        if (++rows >= bounds.rows || bytes >= bounds.bytes) break;
+        if (++rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax) break;
       }
     }
-    const isCut = rows >= bounds.rows || bytes >= bounds.bytes;
+    const isCut = rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax;
     const rest = isCut && last !== undefined ? spanAfter(span, keyOfWalked(last)) : undefined;
     return { records, rest, rows, bytes };
   }
@@ -195,7 +204,8 @@ export class ReadView {
    */
   *countByHistory(span: TextSpan, revision: Revision): Generator<number, number> {
     const { body } = this;
-    const flushed = this.count(span) - this.#headChangeSince(span, revision);
+    const flushed =
+      revision <= body.revision ? body.count(span) : this.count(span) - this.#headChangeSince(span, revision);
     return flushed - (yield* body.changeSince(span, body.seqOf((revision + 1) as Revision), body.lastSeq));
   }
 

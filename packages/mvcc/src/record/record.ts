@@ -146,16 +146,17 @@ function writeFront(
   return writeVarint(out, at, valueBytes);
 }
 
-/** Writes the key of a record, which is all that is stored of a deletion. @returns the place after it. */
-export function writeKey(out: Uint8Array, start: number, key: Uint8Array): number {
+/** Writes the key of a record, which is all that is stored of a deletion. A string is latin1. @returns the place after it. */
+export function writeKey(out: Uint8Array, start: number, key: Uint8Array | string): number {
   out[start] = keyTag;
   const at = writeVarint(out, start + 1, key.length);
-  out.set(key, at);
+  if (typeof key !== "string") out.set(key, at);
+  else for (let i = 0; i < key.length; i++) out[at + i] = key.charCodeAt(i);
   return at + key.length;
 }
 
 /** Bytes that `writeKey` writes. */
-export function keyFieldBytes(key: Uint8Array): number {
+export function keyFieldBytes(key: Uint8Array | string): number {
   return 1 + varintLength(key.length) + key.length;
 }
 
@@ -253,15 +254,22 @@ export function parseRecord(record: Uint8Array, from = 0, to = record.length): P
   };
 }
 
+/** Arithmetic on a bigint allocates at each step, so a lease is put together from two halves. */
+const leaseHalves = new DataView(new ArrayBuffer(8));
+
 function readLease(record: Uint8Array, start: number): LeaseId {
-  let lease = 0n;
-  let shift = 0n;
-  for (let at = start; ; at++) {
+  let [low, high] = [0, 0];
+  for (let at = start, shift = 0; shift < 64; at++, shift += 7) {
     const byte = record[at] as number;
-    lease |= BigInt(byte & 127) << shift;
-    if (byte < 128) return BigInt.asIntN(64, lease) as LeaseId;
-    shift += 7n;
+    const bits = byte & 127;
+    if (shift < 32) low |= bits << shift;
+    if (shift === 28) high = bits >>> 4;
+    else if (shift > 28) high |= bits << (shift - 32);
+    if (byte < 128) break;
   }
+  leaseHalves.setInt32(0, high);
+  leaseHalves.setInt32(4, low);
+  return leaseHalves.getBigInt64(0) as LeaseId;
 }
 
 /** Bytes of the value in a record, or in what comes before the value. It is looked for: to take the record apart would cost more. */

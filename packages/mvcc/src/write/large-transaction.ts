@@ -9,7 +9,7 @@ import type { BucketChange, Change, EntryId, KeyPut, Write } from "../mvcc.js";
 import type { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "../read/range.js";
 import type { ReadView } from "../read/read-view.js";
-import { bytesFromLatin1, latin1FromBytes, spanAfter, type TextSpan, textSpanOf } from "../record/key-range.js";
+import { latin1FromBytes, spanAfter, type TextSpan, textSpanOf } from "../record/key-range.js";
 import { Overlay } from "../record/overlay.js";
 import type { FoundKey } from "../record/record.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
@@ -31,8 +31,13 @@ export type LargeOptions = Readonly<{ partBytes: number; onPart(changes: readonl
 type OwnPut = FoundKey & Pick<KeyPut, "key" | "value">;
 
 /** Keys that are deleted in one step at most, and how many are read at first. */
-const stepKeys = 2048;
+const stepKeys = 512;
 const firstRows = 8;
+/** Changes in one part at most. A part is announced and packed in one step. */
+const partChangesMax = 4096;
+
+/** Reads the keys to delete in what is left of a span. About `rows` are wanted. */
+type ReadKeys = (rest: TextSpan, rows: number) => Iterable<BodyKey>;
 
 /**
  * Writes a transaction that is too large for memory. Its changes bypass the write buffer and go, part
@@ -110,7 +115,7 @@ export class LargeTransaction {
       case "delete": {
         const span = textSpanOf(write.range);
         for (const { span: part, put } of this.#overlay.parts(span)) {
-          if (put === undefined) yield* this.#deleteAll(part, (rest) => body.keys(rest, firstRows));
+          if (put === undefined) yield* this.#deleteAll(part, (rest, rows) => body.keys(rest, rows));
           else this.#delete(put.key, put);
           if (this.#isPartFull) yield* this.#send({ isLast: false });
         }
@@ -120,8 +125,8 @@ export class LargeTransaction {
       case "delete-leased":
         if (this.#deletedLeases.has(write.lease)) break;
         this.#deletedLeases.add(write.lease);
-        yield* this.#deleteAll({ start: "", end: undefined }, ({ start }) =>
-          body.leasedKeys(write.lease, start, firstRows),
+        yield* this.#deleteAll({ start: "", end: undefined }, ({ start }, rows) =>
+          body.leasedKeys(write.lease, start, rows),
         );
         break;
       case "next-revision":
@@ -154,13 +159,17 @@ export class LargeTransaction {
     this.#overlay.put(text, { seq, revision, createRevision, version, lease, key, value });
   }
 
-  #delete(key: Uint8Array, found: Pick<BodyKey, "seq" | "createRevision">): void {
+  #delete(key: Uint8Array | string, found: Pick<BodyKey, "seq" | "createRevision">): void {
     this.#part.append(this.#versions.delete(this.#part, key, found));
   }
 
   /** Deletes the keys that `read` finds in what is left of a span. */
-  *#deleteAll(span: TextSpan, read: (rest: TextSpan) => Iterable<BodyKey>): WaitingSteps<void> {
-    for (let rest = this.#deleteSome(span, read); rest !== undefined; rest = this.#deleteSome(rest, read)) {
+  *#deleteAll(span: TextSpan, read: ReadKeys): WaitingSteps<void> {
+    for (let [rest, rows] = [span, firstRows]; ; ) {
+      const before = this.#versions.seq;
+      const left = this.#deleteSome(rest, read(rest, rows));
+      if (left === undefined) return;
+      [rest, rows] = [left, this.#versions.seq - before];
       if (this.#isPartFull) yield* this.#send({ isLast: false });
       else yield;
       this.#check();
@@ -168,17 +177,16 @@ export class LargeTransaction {
   }
 
   /** @returns what is left of the span. */
-  #deleteSome(span: TextSpan, read: (rest: TextSpan) => Iterable<BodyKey>): TextSpan | undefined {
-    let count = 0;
-    for (const found of read(span)) {
-      this.#delete(bytesFromLatin1(found.key), found);
-      if (++count === stepKeys || this.#isPartFull) return spanAfter(span, found.key);
+  #deleteSome(span: TextSpan, keys: Iterable<BodyKey>): TextSpan | undefined {
+    for (const found of keys) {
+      this.#delete(found.key, found);
+      if (this.#part.log.length % stepKeys === 0 || this.#isPartFull) return spanAfter(span, found.key);
     }
     return undefined;
   }
 
   get #isPartFull(): boolean {
-    return this.#part.bytes >= this.#options.partBytes;
+    return this.#part.bytes >= this.#options.partBytes || this.#part.log.length >= partChangesMax;
   }
 
   *#send({ isLast }: { isLast: boolean }): WaitingSteps<void> {

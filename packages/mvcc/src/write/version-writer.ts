@@ -86,7 +86,12 @@ export class VersionWriter {
     return this.#placed(layer, start, start + length, numbers, previousSeq);
   }
 
-  delete(layer: HeadLayer, key: Uint8Array, found: Readonly<{ seq: number; createRevision: number }>): HeadVersion {
+  /** @param key as bytes, or as a latin1 string. */
+  delete(
+    layer: HeadLayer,
+    key: Uint8Array | string,
+    found: Readonly<{ seq: number; createRevision: number }>,
+  ): HeadVersion {
     const { memory } = this.#host;
     const start = memory.reserve(keyFieldBytes(key));
     const end = writeKey(memory.bytes, start, key);

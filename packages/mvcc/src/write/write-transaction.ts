@@ -21,6 +21,7 @@ import { MvccError } from "../mvcc-error.js";
 import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
 import type { ReadView } from "../read/read-view.js";
 import { type FoundKey, metaOf } from "../record/record.js";
+import type { Deletions } from "./find-deletions.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
 
 /** What a transaction works on: the store's insides. */
@@ -118,13 +119,22 @@ export class HeadTransaction implements WriteTransaction {
 
   /**
    * Carries out writes as long as they add at most `bytesMax` to what the caller holds anyway.
+   * @param deletions those whose keys have been looked up already.
    * @returns for each write, how many keys it has changed; undefined when they are too large.
    */
-  tryWrites(writes: readonly Write[], bytesMax: number): number[] | undefined {
+  tryWrites(writes: readonly Write[], bytesMax: number, deletions?: Deletions): number[] | undefined {
     const { view } = this.#host;
     const counts: number[] = [];
     let bytes = 0;
     const deleteAll = (keys: Iterable<Uint8Array>): void => {
+      const known = deletions?.get(counts.length);
+      if (known !== undefined) {
+        for (const found of known) {
+          bytes += found.key.length + versionOverheadBytes;
+          this.#append(found.key, this.#versions.delete(this.#host.head.active, found.key, found));
+        }
+        return;
+      }
       const doomed: Uint8Array[] = [];
       for (const key of keys) {
         bytes += key.length + versionOverheadBytes;

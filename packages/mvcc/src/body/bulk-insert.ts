@@ -5,10 +5,9 @@ import type { Connection } from "./schema.js";
  * What a column is given:
  * - `bytes`: those of the row. One column has them.
  * - `count`: a number from 0 to 2^53. `optional`: the same, and 0 stands for NULL.
- * - `next`: a count that mostly is one more than in the row before.
  * - `identity`: any whole number of 64 bits, or nothing, which is NULL.
  */
-export type BulkColumn = "bytes" | "count" | "optional" | "next" | "identity";
+export type BulkColumn = "bytes" | "count" | "optional" | "identity";
 
 /** Rows that one statement writes at most. */
 const rowsMax = 256;
@@ -19,7 +18,7 @@ const bytesMax = 65_536;
  * Digits go in words of four. 2^53 has sixteen digits, 2^63 nineteen and perhaps a sign. For the bytes there are their
  * place and their length.
  */
-const wordsOf: Readonly<Record<BulkColumn, number>> = { bytes: 4, count: 4, optional: 4, next: 4, identity: 5 };
+const wordsOf: Readonly<Record<BulkColumn, number>> = { bytes: 4, count: 4, optional: 4, identity: 5 };
 const wordBytes = 4;
 const spaces = 0x20202020;
 const zeros = 0x30303030;
@@ -39,10 +38,18 @@ export class BulkInsert {
   #word = 0;
   #rows = 0;
   #column = 0;
-  /** A bit for each column with a number that is not as expected, which mostly is 0. Only for those something is cut out. */
+  /**
+   * A bit for each column whose numbers are cut out row by row. The others change by a constant step,
+   * as sequence numbers and the revision of a transaction do, and SQL computes them.
+   */
   #used = 0;
-  /** By column: what is expected where one number follows the other. */
-  readonly #next: Float64Array;
+  /** By column: the last number, and the step that led to it. */
+  readonly #last: Float64Array;
+  readonly #steps: Float64Array;
+  /** Bytes of the last row. The rows are `#isEven` if all have as many, and start equally far apart. */
+  #length = 0;
+  #stride = 0;
+  #isEven = true;
   #source: Uint8Array | undefined;
   #start = 0;
   #end = 0;
@@ -57,7 +64,8 @@ export class BulkInsert {
     const rowWords = columns.reduce((sum, column) => sum + wordsOf[column], 0);
     let word = wordsOf.bytes;
     let bit = 1;
-    this.#next = new Float64Array(columns.length);
+    this.#last = new Float64Array(columns.length);
+    this.#steps = new Float64Array(columns.length);
     const values = columns.map((column) => {
       if (column === "bytes") return cutBytes(rowWords);
       const value = cutNumber(column, { word, rowWords, bit });
@@ -80,6 +88,9 @@ export class BulkInsert {
       this.#source = source;
       this.#start = start;
     }
+    if (this.#rows === 1) this.#stride = end - this.#end;
+    if (this.#rows > 0 && (end - start !== this.#length || end - this.#end !== this.#stride)) this.#isEven = false;
+    this.#length = end - start;
     this.#end = end;
     this.#rows++;
     this.#column = 0;
@@ -89,15 +100,11 @@ export class BulkInsert {
 
   /** The next number of the row. */
   count(value: number): void {
-    if (value !== 0) this.#used |= 1 << this.#column;
-    this.#column++;
-    this.#write16(value);
-  }
-
-  /** The next number of the row, where it is expected to be one more than in the row before. */
-  next(value: number): void {
-    if (this.#rows > 1 && value !== this.#next[this.#column]) this.#used |= 1 << this.#column;
-    this.#next[this.#column++] = value + 1;
+    const column = this.#column++;
+    const step = value - (this.#last[column] as number);
+    if (this.#rows > 2 && step !== this.#steps[column]) this.#used |= 1 << column;
+    this.#last[column] = value;
+    this.#steps[column] = step;
     this.#write16(value);
   }
 
@@ -118,8 +125,10 @@ export class BulkInsert {
   finish(): void {
     if (this.#source === undefined) return;
     this.#statement.run({
-      rows: this.#rows,
-      used: this.#used,
+      rows: BigInt(this.#rows),
+      // A JavaScript number would be bound as a real, and converted for each row.
+      used: BigInt(this.#used),
+      even: this.#isEven ? 1n : 0n,
       bytes: this.#source.subarray(this.#start, this.#end),
       digits: this.#digits.subarray(0, this.#word * wordBytes),
     });
@@ -127,6 +136,7 @@ export class BulkInsert {
     this.#rows = 0;
     this.#word = 0;
     this.#used = 0;
+    this.#isEven = true;
   }
 
   #write16(value: number): void {
@@ -170,24 +180,28 @@ function cut(place: { word: number; rowWords: number }, words: number): string {
   return `CAST(substr(@digits, ${start}, ${words * wordBytes}) AS INTEGER)`;
 }
 
+/** As `cut`, from the numbers of the first two rows, which SQLite cuts out only once. */
+function extrapolate({ word, rowWords }: { word: number; rowWords: number }, words: number): string {
+  const [first, second] = [cut({ word, rowWords: 0 }, words), cut({ word: word + rowWords, rowWords: 0 }, words)];
+  return `${first} + n * (${second} - ${first})`;
+}
+
 function cutNumber(
   column: Exclude<BulkColumn, "bytes">,
   place: { word: number; rowWords: number; bit: number },
 ): string {
   const value = cut(place, wordsOf[column]);
   const isUsed = `@used & ${place.bit}`;
-  if (column === "next") {
-    const first = cut({ ...place, rowWords: 0 }, wordsOf.next);
-    return `CASE WHEN ${isUsed} THEN ${value} ELSE ${first} + n END`;
-  }
-  if (column === "count") return `CASE WHEN ${isUsed} THEN ${value} ELSE 0 END`;
-  return `CASE WHEN ${isUsed} THEN nullif(${value}, 0) END`;
+  if (column === "identity") return `CASE WHEN ${isUsed} THEN nullif(${value}, 0) END`;
+  const number = `CASE WHEN ${isUsed} THEN ${value} ELSE ${extrapolate(place, wordsOf[column])} END`;
+  return column === "count" ? number : `nullif(${number}, 0)`;
 }
 
 /** A row that is alone has all bytes: a long one is not copied once more. */
 function cutBytes(rowWords: number): string {
   const [start, length] = [cut({ word: 0, rowWords }, 2), cut({ word: 2, rowWords }, 2)];
-  return `CASE WHEN @rows = 1 THEN @bytes ELSE substr(@bytes, ${start}, ${length}) END`;
+  const even = `substr(@bytes, ${extrapolate({ word: 0, rowWords }, 2)}, ${cut({ word: 2, rowWords: 0 }, 2)})`;
+  return `CASE WHEN @rows = 1 THEN @bytes WHEN @even THEN ${even} ELSE substr(@bytes, ${start}, ${length}) END`;
 }
 
 /** The table that a statement walks through to make rows: nothing that SQLite offers for counting is as fast. */

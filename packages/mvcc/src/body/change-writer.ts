@@ -30,7 +30,7 @@ export class ChangeWriter {
     this.#encoder = format === 1 ? undefined : new RecordEncoder(() => this.#history.finish());
     const [size, checksum] = format === 1 ? [[], []] : ([["optional"], ["count"]] as const);
     const columns = {
-      history: ["next", "next", "count", "count", "optional", "bytes", ...size, ...checksum],
+      history: ["count", "count", "count", "count", "optional", "bytes", ...size, ...checksum],
       latest: ["bytes", "count", "count", "count", "count", "identity", ...checksum],
       versions: ["bytes", "count", "count"],
     } as const;
@@ -61,8 +61,8 @@ export class ChangeWriter {
       encoder?.encode(run, recordStart, recordEnd);
       if (encoder === undefined) rows.row(run, recordStart, recordEnd);
       else rows.row(encoder.bytes, encoder.start, encoder.end);
-      rows.next(firstSeq + place);
-      rows.next(changes.main);
+      rows.count(firstSeq + place);
+      rows.count(changes.main);
       rows.count(changes.sub);
       rows.count(changes.kind);
       rows.count(changes.previous);

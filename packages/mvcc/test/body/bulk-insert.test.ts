@@ -7,7 +7,7 @@ function open() {
   const db = new Database(":memory:");
   db.exec(`CREATE TABLE kinds(next INTEGER PRIMARY KEY, count INTEGER NOT NULL, optional INTEGER, bytes BLOB NOT NULL,
     identity INTEGER) STRICT`);
-  const rows = new BulkInsert(db, "INSERT INTO kinds", ["next", "count", "optional", "bytes", "identity"]);
+  const rows = new BulkInsert(db, "INSERT INTO kinds", ["count", "count", "optional", "bytes", "identity"]);
   const read = () => db.prepare("SELECT * FROM kinds ORDER BY next").raw().safeIntegers().all();
   return { db, rows, read };
 }
@@ -28,7 +28,7 @@ describe("BulkInsert", () => {
       const count = i < 300 ? 0 : (counts[i % counts.length] as number);
       const identity = i < 600 ? undefined : identities[i % identities.length];
       rows.row(source, start, start + length);
-      rows.next(next);
+      rows.count(next);
       rows.count(count);
       rows.count(i % 5);
       rows.identity(identity);
@@ -42,11 +42,27 @@ describe("BulkInsert", () => {
     db.close();
   });
 
+  it.each([1, 2, 3, 200, 300])("computes rows that change by constant steps, up to the exception in row %i", (odd) => {
+    const { db, rows, read } = open();
+    const source = Buffer.from(Array.from({ length: 3000 }, (_, i) => i % 251));
+    const expected = Array.from({ length: 258 }, (_, i) => {
+      const shift = i === odd ? 1 : 0;
+      const [start, count, optional] = [5 + 9 * i + shift, 2 ** 53 - 1 - i * 2 ** 40 - shift, 257 - i + shift];
+      rows.row(source, start, start + 4);
+      for (const number of [i, count, optional]) rows.count(number);
+      rows.identity(undefined);
+      return [BigInt(i), BigInt(count), BigInt(optional) || null, source.subarray(start, start + 4), null];
+    });
+    rows.finish();
+    expect(read()).toEqual(expected);
+    db.close();
+  });
+
   it("takes rows out of one source after the other", () => {
     const { db, rows, read } = open();
     for (const [i, text] of ["one", "two", "three"].entries()) {
       rows.row(Buffer.from(text), 0, text.length);
-      rows.next(i);
+      rows.count(i);
       rows.count(0);
       rows.count(0);
       rows.identity(undefined);

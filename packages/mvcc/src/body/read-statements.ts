@@ -83,7 +83,7 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
       raw,
     ),
-    signedKeyAfter: span("SELECT key FROM versions WHERE SPAN ORDER BY key LIMIT 1 OFFSET ?", pluck),
+    signedKeyAfter: span("SELECT key FROM versions WHERE SPAN ORDER BY key LIMIT 1 OFFSET ? + 0", pluck),
     nextSignpost: { bounded: nextSignpost(`AND key < ${givenValue}`), open: nextSignpost("") },
     history: historyOf(`seq >= ? ORDER BY seq ${givenLimit}`),
     historyAt: historyOf(`seq IN (SELECT value FROM json_each(?)) ORDER BY seq ${givenLimit}`),

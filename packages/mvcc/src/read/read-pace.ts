@@ -4,7 +4,7 @@ import type { ReadMemory } from "../mvcc.js";
 const rowBytes = 96;
 /** What SQLite adds to that: for a row of a scan, and for a statement that looks up one row. */
 const scannedRowBytes = 192;
-const lookupBytes = 768;
+const lookupBytes = 1024;
 
 /** For callers that give no bounds: steps of a few milliseconds, and sorts in one pass. */
 export const unboundedMemory: ReadMemory = {
@@ -32,6 +32,11 @@ export class ReadPace {
   /** Counts work that no cache has saved. */
   spendQueries(lookups: number, scannedRows: number): void {
     this.#spent += lookups * lookupBytes + scannedRows * scannedRowBytes;
+  }
+
+  /** What the current step may still read. */
+  get bytesLeft(): number {
+    return Math.max(this.memory.stepBytes() - this.#spent, 1);
   }
 
   /** True when the caller should yield. The next step begins with this call. */

@@ -31,7 +31,7 @@ export type BatchBounds = WalkOptions & Readonly<{ bytes: number }>;
 export const overshootMax = 8;
 
 /** A batch also ends after this many lookups: a key at an old revision takes about ten. */
-export const batchLookupsMax = 320;
+export const batchLookupsMax = 256;
 
 /** Keys that are read at first where nothing is known of their number and length. */
 const firstKeyRows = 16;

@@ -95,7 +95,7 @@ describe("statements", () => {
       { lastSeq: 0, lastRevision: 1, keyCount: 0 },
     );
     const limits = prepare.mock.calls.flatMap(([sql]) => sql.match(/LIMIT [^)]*/g) ?? []);
-    expect(new Set(limits)).toEqual(new Set(["LIMIT 1", "LIMIT ? + 0"]));
+    expect(new Set(limits)).toEqual(new Set(["LIMIT 1", "LIMIT ? + 0", "LIMIT 1 OFFSET ? + 0"]));
     db.close();
   });
 

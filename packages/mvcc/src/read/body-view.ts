@@ -251,7 +251,7 @@ export class BodyView {
         yield this.recordBytesRead - bytes;
         bytes = this.recordBytesRead;
       }
-      yield pieceRowsMax * Math.min(Math.max(this.averageRecordBytes, rowBytesMin), rowBytesMax);
+      yield rows * Math.min(Math.max(this.averageRecordBytes, rowBytesMin), rowBytesMax);
     }
     return change;
   }

@@ -1,5 +1,4 @@
 import type { Revision, Steps } from "@quorate/common";
-import { joinedRecordBytesMax } from "../body/large-records.js";
 import type { TakeRecords, ValueDemand } from "../mvcc.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 import type { WalkOptions } from "./body-view.js";
@@ -134,16 +133,9 @@ export class RevisionSource implements RangeSource {
     const bytes = this.pace.memory.stepBytes();
     const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
     const rows = Math.min(wanted.rows, this.#rowsMax, Math.ceil((bytes * overshoot) / recordBytes));
-    // Large records are read one at a time, so their batch can end with the step at no loss.
-    const bounds = {
-      rows,
-      bytes: recordBytes > joinedRecordBytesMax ? this.pace.bytesLeft : bytes,
-      keysOnly,
-      lengthsOnly,
-    };
     const { effort } = this.#view.body;
     const { lookups, scannedRows } = effort;
-    const batch = this.#view.batch(span, this.#revision(), bounds);
+    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly, lengthsOnly });
     this.pace.spend(batch.rows, batch.bytes);
     this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
     this.#rowsMax = Math.min(

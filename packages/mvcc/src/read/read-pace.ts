@@ -34,11 +34,6 @@ export class ReadPace {
     this.#spent += lookups * lookupBytes + scannedRows * scannedRowBytes;
   }
 
-  /** What the current step may still read. */
-  get bytesLeft(): number {
-    return Math.max(this.memory.stepBytes() - this.#spent, 1);
-  }
-
   /** True when the caller should yield. The next step begins with this call. */
   isStepOver(): boolean {
     if (this.#spent === 0 || this.#spent < this.memory.stepBytes()) return false;

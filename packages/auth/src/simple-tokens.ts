@@ -83,8 +83,10 @@ export class SimpleTokens implements TokenProvider {
     if (nowMs < this.#nextSweepMs && !isFull) return;
     this.#nextSweepMs = nowMs + this.#options.ttlMs / sweepsPerTtl;
     for (const [text, token] of this.#tokens) if (nowMs >= token.endsMs) this.#tokens.delete(text);
+    // A hundredth at once, or each further login would sweep the full table.
+    const keptMax = isFull ? Math.ceil(0.99 * this.#options.tokensMax) : this.#options.tokensMax;
     for (const text of this.#tokens.keys()) {
-      if (this.#tokens.size < this.#options.tokensMax) return;
+      if (this.#tokens.size < keptMax) return;
       this.#tokens.delete(text);
     }
   }

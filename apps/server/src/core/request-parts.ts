@@ -55,8 +55,13 @@ export function openRequestParts(
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
   const admission = new Admission({ access, progress, requests, core }, options);
+  const writes = new WriteQueue(
+    { scheduler, waits, requests, progress, proposals, propose: core.propose },
+    options,
+    ports,
+  );
   const logins = new Logins(
-    { state, ids, gate, requests, proposals, flows, scheduler, readSpans, core },
+    { state, ids, gate, requests, proposals, writes, flows, scheduler, readSpans, core },
     options,
     ports,
   );
@@ -111,11 +116,6 @@ export function openRequestParts(
   );
   const reads = new Reads(
     { state, gate, progress, requests, responses, headers, access, stages, scheduler, flows, spans: readSpans },
-    options,
-    ports,
-  );
-  const writes = new WriteQueue(
-    { scheduler, waits, requests, progress, proposals, propose: core.propose },
     options,
     ports,
   );

@@ -115,6 +115,22 @@ describe("a busy member", () => {
     await until(harness, () => many.every(({ sentMessages }) => sentMessages === 2));
   });
 
+  it("lets a write pass a flood of logins", async () => {
+    const harness = await start();
+    const root = { name: "root", password: "secret" };
+    await harness.must("Auth/UserAdd", root);
+    await harness.must("Auth/UserGrantRole", { user: "root", role: "root" });
+    await harness.must("Auth/AuthEnable", {});
+    const metadata = new Metadata([["token", String((await harness.must("Auth/Authenticate", root)).token)]]);
+    const logins = Array.from({ length: 200 }, () => harness.begin("Auth/Authenticate", root, noisy));
+    await harness.settle();
+    const call = harness.begin("KV/Put", { key: "p" }, { ...other, metadata });
+    await until(harness, () => call.isOver);
+    expect(ended(logins)).toBeLessThan(50);
+    await until(harness, () => ended(logins) === logins.length);
+    expect(new Set([call, ...logins].map(({ status }) => status?.code))).toEqual(new Set([0]));
+  });
+
   it("drops the queued work of a client that has given up", async () => {
     const harness = await start();
     const calls = Array.from({ length: 100 }, () => [

@@ -2,7 +2,7 @@ import { AuthError, type AuthRevision, makeNonce } from "@quorate/auth";
 import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
 import { encodeEntry, EntryField, type Fault, type MemberState, signEntry } from "@quorate/state-machine";
-import type { Caller, PasswordChange, ToCore, CoreLink } from "../contract/core-link.js";
+import { anybody, type Caller, type PasswordChange, type ToCore, type CoreLink } from "../contract/core-link.js";
 import type { Limits, PasswordWork } from "../contract/core-options.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
 import type { WaitingRead, ReadGate } from "../lead/read-gate.js";
@@ -12,6 +12,7 @@ import type { ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { Proposals } from "./proposals.js";
+import type { WriteQueue } from "./write-queue.js";
 
 /** What an entry of a login gave: its answer, or why there is none. */
 type LoginOutcome = { reply: Uint8Array } | { fault: Fault };
@@ -31,6 +32,7 @@ type LoginParts = Readonly<{
   gate: ReadGate;
   requests: Requests;
   proposals: Proposals;
+  writes: WriteQueue;
   flows: Flows;
   scheduler: Pick<Scheduler, "onWork">;
   readSpans?: ReadSpans;
@@ -169,7 +171,7 @@ export class Logins implements RequestOwner {
     const { revision } = auth;
     if (login.comparedWith === hash) return this.#propose(login, revision);
     const { flows, scheduler } = this.#parts;
-    const flow = login.caller === undefined ? flows.internal : flows.of(login.caller);
+    const flow = flows.of(login.caller ?? anybody);
     const askedMs = this.#clock.monotonicMs();
     const client = `${flow.connection.address} ${login.user}`;
     this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash, client)).then(
@@ -189,11 +191,17 @@ export class Logins implements RequestOwner {
 
   /** Signed with no name, but with the revision at which the password was right. */
   #propose(login: Login, revision: AuthRevision): void {
-    const { serial, user } = login;
+    const { serial, user, caller = anybody, trace } = login;
+    const { flows, writes, proposals } = this.#parts;
     login.limit = this.#limit(serial);
     const body = InternalAuthenticateRequest.encode({ name: user, simpleToken: makeNonce(this.#random) });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
-    this.#parts.proposals.propose(serial, signEntry(entry, { user: "", revision }), login.trace);
+    const signed = signEntry(entry, { user: "", revision });
+    // Issuing a JWT takes long, and one comparison can let in thousands of logins.
+    writes.add(flows.of(caller), { kind: "propose", serial, caller, entry: signed, trace }, () => {
+      proposals.propose(serial, signed, trace);
+      return true;
+    });
   }
 
   #refuse({ serial }: Login, fault: Fault): void {
@@ -209,6 +217,7 @@ export class Logins implements RequestOwner {
     const login = this.#underWay.get(serial);
     login?.limit?.cancel();
     this.#parts.readSpans?.waited(serial);
+    this.#parts.writes.cancel(serial);
     this.#underWay.delete(serial);
     return login;
   }

@@ -15,6 +15,8 @@ export type WriteRequest = Extract<ToCore, { kind: "propose" }>;
 export type Write = {
   readonly flow: Flow;
   readonly request: WriteRequest;
+  /** @see WriteQueue.add */
+  readonly propose: (() => boolean) | undefined;
   readonly sinceMs: number;
   /** Its estimated cost, and that of the writes that were in flight before it. */
   costMs: number;
@@ -93,19 +95,26 @@ export class WriteQueue implements RequestOwner {
     return this.#queue.size;
   }
 
-  add(flow: Flow, request: WriteRequest): void {
+  /** @param propose replaces the usual checks, for a part that stays the owner of its request and bounds their number itself. */
+  add(flow: Flow, request: WriteRequest, propose?: () => boolean): void {
     const nowMs = this.#clock.monotonicMs();
-    const write: Write = { flow, request, sinceMs: nowMs, costMs: 0, aheadMs: 0, proposedMs: 0, next: undefined };
+    const write: Write = {
+      flow,
+      request,
+      propose,
+      sinceMs: nowMs,
+      costMs: 0,
+      aheadMs: 0,
+      proposedMs: 0,
+      next: undefined,
+    };
     if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
-    // The rest is kept for the flows that have not filled the queue.
-    if (
-      this.#queuedBytes >= this.#bytesMax &&
-      (this.#queue.sizeOf(flow) > 0 || this.#queuedBytes >= 1.5 * this.#bytesMax)
-    )
-      return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
+    if (propose === undefined) {
+      if (this.#isFullFor(flow)) return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
+      this.#parts.requests.enter(request.serial, this);
+    }
     this.#queuedBytes += request.entry.length + callBytes;
     this.#tickets.set(request.serial, this.#queue.push(flow, 0, write));
-    this.#parts.requests.enter(request.serial, this);
   }
 
   /** The write with this serial, while it is in flight. */
@@ -134,7 +143,7 @@ export class WriteQueue implements RequestOwner {
       const write = ticket.item;
       if (refusedMs >= this.#windowMsMin) return this.#resumeLater(write.flow);
       this.cancel(write.request.serial);
-      requests.leave(write.request.serial);
+      if (write.propose === undefined) requests.leave(write.request.serial);
       waits.record(write, write.sinceMs, nowMs);
       if (!this.#propose(write, nowMs)) refusedMs += write.costMs;
       this.#queue.charge(ticket, write.costMs);
@@ -165,6 +174,13 @@ export class WriteQueue implements RequestOwner {
     this.#parts.proposals.timedOutUnproposed(serial, waitedMs);
   }
 
+  /** Some space is kept for the flows that have not filled the queue. */
+  #isFullFor(flow: Flow): boolean {
+    return (
+      this.#queuedBytes >= this.#bytesMax && (this.#queue.sizeOf(flow) > 0 || this.#queuedBytes >= 1.5 * this.#bytesMax)
+    );
+  }
+
   /**
    * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them. That also gets past
    * proposals that the network has lost. The bytes stay well below those at which Raft refuses proposals.
@@ -181,7 +197,7 @@ export class WriteQueue implements RequestOwner {
     const { flow, request } = write;
     const applyMs = request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs;
     write.costMs = transferMs(request) + Math.min(applyMs, applyMsMax);
-    if (!this.#parts.propose(request)) return false;
+    if (!(write.propose ?? this.#parts.propose)(request)) return false;
     write.aheadMs = this.#inFlightMs;
     write.proposedMs = nowMs;
     this.#inFlightMs += write.costMs;

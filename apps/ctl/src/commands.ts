@@ -27,6 +27,7 @@ import { put } from "./commands/put.js";
 import { role } from "./commands/role/role.js";
 import { scrub } from "./commands/scrub.js";
 import { snapshot } from "./commands/snapshot.js";
+import { top } from "./commands/top.js";
 import { trace } from "./commands/trace.js";
 import { txn } from "./commands/txn.js";
 import { user } from "./commands/user/user.js";
@@ -79,6 +80,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       restore,
       scrub,
       du,
+      top,
       options,
       helpCommand(() => root),
     ],

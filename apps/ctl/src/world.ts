@@ -8,6 +8,8 @@ export interface OutputStream {
   write(chunk: string | Uint8Array): void;
   /** Whether people see it as it comes. Absent: it is a pipe or a file. */
   readonly isTerminal?: boolean;
+  /** The height of the terminal, if it is known. */
+  readonly rows?: number | undefined;
 }
 
 /** Standard input. It is read once. */

@@ -91,6 +91,7 @@ export const rpcs = {
   trace: rpc("quoratepb.Insight/Trace", "read", () => [proto.TraceRequest, proto.TraceResponse]),
   changes: rpc("quoratepb.Insight/Changes", "read", () => [proto.ChangesRequest, proto.ChangesResponse]),
   diagnose: rpc("quoratepb.Insight/Diagnose", "read", () => [proto.DiagnoseRequest, proto.DiagnoseResponse]),
+  top: rpc("quoratepb.Insight/Top", "read", () => [proto.TopRequest, proto.TopResponse]),
   /** Quorate's own: the member-by-member migration from etcd. */
   migrationStatus: rpc("quoratepb.Migration/Status", "read", () => [
     proto.MigrationStatusRequest,

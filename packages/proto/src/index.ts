@@ -202,6 +202,12 @@ export {
   TracesRequest_Order,
   TracesResponse,
   TraceSummary,
+  ClientLoad,
+  Load,
+  MemberLoad,
+  PrefixLoad,
+  TopRequest,
+  TopResponse,
 } from "./gen/quoratepb.js";
 export {
   ConfChange as RaftpbConfChange,

@@ -114,6 +114,7 @@ describe("services", () => {
       "/quorate/v1/changes",
       "/quorate/v1/diagnosis",
       "/quorate/v1/usage/disk",
+      "/quorate/v1/usage/top",
       "/quorate/v1/backup/status",
       "/quorate/v1/backup/now",
       "/quorate/v1/integrity/status",

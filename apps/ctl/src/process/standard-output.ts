@@ -12,6 +12,9 @@ export function standardOutput(descriptor: 1 | 2): OutputStream {
     get isTerminal() {
       return isatty(descriptor);
     },
+    get rows() {
+      return (descriptor === 1 ? process.stdout : process.stderr).rows;
+    },
     write(chunk) {
       const bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
       for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes.subarray(at));

@@ -105,11 +105,16 @@ export function openKernel(
   given: CoreParts,
   options: CoreOptions,
   ports: CorePorts,
-  emit: (message: FromCore) => void,
+  toFront: (message: FromCore) => void,
 ): Kernel {
   const { state, raft, log, hub, ids } = given;
   const { member } = state;
 
+  const flows = new Flows(state);
+  const emit = (message: FromCore): void => {
+    flows.observer?.sent(message);
+    toFront(message);
+  };
   const inbox = new Inbox(ports);
   const progress = new Progress(state.mvcc.applied, ports);
   const requests = new Requests(emit);
@@ -177,7 +182,7 @@ export function openKernel(
     spans,
     readSpans,
     stages,
-    flows: new Flows(state),
+    flows,
     waits,
     scheduler,
     report,

@@ -112,6 +112,7 @@ export class MemberCore implements CoreLink {
 
   /** Takes a message of a front. */
   send(message: ToCore): void {
+    this.#kernel.flows.observer?.received(message);
     this.#schedule(message);
   }
 

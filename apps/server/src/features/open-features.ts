@@ -11,6 +11,7 @@ import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
+import type { Period } from "./usage/load-period.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
@@ -24,6 +25,8 @@ export type FeatureAccess = Readonly<{
   backup: MemberBackup | undefined;
   /** Scrubs, and the response to corruption. */
   integrity: Integrity;
+  /** Counts the reads that an API thread has served itself. */
+  addLoad(period: Period): void;
 }>;
 
 type Given = Readonly<{
@@ -47,6 +50,6 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const { changes, traces } = diagnosis;
   return {
     features: { all: Object.values(opened), origins, logGuard: migration, changes },
-    access: { corruptionCheck, migration, traces, backup: backup.backup, integrity },
+    access: { corruptionCheck, migration, traces, backup: backup.backup, integrity, addLoad: usage.addLoad },
   };
 }

@@ -26,6 +26,9 @@ export function readCaller(front: Front, call: CallInfo): Caller {
   return { token: undefined, certifiedName: isNamed ? peer.commonName : undefined, connection };
 }
 
+/** `label` is a certificate name that identifies the client in reports, and does not authenticate it. */
+export type LabeledPeer = PeerInfo & Readonly<{ label?: string | undefined }>;
+
 type Description = Readonly<{ client: string; connection: string; anonymous: Caller }>;
 
 /** Programs call themselves the same on all calls of a connection, so it is read once. */
@@ -55,7 +58,10 @@ function describe({ metadata, peer }: CallInfo): Description {
   return description;
 }
 
-function encodePeer({ remoteAddress, remotePort, commonName = "" }: PeerInfo, userAgent: string): string {
+function encodePeer(
+  { remoteAddress, remotePort, label = "", commonName = label }: LabeledPeer,
+  userAgent: string,
+): string {
   const id = remotePort === 0 ? --lastUnixId : remotePort;
   return encodeConnection({ id, address: remoteAddress, certificateName: commonName, userAgent });
 }

@@ -1,5 +1,6 @@
 import { Code, type HeaderPairs, type HttpInfo, type LocalOrigin, Metadata, type Status } from "@quorate/transport";
 import { pollKey } from "../front/call-recorder.js";
+import type { LabeledPeer } from "../front/caller.js";
 
 /** What the headers of a request say, or why they are refused. */
 export type Origin =
@@ -14,7 +15,8 @@ const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1
 /**
  * Turns headers into the metadata of a call: `Authorization` under its own name, where the server
  * looks for a token as it does for gRPC; `Grpc-Metadata-<name>` under `<name>`; the context of a
- * trace. `Grpc-Timeout` becomes the deadline. `Accept` can mark a poll. Others mean nothing to any method.
+ * trace. `Grpc-Timeout` becomes the deadline. `Accept` can mark a poll. `User-Agent` names the client.
+ * Others mean nothing to any method.
  */
 export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
   const fields: [string, string][] = [];
@@ -25,6 +27,7 @@ export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
     const name = given.toLowerCase();
     if (name === "authorization" || name === "traceparent" || name === "tracestate") fields.push([name, value]);
     else if (name === "accept" && value === pollMediaType) fields.push([pollKey, "1"]);
+    else if (name === "user-agent") fields.push(["grpcgateway-user-agent", value]);
     else if (name === "content-type") contentType = value;
     else if (name === "x-http-method-override") override = value;
     else if (name === "grpc-timeout") {
@@ -41,8 +44,8 @@ export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
   const isOverridden =
     override !== "" && override.toUpperCase() !== "POST" && contentType === "application/x-www-form-urlencoded";
   const { remoteAddress, remotePort, isTls } = info;
-  // The name in a client certificate is not passed on: a gateway speaks for many.
-  const peer = { remoteAddress, remotePort, isTls, commonName: undefined };
+  // The name in a client certificate grants nothing here: a gateway speaks for many.
+  const peer: LabeledPeer = { remoteAddress, remotePort, isTls, commonName: undefined, label: info.commonName };
   return { kind: "origin", origin: { metadata: Metadata.fromWire(fields), peer, timeoutMs }, isOverridden };
 }
 
@@ -62,10 +65,11 @@ function readTimeout(text: string): number | undefined {
  */
 function webSocketHeaders(headers: HeaderPairs): HeaderPairs {
   const find = (wanted: string): string | undefined => headers.find(([name]) => name.toLowerCase() === wanted)?.[1];
+  const agent = ["user-agent", find("user-agent") ?? ""] as const;
   const [scheme, token] = (find("sec-websocket-protocol") ?? "").split(",").map((part) => part.trim());
-  if (scheme === "Bearer" && token !== undefined) return [["authorization", `Bearer ${token}`]];
+  if (scheme === "Bearer" && token !== undefined) return [agent, ["authorization", `Bearer ${token}`]];
   const cookie = /(?:^|;\s*)token=([^;]*)/.exec(find("cookie") ?? "")?.[1];
-  return cookie === undefined ? [] : [["authorization", `Bearer ${cookie}`]];
+  return cookie === undefined ? [agent] : [agent, ["authorization", `Bearer ${cookie}`]];
 }
 
 /** What is wrong with base64 with or without padding, in Go's words. */

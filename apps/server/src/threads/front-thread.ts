@@ -13,6 +13,7 @@ import { ConnectionRoom } from "@quorate/transport";
 import { ClientSide } from "../clients/client-side.js";
 import type { ToCore } from "../core/contract/core-link.js";
 import { RequestIds } from "../core/wire/request-ids.js";
+import { ThreadLoad } from "../features/usage/thread-load.js";
 import { Front } from "../front/front.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../metrics/observe-core.js";
@@ -136,6 +137,7 @@ class FrontThread {
         isOpenToAll: () => !front.state.needsCallers,
         isTraced: (serial) => front.isTraced(serial),
         ranged: observeCore(this.#metrics.etcd).ranged,
+        served: new ThreadLoad(this.#clock, (period) => this.#post({ kind: "load", period })).served,
       },
       config.memory.replicaCacheBytes,
     );

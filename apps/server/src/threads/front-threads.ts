@@ -210,6 +210,8 @@ export class FrontThreads {
         return this.#member?.core.traces.stagesNow(message.call, (stages) => {
           thread.line.tell({ kind: "stages", id: message.id, stages });
         });
+      case "load":
+        return this.#member?.core.addLoad(message.period);
       case "client-certificate":
         return this.#ports.recordClient?.(message.sighting);
       case "stopped":

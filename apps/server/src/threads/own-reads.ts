@@ -22,6 +22,7 @@ export type OwnReadsPorts = Readonly<{
   /** The client wants to know where the time of this request goes, which the core remembers. */
   isTraced(serial: number): boolean;
   ranged(seconds: number, isDone: boolean): void;
+  served(range: Range, sentBytes: number, ms: number): void;
 }>;
 
 /** A range that is probably larger is left to the core, which reads it in slices: this thread has others to answer. */
@@ -179,7 +180,7 @@ export class OwnReads {
   }
 
   #read(mirror: Mirror, range: Range, header: Uint8Array): void {
-    const { clock, ask, answer, ranged } = this.#ports;
+    const { clock, ask, answer, ranged, served } = this.#ports;
     const { serial, query } = range;
     const startMs = clock.monotonicMs();
     // Filters and sorts scan the whole range, and how large the newest values are is not known before they are read.
@@ -196,7 +197,9 @@ export class OwnReads {
       if (error instanceof MvccError) return ask(range); // it may have to wait for its revision
       throw error;
     }
-    ranged((clock.monotonicMs() - startMs) / 1000, true);
+    const tookMs = clock.monotonicMs() - startMs;
+    ranged(tookMs / 1000, true);
+    served(range, lengthOf(parts), tookMs);
     this.#answered++;
     answer({ kind: "reply", serial, parts });
   }

@@ -7,6 +7,7 @@ import type { Config, ListenerPlan } from "../config/config.js";
 import type { EndedCall, RequestStages } from "../front/call-recorder.js";
 import type { FrontPlace } from "../core/wire/request-ids.js";
 import type { StartFailure } from "../failure/start-failure.js";
+import type { Period } from "../features/usage/load-period.js";
 import type { Readiness } from "../front/health-service.js";
 import type { ClientLoad } from "../metrics/collect-traffic.js";
 
@@ -79,5 +80,7 @@ export type FromFrontThread =
   /** A call that may be worth remembering. */
   | { kind: "ended"; call: EndedCall }
   | { kind: "stages"; id: number; call: EndedCall }
+  /** The reads that the thread has served itself. */
+  | { kind: "load"; period: Period }
   | { kind: "client-certificate"; sighting: ClientSighting }
   | { kind: "stopped" };

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { type Client, type ClientOptions, createClient, prefix } from "@quorate/client";
+import { type Client, type ClientOptions, createClient, prefix, rpcs } from "@quorate/client";
 import { findFreePort } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
@@ -101,6 +101,18 @@ it("front threads of followers and of the leader know every write that any membe
   for (const member of members) {
     expect(await metric(member, 'quorate_front_thread_own_reads_total{thread="1"}')).toBeGreaterThan(500);
   }
+  const body = JSON.stringify({ key: btoa("a") });
+  await fetch(`http://127.0.0.1:${members[1]?.port}/v3/kv/range`, {
+    method: "POST",
+    body,
+    headers: { "user-agent": "web" },
+  });
+  const top = async () => (await (clients[0] as Client).call(rpcs.top, { windowSeconds: 900 })).clients;
+  await expect.poll(async () => (await top())[0]?.load?.requests, { timeout: 10_000 }).toBeGreaterThan(30 * 151);
+  expect((await top()).find(({ userAgent }) => userAgent === "web")).toMatchObject({
+    address: "127.0.0.1",
+    load: { requests: 1n },
+  });
 });
 
 describe("a member with two front threads", () => {

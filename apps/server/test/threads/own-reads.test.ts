@@ -48,6 +48,7 @@ class Rig {
     isOpenToAll: () => !this.needsCallers,
     isTraced: (serial) => serial === this.traced,
     ranged: () => {},
+    served: () => {},
   });
 
   put(key: string, value: string): void {

@@ -6,3 +6,11 @@ export {
   KeyUsage,
   PrefixUsage,
 } from "@quorate/proto";
+export {
+  ClientLoad,
+  Load,
+  MemberLoad,
+  PrefixLoad,
+  TopRequest,
+  TopResponse,
+} from "@quorate/proto";

@@ -22,6 +22,8 @@ export const PeerQuestion = {
   repairCopy: 18,
   repairRequest: 19,
   stateDigests: 20,
+  load: 21,
+  loadFindings: 22,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

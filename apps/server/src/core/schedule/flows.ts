@@ -1,6 +1,7 @@
+import type { KeyRange } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
 import { type ClientConnection, decodeConnection } from "../contract/client-connection.js";
-import type { Caller } from "../contract/core-link.js";
+import type { Caller, FromCore, ToCore } from "../contract/core-link.js";
 
 /** The requests of one user on one connection. */
 export type Flow = {
@@ -14,7 +15,22 @@ export type Flow = {
   /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
   keyWriteMs: number;
   rangeWriteMs: number | undefined;
+  /** Belongs to the `FlowObserver`, which finds its counters here without a lookup. */
+  usage: unknown;
 };
+
+/** Sees every message between the API layer and the core once, and every watcher. */
+export interface FlowObserver {
+  received(message: ToCore): void;
+  sent(message: FromCore): void;
+  watcherAdded(flow: Flow, range: KeyRange): WatcherObserver | undefined;
+}
+
+export interface WatcherObserver {
+  /** Bytes of events. */
+  sent(bytes: number): void;
+  removed(): void;
+}
 
 /** Beyond this, all flows are forgotten and created again on demand. */
 const flowsMax = 16_384;
@@ -23,6 +39,7 @@ const flowsMax = 16_384;
 export class Flows {
   /** Work that no local client has asked for: the member's own, and that of other members. */
   readonly internal: Flow = createFlow({ id: 0, address: "internal", certificateName: "", userAgent: "" });
+  observer: FlowObserver | undefined = undefined;
   readonly #state: Pick<MemberState, "auth">;
   readonly #flows = new Map<string, Flow>();
 
@@ -55,5 +72,13 @@ export class Flows {
 }
 
 export function createFlow(connection: ClientConnection, name = connection.certificateName, token?: string): Flow {
-  return { client: `${connection.address} ${name}`, name, connection, token, keyWriteMs: 0, rangeWriteMs: undefined };
+  return {
+    client: `${connection.address} ${name}`,
+    name,
+    connection,
+    token,
+    keyWriteMs: 0,
+    rangeWriteMs: undefined,
+    usage: undefined,
+  };
 }

@@ -37,7 +37,7 @@ import {
 import { HeapShare } from "../contract/heap-share.js";
 import type { Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
-import type { Flow, Flows } from "../schedule/flows.js";
+import type { Flow, Flows, WatcherObserver } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
 import { LargeDelivery } from "./large-delivery.js";
@@ -65,6 +65,7 @@ export type Watch = {
   readonly progressNotify: boolean;
   readonly fragment: boolean;
   readonly stream: Stream;
+  readonly observer: WatcherObserver | undefined;
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
   isFresh: boolean;
@@ -219,6 +220,7 @@ export class WatchStreams {
 
   #remove(watch: Watch): void {
     if (!watch.stream.watches.delete(watch.id)) return;
+    watch.observer?.removed();
     this.#watcherBytes -= heapBytesOf(watch.range);
     if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
   }
@@ -330,7 +332,8 @@ export class WatchStreams {
     if (id === undefined) return this.#refuse(stream, "mvcc: duplicate watch ID provided on the WatchStream");
     const { range, progressNotify, fragment } = plan;
     const idField = this.#replies.idField(id);
-    const asked = { id, idField, range, user, progressNotify, fragment };
+    const observer = this.#flows.observer?.watcherAdded(stream.flow, range);
+    const asked = { id, idField, range, user, progressNotify, fragment, observer };
     const watch: Watch = { ...asked, stream, watcher: undefined, isFresh: false };
     stream.watches.set(id, watch);
     this.#watcherBytes += heapBytesOf(range);
@@ -376,6 +379,7 @@ export class WatchStreams {
     const { stream } = watch;
     if (this.#isFull(stream)) return false;
     watch.isFresh = true;
+    watch.observer?.sent(batch.byteLength);
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
     if (this.#isFragmented(watch, batch)) this.#sendFragments(watch, revision, batch.parts, { isLast: true });
@@ -396,6 +400,7 @@ export class WatchStreams {
       return true;
     }
     watch.isFresh = true;
+    watch.observer?.sent(batch.byteLength);
     const head = [this.#replies.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;
     stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {

@@ -1,31 +1,46 @@
-import type { Finding, MemberCondition } from "@quorate/proto";
+import { type Finding, type MemberCondition, TopResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
-import { routesOf } from "../../core/contract/rpc.js";
+import { responding, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { DiskUsageCalls } from "./disk-usage-calls.js";
+import { LoadFindings } from "./load-findings.js";
+import { LoadHistory } from "./load-history.js";
+import { LoadMeter } from "./load-meter.js";
+import type { Period } from "./load-period.js";
 import { QuotaFindings } from "./quota-findings.js";
 import { usageRpcs } from "./rpcs.js";
+import { TopReports } from "./top-reports.js";
 
-type Kernel = KernelView<"state" | "requests" | "headers">;
+type Kernel = KernelView<"state" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others">;
 
 type Usage = Readonly<{
   /** What this feature adds to a diagnosis. It never rejects. */
   findings(members: readonly MemberCondition[]): Promise<Finding[]>;
+  addLoad(period: Period): void;
 }>;
 
 /** Reports what uses the cluster's resources. Nothing of it is replicated or stored. */
 export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usage {
   const diskUsage = new DiskUsageCalls(kernel);
   const quota = new QuotaFindings(kernel);
+  const meter = new LoadMeter(kernel.flows);
+  const history = new LoadHistory(kernel.ports.clock, () => meter.take());
+  const top = new TopReports(kernel, history);
+  const load = new LoadFindings(kernel, history);
+  kernel.flows.observer = meter;
+  kernel.scheduler.onWork = meter.worked;
   return {
-    findings: (members) => quota.find(members),
+    findings: async (members) => (await Promise.all([quota.find(members), load.find(members)])).flat(),
+    addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
       diskUsage: ({ serial, request }) => diskUsage.open(serial, request),
+      top: responding(kernel, TopResponse, (request) => top.report(request)),
     }),
-    start() {},
+    start: () => history.start(),
     stop() {
       diskUsage.stop();
       quota.stop();
+      history.stop();
     },
   };
 }

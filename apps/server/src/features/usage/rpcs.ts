@@ -1,4 +1,4 @@
-import { DiskUsageRequest } from "@quorate/proto";
+import { DiskUsageRequest, TopRequest } from "@quorate/proto";
 import type { Rpcs } from "../../core/contract/rpc.js";
 
 export const usageRpcs = {
@@ -8,4 +8,5 @@ export const usageRpcs = {
     permission: "admin",
     duration: "stream",
   },
+  top: { path: "/quoratepb.Insight/Top", request: TopRequest, permission: "admin" },
 } as const satisfies Rpcs;

@@ -1,0 +1,89 @@
+import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import { topLines } from "../../src/commands/top-forms.js";
+import { type FakeAnswer, type FakeSettings, runFake } from "../fake-world.js";
+
+const prefix = Buffer.from("/a\x1b[2J\xff/", "latin1");
+const load = Load.create({ requests: 1200n, sentBytes: 180_000n, watchers: 3n, memberName: "a", sharePpm: 425_000 });
+const client = { name: "eve\n", address: "10.0.0.7", userAgent: "app\x9b2J\u202e", load, prefix };
+const report = TopResponse.create({
+  windowUs: 60_000_000n,
+  members: [
+    MemberLoad.create({ memberName: "a", load, timelinePpm: [0, 0, 0, 0, 1_000_000, 0] }),
+    MemberLoad.create({ memberName: "b", notReporting: "etcd or an older release" }),
+  ],
+  clients: [client],
+  prefixes: [{ prefix, load }],
+});
+const encoded = TopResponse.encode(report);
+const refusal = (status: number, message: string): FakeAnswer => ({ status, message, wasSent: true });
+const answering = (answer: () => FakeAnswer): FakeSettings => ({ answers: { "/quoratepb.Insight/Top": answer } });
+const member = answering(() => encoded);
+const terminal = { isShown: true, env: { TERM: "xterm" } };
+
+describe("top", () => {
+  it("prints one report in a pipe, with control characters escaped", async () => {
+    expect((await runFake(["top"], member)).stdout).toBe(`The 60 s until 1970-01-01T00:00:00Z
+
+ TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  LAST 15 MINUTES
+42.5%     20   0 B  3.0 kB         3  a       ▁█
+    -      -     -       -         -  b       not reporting: etcd or an older release
+
+ TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  CLIENT
+42.5%     20   0 B  3.0 kB         3  a       eve\\n@10.0.0.7 (app\\u009b2J\\u202e) on /a\\x1b[2J\\xff/
+
+ TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  PREFIX
+42.5%     20   0 B  3.0 kB         3  a       /a\\x1b[2J\\xff/
+`);
+  });
+
+  it.each([
+    ["--write-out=json", 0],
+    ["--write-out=table", 0],
+    ["--once", 0],
+    ["--ago=5m", 300],
+  ])("prints one report of a minute on a terminal with %s", async (flag, agoSeconds) => {
+    const { requests, stdout } = await runFake(["top", flag], { ...member, ...terminal });
+    const sent = requests.map(({ message }) => TopRequest.decode(message));
+    expect(sent).toEqual([{ windowSeconds: 60, agoSeconds, limit: 10 }]);
+    expect(stdout).toContain("10.0.0.7");
+    expect(stdout).not.toContain("\x1b");
+  });
+
+  it("redraws on a terminal, also through an outage, until it is refused", async () => {
+    const answers = [encoded, refusal(4, "context deadline exceeded"), encoded];
+    let at = 0;
+    const after = (delayMs: number, run: () => void) => {
+      const isRefresh = delayMs === 2000;
+      if (isRefresh) at++;
+      const timer = setTimeout(run, isRefresh ? 0 : delayMs);
+      return { cancel: () => clearTimeout(timer) };
+    };
+    const { stdout, stderr } = await runFake(["top", "--dial-timeout=9s"], {
+      ...answering(() => answers[at] ?? refusal(7, "etcdserver: permission denied")),
+      ...terminal,
+      clock: { nowMs: () => performance.now(), after },
+    });
+    const frames = stdout.split("\x1b[H").slice(1);
+    expect(frames.map((frame) => frame.includes("Not up to date"))).toEqual([false, true, false]);
+    expect(frames[1]).toContain("10.0.0.7");
+    expect(stderr).toContain("permission denied");
+  });
+
+  it("fits the height of the terminal", () => {
+    const lines = topLines({ ...report, clients: Array(50).fill(client) }, 22);
+    expect([lines.length, lines.at(-2)]).toEqual([22, expect.stringContaining("PREFIX")]);
+  });
+
+  it("says what to do about etcd or an older member", async () => {
+    const etcd = answering(() => refusal(12, "unknown service"));
+    expect(await runFake(["top"], etcd)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("another endpoint"),
+    });
+  });
+
+  it.each(["--window=0", "--window=16m", "--ago=15m", "--ago=-1s", "--limit=101"])("refuses %s", async (flag) => {
+    expect((await runFake(["top", flag], member)).stderr).toMatch(new RegExp(`${flag.split("=")[0]}.* must`));
+  });
+});

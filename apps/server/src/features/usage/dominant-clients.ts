@@ -1,0 +1,55 @@
+import { byOwner, findOwners } from "./client-identity.js";
+import { mainPrefixes, type Period, sumOfPeriods } from "./load-period.js";
+import { type Counts, countsAt, workMsOf } from "./load-table.js";
+
+export type DominantClient = Readonly<{
+  key: string;
+  /** Of the whole minute. */
+  counts: Counts;
+  /** Its share of the clients' time from its first busy second to its last, and when that was. */
+  share: number;
+  agoSeconds: number;
+  prefix: string | undefined;
+}>;
+
+type Second = Readonly<{ agoSeconds: number; period: Period }>;
+
+/** A second is busy if clients took this much of it. */
+const busyMs = 150;
+/** A client takes part in a busy second if it has this share of that. */
+const partShare = 0.02;
+/** It dominates if it has this share of the busy seconds from its first to its last, and this much time in all. */
+const dominantShare = 2 / 3;
+const dominantMsMin = 250;
+
+/**
+ * The heaviest and the latest client that dominated the member, which are usually the same. Clients are judged
+ * by the seconds in which they were active, so that one large request is found also after another client's load.
+ */
+export function findDominantClients(seconds: readonly Second[]): DominantClient[] {
+  const busy = seconds.filter(({ period }) => workMsOf(period.total) >= busyMs);
+  if (busy.length === 0) return [];
+  const { clients } = sumOfPeriods(seconds.map(({ period }) => period));
+  const owners = findOwners(clients);
+  const parts = busy.flatMap((second) =>
+    [...byOwner(second.period.clients, owners)]
+      .map(([key, counts]) => ({ key, workMs: workMsOf(counts), ...second }))
+      .filter(({ workMs, period }) => workMs >= partShare * workMsOf(period.total)),
+  );
+  const minute = byOwner(clients, owners);
+  const found: DominantClient[] = [];
+  for (const [key, own] of Map.groupBy(parts, (part) => part.key)) {
+    const ownMs = own.reduce((sum, { workMs }) => sum + workMs, 0);
+    const ages = own.map((part) => part.agoSeconds);
+    const [agoSeconds, firstAgoSeconds] = [Math.min(...ages), Math.max(...ages)];
+    const during = busy.filter((second) => second.agoSeconds >= agoSeconds && second.agoSeconds <= firstAgoSeconds);
+    const share = ownMs / during.reduce((sum, { period }) => sum + workMsOf(period.total), 0);
+    if (ownMs < dominantMsMin || share < dominantShare) continue;
+    const prefix = mainPrefixes(sumOfPeriods(own.map(({ period }) => period))).get(key);
+    found.push({ key, counts: countsAt(minute, key), share, agoSeconds, prefix });
+  }
+  const [heaviest] = found.sort((one, other) => workMsOf(other.counts) - workMsOf(one.counts));
+  return found
+    .sort((one, other) => one.agoSeconds - other.agoSeconds)
+    .filter((one, at) => at === 0 || one === heaviest);
+}

@@ -1,0 +1,109 @@
+import type { ToCore } from "../../core/contract/core-link.js";
+import type { Flow } from "../../core/schedule/flows.js";
+import { clientKey } from "./client-identity.js";
+import { firstKeyOf, parentOfPrefix, prefixOf } from "./key-prefix.js";
+import { type Period, pairKey, parentOfPair } from "./load-period.js";
+import { LoadTable, type Row } from "./load-table.js";
+
+/** A request, or the prefix itself. */
+type Subject = ToCore | string | undefined;
+
+export const rowsMax = 512;
+/** In each period, this many events of a client, and of all clients, count exactly. A request has about three. */
+const exactEvents = { client: 300, all: 1200 } as const;
+/** Beyond those, an event is sampled with its share of the period's requests, bytes and time so far, times this. */
+const samplingFactor = 48;
+
+/**
+ * Counts the load of the current period. Clients are counted exactly, on a row that their flow points to.
+ * Finding a prefix costs a tenth of a get, so under load only a sample has one. The sample grows with the
+ * logarithm of the load, and includes every expensive event.
+ */
+export class LoadCounter {
+  readonly #clients = new LoadTable(rowsMax);
+  readonly #pairs = new LoadTable(rowsMax, parentOfPair);
+  readonly #prefixes = new LoadTable(rowsMax, parentOfPrefix);
+  #exactEvents = 0;
+  /** Sums of the events that have a subject. They start at 1, since they are divisors. */
+  #requests = 1;
+  #bytes = 1;
+  #timeMs = 1;
+  #random = 1;
+
+  clientOf(flow: Flow): Row {
+    const row = flow.usage as Row | undefined;
+    return row !== undefined && !row.isClosed ? row : this.#openClient(flow, row);
+  }
+
+  /** The figures are separate arguments, since this runs several times for each request. */
+  add(flow: Flow, subject: Subject, requests: number, receivedBytes: number, sentBytes: number, timeMs: number): void {
+    const client = this.clientOf(flow);
+    client.requests += requests;
+    client.receivedBytes += receivedBytes;
+    client.sentBytes += sentBytes;
+    client.timeMs += timeMs;
+    if (subject === undefined) return;
+    const scale = this.#sample(client, requests, receivedBytes + sentBytes, timeMs);
+    if (scale === 0) return;
+    const prefix = typeof subject === "string" ? subject : prefixOfRequest(subject);
+    if (prefix === undefined) return;
+    const row = this.#prefixes.rowOf(prefix);
+    row.requests += scale * requests;
+    row.receivedBytes += scale * receivedBytes;
+    row.sentBytes += scale * sentBytes;
+    row.timeMs += scale * timeMs;
+    if (timeMs > 0) this.#pairs.rowOf(pairKey(client.key, prefix)).timeMs += scale * timeMs;
+  }
+
+  /** Ends the period. */
+  take(): Period {
+    const { rows: clients, total } = this.#clients.take();
+    this.#exactEvents = 0;
+    this.#requests = 1;
+    this.#bytes = 1;
+    this.#timeMs = 1;
+    return { total, clients, prefixes: this.#prefixes.take().rows, pairs: this.#pairs.take().rows };
+  }
+
+  #openClient(flow: Flow, closed: Row | undefined): Row {
+    const row = this.#clients.rowOf(closed?.key ?? clientKey({ ...flow.connection, name: flow.name }));
+    if (closed === undefined) row.connections++;
+    flow.usage = row;
+    return row;
+  }
+
+  /** @returns for how many events this one counts; 0 if it is left out. */
+  #sample(client: Row, requests: number, bytes: number, timeMs: number): number {
+    this.#requests += requests;
+    this.#bytes += bytes;
+    this.#timeMs += timeMs;
+    if (client.events++ < exactEvents.client && this.#exactEvents++ < exactEvents.all) return 1;
+    // A fixed stride would fall in step with a client's loop. This generator keeps simulations repeatable.
+    this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) & 0x3fff_ffff;
+    const chance = samplingFactor * (requests / this.#requests + bytes / this.#bytes + timeMs / this.#timeMs);
+    return this.#random < chance * 0x4000_0000 ? Math.max(1, 1 / chance) : 0;
+  }
+}
+
+function prefixOfRequest(request: ToCore): string | undefined {
+  const key = firstKeyOf(request);
+  return key === undefined ? undefined : prefixOf(key);
+}
+
+/** The size of a request. The core sees a range only decoded, and the other kinds are tiny. */
+export function bytesOf(request: ToCore): number {
+  switch (request.kind) {
+    case "range":
+    case "range-stream": {
+      const { range } = request.query;
+      return range.kind === "key" ? range.key.length : range.start.length + (range.end?.length ?? 0);
+    }
+    case "propose":
+      return request.entry.length;
+    case "read-txn":
+    case "watch-request":
+      return request.request.length;
+    default:
+      return 0;
+  }
+}

@@ -1,0 +1,64 @@
+import { formatGoBytes, type MemberId, quoteGoBytes } from "@quorate/common";
+import { DiagnoseResponse, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { finding } from "../../core/condition/finding.js";
+import type { KernelView } from "../../core/kernel.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { identityOf } from "./client-identity.js";
+import { type DominantClient, findDominantClients } from "./dominant-clients.js";
+import type { LoadHistory } from "./load-history.js";
+
+type Kernel = KernelView<"state" | "questions" | "others">;
+
+/** The scheduler protects the other clients, so only this much time in a minute is worth a warning. */
+const warningMs = 30_000;
+
+/** Names the clients that dominate busy members. Each member judges its own history. */
+export class LoadFindings {
+  readonly #kernel: Kernel;
+  readonly #history: LoadHistory;
+
+  constructor(kernel: Kernel, history: LoadHistory) {
+    this.#kernel = kernel;
+    this.#history = history;
+    kernel.questions.register(PeerQuestion.loadFindings, async () =>
+      DiagnoseResponse.encode({ findings: this.#own() }),
+    );
+  }
+
+  async find(conditions: readonly MemberCondition[]): Promise<Finding[]> {
+    const { state, others } = this.#kernel;
+    const members = conditions
+      .filter(({ memberId, silent }) => !silent && memberId !== state.member)
+      .map(({ memberId }) => memberId as MemberId);
+    const answers = await others.ask(PeerQuestion.loadFindings, new Uint8Array(0), DiagnoseResponse, { members });
+    return [...this.#own(), ...answers.flatMap(({ answer }) => answer.findings)];
+  }
+
+  #own(): Finding[] {
+    return findDominantClients(this.#history.lastMinute()).map((client) => this.#describe(client));
+  }
+
+  #describe({ key, counts, share, prefix, agoSeconds }: DominantClient): Finding {
+    const { state, others } = this.#kernel;
+    const member = others.nameOf(state.member);
+    const { name, address, userAgent } = identityOf(key);
+    const { requests, receivedBytes, sentBytes, timeMs } = counts;
+    const quote = (text: string): string => quoteGoBytes(Buffer.from(text));
+    const who = [name && quote(name), `at ${address || "a Unix socket"}`, userAgent && `(${quote(userAgent)})`];
+    const when =
+      agoSeconds <= 2 ? `dominates member ${member}` : `dominated member ${member} until ${agoSeconds} s ago`;
+    const quotedPrefix = prefix === undefined ? "" : quoteGoBytes(Buffer.from(prefix, "latin1"));
+    const percent = Math.floor(100 * share);
+    const sentence =
+      `The client ${who.filter(Boolean).join(" ")} ${when}${quotedPrefix && `, mostly under ${quotedPrefix}`}: ` +
+      `${requests} ${requests === 1 ? "request" : "requests"} with ${formatGoBytes(receivedBytes + sentBytes)} took ` +
+      `${(timeMs / 1000).toFixed(1)} s in the last minute, ${percent} % of the work for clients while the member was busy.`;
+    const advice = "If this load is unexpected, fix or stop the client. For all clients and prefixes, run: top";
+    const severity = timeMs >= warningMs ? Severity.WARNING : Severity.NOTE;
+    const figures = { requests, timeUs: Math.round(1000 * timeMs), percent, agoSeconds };
+    return finding(
+      { severity, kind: "dominant-client", sentence, advice, about: [state.member] },
+      { member, name, address, userAgent, prefix: quotedPrefix.slice(1, -1), ...figures },
+    );
+  }
+}

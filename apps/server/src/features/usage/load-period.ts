@@ -1,0 +1,70 @@
+import { parentOfPrefix } from "./key-prefix.js";
+import { addCounts, type Counts, type CountsByKey, countsAt, heaviest, noCounts } from "./load-table.js";
+
+/** The load of one member in some period. It is plain data, so that API threads can send theirs. */
+export type Period = Readonly<{
+  total: Counts;
+  clients: CountsByKey;
+  prefixes: CountsByKey;
+  /** What each client did under each prefix. */
+  pairs: CountsByKey;
+}>;
+
+/** Rows that the history keeps of each table. */
+const keptRowsMax = 64;
+/** A client's prefix is named if it has half of its work on keys, and this share of all its time. */
+const prefixShareMin = 0.1;
+
+export function emptyPeriod(): Period {
+  return { total: noCounts(), clients: new Map(), prefixes: new Map(), pairs: new Map() };
+}
+
+export function sumOfPeriods(periods: readonly Period[]): Period {
+  const sum = emptyPeriod();
+  for (const period of periods) {
+    addOverTime(sum.total, period.total);
+    for (const table of ["clients", "prefixes", "pairs"] as const) {
+      for (const [key, counts] of period[table]) addOverTime(countsAt(sum[table], key), counts);
+    }
+  }
+  return sum;
+}
+
+/** The watchers of two periods are mostly the same ones. */
+function addOverTime(sum: Counts, counts: Counts): void {
+  const watchers = Math.max(sum.watchers, counts.watchers);
+  addCounts(sum, counts);
+  sum.watchers = watchers;
+}
+
+/** Keeps the heaviest rows. It consumes its argument. */
+export function trimmed({ total, clients, prefixes, pairs }: Period): Period {
+  return {
+    total,
+    clients: heaviest(clients, keptRowsMax),
+    prefixes: heaviest(prefixes, keptRowsMax, parentOfPrefix),
+    pairs: heaviest(pairs, keptRowsMax, parentOfPair),
+  };
+}
+
+/** @param client has no line feed. */
+export function pairKey(client: string, prefix: string): string {
+  return `${client}\n${prefix}`;
+}
+
+export function parentOfPair(pair: string): string {
+  const end = pair.indexOf("\n");
+  return pairKey(pair.slice(0, end), parentOfPrefix(pair.slice(end + 1)));
+}
+
+/** The prefix that took most of a client's time, for each client that has one. */
+export function mainPrefixes({ clients, pairs }: Period): ReadonlyMap<string, string> {
+  const found = new Map<string, string>();
+  for (const [client, own] of Map.groupBy(pairs, ([pair]) => pair.slice(0, pair.indexOf("\n")))) {
+    const keyedMs = own.reduce((sum, [, { timeMs }]) => sum + timeMs, 0);
+    const msMin = Math.max(keyedMs / 2, prefixShareMin * (clients.get(client)?.timeMs ?? 0));
+    const prefix = own.find(([, { timeMs }]) => timeMs > msMin)?.[0].slice(client.length + 1);
+    if (prefix) found.set(client, prefix);
+  }
+  return found;
+}

@@ -1,0 +1,153 @@
+/** What a client or a prefix has used. */
+export type Counts = {
+  requests: number;
+  receivedBytes: number;
+  sentBytes: number;
+  timeMs: number;
+  watchers: number;
+  /** Connections that were seen for the first time. */
+  connections: number;
+};
+
+export type CountsByKey = Map<string, Counts>;
+
+/** The key that takes over the counts of one that is dropped. */
+export type ParentOf = (key: string) => string;
+
+export function noCounts(): Counts {
+  return { requests: 0, receivedBytes: 0, sentBytes: 0, timeMs: 0, watchers: 0, connections: 0 };
+}
+
+export function addCounts(sum: Counts, counts: Counts): void {
+  sum.requests += counts.requests;
+  sum.receivedBytes += counts.receivedBytes;
+  sum.sentBytes += counts.sentBytes;
+  sum.timeMs += counts.timeMs;
+  sum.watchers += counts.watchers;
+  sum.connections += counts.connections;
+}
+
+/** Creates the entry if it is missing. */
+export function countsAt(table: CountsByKey, key: string): Counts {
+  let counts = table.get(key);
+  if (counts === undefined) {
+    counts = noCounts();
+    table.set(key, counts);
+  }
+  return counts;
+}
+
+/** Rough costs in milliseconds, so that one ranking finds what is heavy in any column. */
+const requestWeight = 0.005;
+const byteWeight = 1 / 400_000;
+const watcherWeight = 0.1;
+
+/** The measured time, and an estimate for the socket writes and replication that are not measured. */
+export function workMsOf({ requests, receivedBytes, sentBytes, timeMs }: Counts): number {
+  return timeMs + requests * requestWeight + (receivedBytes + sentBytes) * byteWeight;
+}
+
+export function weightOf(counts: Counts): number {
+  return workMsOf(counts) + counts.watchers * watcherWeight;
+}
+
+export function ranked(table: ReadonlyMap<string, Counts>): [string, Counts][] {
+  return [...table].sort(([, one], [, other]) => weightOf(other) - weightOf(one));
+}
+
+/** The heaviest entries. Light ones are first merged into their parents, which may be heavy. It consumes `table`. */
+export function heaviest(table: CountsByKey, limit: number, parentOf?: ParentOf): CountsByKey {
+  if (table.size <= limit) return table;
+  const entries = ranked(table);
+  const kept = new Map(entries.slice(0, limit));
+  if (parentOf === undefined) return kept;
+  for (const [key, counts] of entries.slice(limit)) addCounts(countsAt(kept, parentOf(key)), counts);
+  return heaviest(kept, limit);
+}
+
+/** The counters of one key, which a user may hold on to until they are closed. */
+export class Row implements Counts {
+  requests = 0;
+  receivedBytes = 0;
+  sentBytes = 0;
+  timeMs = 0;
+  watchers = 0;
+  connections = 0;
+  /** How often it has been added to. */
+  events = 0;
+  isClosed = false;
+  readonly key: string;
+  /** The weight that this key may have had in rows that were dropped. */
+  readonly missedMax: number;
+
+  constructor(key: string, missedMax: number) {
+    this.key = key;
+    this.missedMax = missedMax;
+  }
+}
+
+/**
+ * Counts by key in bounded memory. A full table drops its lighter half. New rows rank above all that
+ * were dropped, so a heavy key that comes late still displaces the early ones. Counts are never too high.
+ * @see Metwally, Agrawal and El Abbadi, Efficient Computation of Frequent and Top-k Elements in Data Streams.
+ */
+export class LoadTable {
+  readonly #rows = new Map<string, Row>();
+  readonly #rowsMax: number;
+  readonly #parentOf: ParentOf | undefined;
+  #dropped = noCounts();
+  #missedMax = 0;
+
+  constructor(rowsMax: number, parentOf?: ParentOf) {
+    this.#rowsMax = rowsMax;
+    this.#parentOf = parentOf;
+  }
+
+  get rows(): ReadonlyMap<string, Row> {
+    return this.#rows;
+  }
+
+  rowOf(key: string): Row {
+    let row = this.#rows.get(key);
+    if (row !== undefined) return row;
+    if (this.#rows.size >= this.#rowsMax) {
+      this.#dropLightRows();
+      return this.rowOf(key);
+    }
+    row = new Row(key, this.#missedMax);
+    this.#rows.set(key, row);
+    return row;
+  }
+
+  close(row: Row): void {
+    if (!row.isClosed) this.#rows.delete(row.key);
+    row.isClosed = true;
+  }
+
+  /** Empties the table. `total` includes the rows that were dropped. */
+  take(): { rows: CountsByKey; total: Counts } {
+    const taken = { rows: new Map(this.#rows), total: this.#dropped };
+    for (const row of this.#rows.values()) {
+      addCounts(taken.total, row);
+      row.isClosed = true;
+    }
+    this.#rows.clear();
+    this.#dropped = noCounts();
+    this.#missedMax = 0;
+    return taken;
+  }
+
+  #dropLightRows(): void {
+    const rankOf = (row: Row): number => row.missedMax + weightOf(row);
+    const light = [...this.#rows.values()].sort((one, other) => rankOf(other) - rankOf(one)).slice(this.#rowsMax / 2);
+    const parents: CountsByKey = new Map();
+    this.#missedMax = rankOf(light[0] as Row);
+    for (const row of light) {
+      this.close(row);
+      addCounts(this.#parentOf === undefined ? this.#dropped : countsAt(parents, this.#parentOf(row.key)), row);
+    }
+    for (const [at, [key, counts]] of ranked(parents).entries()) {
+      addCounts(at < this.#rowsMax / 8 ? this.rowOf(key) : this.#dropped, counts);
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import type { Clock } from "@quorate/common";
+import { decodeConnection } from "../../core/contract/client-connection.js";
+import type { ToCore } from "../../core/contract/core-link.js";
+import { createFlow, type Flow } from "../../core/schedule/flows.js";
+import { bytesOf, LoadCounter } from "./load-counter.js";
+import { type Period, trimmed } from "./load-period.js";
+
+const reportMs = 500;
+
+/** Counts the ranges that an API thread serves without the core. Authentication is off then, so there are no users. */
+export class ThreadLoad {
+  readonly #clock: Clock;
+  readonly #report: (period: Period) => void;
+  readonly #counter = new LoadCounter();
+  readonly #flows = new Map<string, Flow>();
+
+  constructor(clock: Clock, report: (period: Period) => void) {
+    this.#clock = clock;
+    this.#report = report;
+  }
+
+  readonly served = (range: Extract<ToCore, { kind: "range" }>, sentBytes: number, ms: number): void => {
+    const { connection } = range.caller;
+    if (connection === undefined) return;
+    let flow = this.#flows.get(connection);
+    if (flow === undefined) {
+      if (this.#flows.size === 0) this.#clock.after(reportMs, () => this.#flush());
+      flow = createFlow(decodeConnection(connection));
+      this.#flows.set(connection, flow);
+    }
+    this.#counter.add(flow, range, 1, bytesOf(range), sentBytes, ms);
+  };
+
+  #flush(): void {
+    this.#flows.clear();
+    this.#report(trimmed(this.#counter.take()));
+  }
+}

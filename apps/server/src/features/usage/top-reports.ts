@@ -1,0 +1,128 @@
+import { type MemberId, PeerError } from "@quorate/common";
+import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
+import type { Told } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { microseconds } from "../../core/tracing/microseconds.js";
+import { byOwner, clientKey, findOwners, identityOf } from "./client-identity.js";
+import { parentOfPrefix } from "./key-prefix.js";
+import { historySeconds, type LoadHistory } from "./load-history.js";
+import { mainPrefixes } from "./load-period.js";
+import { addCounts, type Counts, heaviest, noCounts, ranked, weightOf } from "./load-table.js";
+
+type Kernel = KernelView<"state" | "questions" | "others">;
+
+const defaults = { windowSeconds: 60, limit: 10 } as const;
+const limitMax = 100;
+
+/** Serves `Top` from the histories of all members. */
+export class TopReports {
+  readonly #kernel: Kernel;
+  readonly #history: LoadHistory;
+
+  constructor(kernel: Kernel, history: LoadHistory) {
+    this.#kernel = kernel;
+    this.#history = history;
+    kernel.questions.register(PeerQuestion.load, async (body) =>
+      TopResponse.encode(this.#own(TopRequest.decode(body))),
+    );
+  }
+
+  async report(given: TopRequest): Promise<Told<TopResponse>> {
+    const { others } = this.#kernel;
+    const request = { ...given, windowSeconds: given.windowSeconds || defaults.windowSeconds };
+    const limit = given.limit || defaults.limit;
+    if (limit > limitMax) return refused(`limit must be at most ${limitMax}`);
+    if (request.windowSeconds + request.agoSeconds > historySeconds) {
+      return refused(`the period must lie within the last ${historySeconds / 60} minutes`);
+    }
+    const own = this.#own(request);
+    const absent: MemberLoad[] = [];
+    const failed = (memberId: MemberId, error: unknown): void => {
+      const isRefused = error instanceof PeerError && error.fault.code === "peer/refused";
+      const notReporting = isRefused ? "etcd or an older release" : "no response";
+      absent.push(MemberLoad.create({ memberId, memberName: others.nameOf(memberId), notReporting }));
+    };
+    const answers = await others.ask(PeerQuestion.load, TopRequest.encode(request), TopResponse, { failed });
+    const reports = [own, ...answers.map(({ answer }) => answer)];
+    const members = [...reports.flatMap((one) => one.members), ...absent];
+    const clients = reports.flatMap((one) => one.clients);
+    const prefixes = reports.flatMap((one) => one.prefixes);
+    return {
+      answer: {
+        ...own,
+        windowUs: BigInt(Math.max(...reports.map(({ windowUs }) => Number(windowUs)))),
+        members: members.sort((one, other) => (one.memberName < other.memberName ? -1 : 1)),
+        clients: sumOverMembers(clients, clientKey).slice(0, limit),
+        prefixes: sumOverMembers(prefixes, ({ prefix }) => Buffer.from(prefix).toString("latin1")).slice(0, limit),
+      },
+    };
+  }
+
+  #own({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
+    const { state, others, ports } = this.#kernel;
+    const memberName = others.nameOf(state.member);
+    const { period, lengthMs } = this.#history.window({ seconds, agoSeconds });
+    const loadOf = (counts: Counts): Load =>
+      messageOf(counts, { memberName, sharePpm: ppm(counts.timeMs / Math.max(1, lengthMs)) });
+    const prefixOfClient = mainPrefixes(period);
+    const clients = ranked(byOwner(period.clients, findOwners(period.clients))).slice(0, limitMax);
+    const prefixes = ranked(heaviest(period.prefixes, limitMax, parentOfPrefix));
+    const timelinePpm = this.#history.timeline().map(ppm);
+    return TopResponse.create({
+      endUs: microseconds(ports.clock.wallMs() - 1000 * agoSeconds),
+      windowUs: microseconds(lengthMs),
+      members: [MemberLoad.create({ memberId: state.member, memberName, load: loadOf(period.total), timelinePpm })],
+      clients: clients.map(([key, counts]) => ({
+        ...identityOf(key),
+        load: loadOf(counts),
+        prefix: Buffer.from(prefixOfClient.get(key) ?? "", "latin1"),
+      })),
+      prefixes: prefixes.map(([prefix, counts]) => ({ prefix: Buffer.from(prefix, "latin1"), load: loadOf(counts) })),
+    });
+  }
+}
+
+function refused(reason: string): Told<never> {
+  return { fault: { code: "server/bad-usage-request", reason } };
+}
+
+/** Work in other threads, such as password checks, can add up to more than the whole time. */
+function ppm(share: number): number {
+  return Math.round(1e6 * Math.min(1, share));
+}
+
+/** Merges rows with equal keys, heaviest first. What cannot be added comes from the busiest member. */
+function sumOverMembers<Row extends { load?: Load | undefined }>(rows: Row[], keyOf: (row: Row) => string): Row[] {
+  const complete = rows.map((row) => ({ ...row, load: row.load ?? Load.create({}) }));
+  const sums = [...Map.groupBy(complete, keyOf).values()].map((group) => {
+    const counts = noCounts();
+    for (const { load } of group) addCounts(counts, countsOf(load));
+    const busiest = group.reduce((most, row) => (row.load.sharePpm > most.load.sharePpm ? row : most));
+    return { weight: weightOf(counts), row: { ...busiest, load: messageOf(counts, busiest.load) } };
+  });
+  return sums.sort((one, other) => other.weight - one.weight).map(({ row }) => row);
+}
+
+function messageOf(counts: Counts, { memberName, sharePpm }: Pick<Load, "memberName" | "sharePpm">): Load {
+  return {
+    requests: BigInt(Math.round(counts.requests)),
+    receivedBytes: BigInt(Math.round(counts.receivedBytes)),
+    sentBytes: BigInt(Math.round(counts.sentBytes)),
+    watchers: BigInt(counts.watchers),
+    timeUs: microseconds(counts.timeMs),
+    memberName,
+    sharePpm,
+  };
+}
+
+function countsOf(load: Load): Counts {
+  return {
+    requests: Number(load.requests),
+    receivedBytes: Number(load.receivedBytes),
+    sentBytes: Number(load.sentBytes),
+    timeMs: Number(load.timeUs) / 1000,
+    watchers: Number(load.watchers),
+    connections: 0,
+  };
+}

@@ -1,0 +1,129 @@
+import type { MemberId } from "@quorate/common";
+import { DiagnoseResponse, TopResponse, WatchCreateRequest, WatchRequest } from "@quorate/proto";
+import { Metadata } from "@quorate/transport";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
+import { createFlow } from "../../../src/core/schedule/flows.js";
+import { LoadCounter } from "../../../src/features/usage/load-counter.js";
+import { clusters } from "../../support/clusters.js";
+import { type CallOptions, newConnection } from "../../support/fake-call.js";
+import { type Ask, guard, logIn } from "../../support/guarded.js";
+import type { PlainMessage } from "../../support/plain.js";
+
+const mustStart = clusters();
+
+const from = (userAgent: string): CallOptions => ({
+  connection: { ...newConnection(), remoteAddress: "10.0.0.7", commonName: "api" },
+  metadata: new Metadata([["user-agent", userAgent]]),
+});
+const loadOf = ({ clients }: TopResponse, agent: string) => clients.find(({ userAgent }) => userAgent === agent)?.load;
+const prefixesOf = ({ prefixes }: TopResponse) =>
+  Object.fromEntries(prefixes.map(({ prefix, load }) => [Buffer.from(prefix).toString(), load]));
+
+async function started(members: number) {
+  const harness = await mustStart({ members });
+  const leader = await harness.led();
+  const call = async (method: string, request: PlainMessage, options?: CallOptions, at = leader) => {
+    const begun = harness.begin(at, method, request, options);
+    await harness.cluster.until(() => begun.isOver);
+    if (begun.message === undefined) throw new Error(begun.status?.message);
+    return begun.message;
+  };
+  const top = async (request: PlainMessage = {}, options?: CallOptions) =>
+    TopResponse.decode(await call("Insight/Top", request, options));
+  return { harness, leader, follower: harness.founders.find((id) => id !== leader) as MemberId, call, top };
+}
+
+describe("Top", () => {
+  it("sums requests, bytes and watchers over all members, exactly at low rates", async () => {
+    const { harness, follower, call, top } = await started(3);
+    const value = WatchCreateRequest.create({ key: Buffer.from("/registry/pods/a/b") });
+    const create = WatchRequest.encode({ requestUnion: { kind: "createRequest", value } });
+    const watch = harness.stream(follower, "/etcdserverpb.Watch/Watch", undefined, from("watcher"));
+    watch.receive(create);
+    let sentBytes = 0;
+    for (const member of harness.founders) {
+      for (const [method, request] of [
+        ["KV/Put", { key: "/registry/pods/a/b", value: "0123456789".repeat(100) }],
+        ["KV/Range", { key: "/registry/pods/", rangeEnd: "/registry/pods0" }],
+        ["KV/Txn", { success: [{ request: { kind: "requestPut", value: { key: "/service/pg/leader" } } }] }],
+        ["KV/DeleteRange", { key: "user:1" }],
+      ] as const) {
+        sentBytes += (await call(method, request, from("app"), member)).length;
+      }
+    }
+    await harness.level();
+    const report = await top();
+    expect(report.clients).toContainEqual(expect.objectContaining({ name: "api", address: "10.0.0.7" }));
+    expect(loadOf(report, "app")).toMatchObject({ requests: 12n, sentBytes: BigInt(sentBytes), watchers: 0n });
+    expect(loadOf(report, "app")?.receivedBytes).toBeGreaterThan(3000n);
+    expect(loadOf(report, "watcher")).toMatchObject({ requests: 1n, watchers: 1n });
+    expect(loadOf(report, "watcher")?.sentBytes).toBeGreaterThan(3000n);
+    expect(loadOf(report, "watcher")?.sentBytes).toBeLessThan(watch.sentBytes);
+    expect(prefixesOf(report)).toMatchObject({
+      "/registry/pods/": { requests: 7n, watchers: 1n },
+      "/service/pg/": { requests: 3n },
+      "user:": { requests: 3n },
+    });
+    await harness.cluster.advance(3000);
+    expect(loadOf(await top({ windowSeconds: 1 }), "watcher")).toMatchObject({ requests: 0n, watchers: 1n });
+    watch.cancel();
+    await harness.cluster.advance(3000);
+    expect(loadOf(await top({ windowSeconds: 1 }), "watcher")).toBeUndefined();
+  });
+
+  it("looks back 15 minutes, and no further", async () => {
+    const { harness, call, top } = await started(1);
+    await harness.cluster.advance(3000);
+    await call("KV/Put", { key: "a" }, from("app"));
+    await harness.cluster.advance(870_000);
+    expect(loadOf(await top({ windowSeconds: 840 }), "app")).toBeUndefined();
+    const past = await top({ agoSeconds: 840 });
+    expect(loadOf(past, "app")?.requests).toBe(1n);
+    expect(past.members[0]?.timelinePpm.findIndex((ppm) => ppm > 0)).toBe(2);
+    await harness.cluster.advance(60_000);
+    expect(loadOf(await top({ windowSeconds: 900 }), "app")).toBeUndefined();
+    await expect(top({ agoSeconds: 841 })).rejects.toThrow("within the last 15 minutes");
+    await expect(top({ limit: 101 })).rejects.toThrow("limit must be at most 100");
+  });
+
+  it("needs root, and names users", async () => {
+    const { harness, leader, top } = await started(1);
+    const ask: Ask = (method, request, options) => harness.must(leader, method, request, options);
+    await guard(ask, [{ name: "alice", rights: [] }]);
+    await expect(top()).rejects.toThrow("user name is empty");
+    await expect(top({}, await logIn(ask, "alice"))).rejects.toThrow("permission denied");
+    expect((await top({}, await logIn(ask, "root"))).clients.map(({ name }) => name)).toContain("alice");
+  });
+
+  it("lists older and unreachable members as not reporting", async () => {
+    const { register } = PeerQuestions.prototype;
+    const older = vi.spyOn(PeerQuestions.prototype, "register");
+    onTestFinished(() => older.mockRestore());
+    older.mockImplementation(function (this: PeerQuestions, kind, answer) {
+      if (kind !== PeerQuestion.load) register.call(this, kind, answer);
+    });
+    const { harness, follower, top } = await started(3);
+    harness.cluster.crash(follower, "process");
+    const reasons = (await top()).members.map(({ notReporting }) => notReporting);
+    expect(reasons.sort()).toEqual(["", "etcd or an older release", "no response"]);
+  });
+});
+
+it("a diagnosis names the client that dominates another member, for a minute", async () => {
+  const { harness, follower, call } = await started(3);
+  const findings = async () => DiagnoseResponse.decode(await call("Insight/Diagnose", {})).findings;
+  await call("KV/Put", { key: "a" }, from("app"));
+  expect(await findings()).toEqual([]);
+  // Work takes no simulated time, so the load is reported as an API thread does.
+  const counter = new LoadCounter();
+  const flow = createFlow({ id: 1, address: "10.0.0.7", certificateName: "api", userAgent: "app\x1b" });
+  counter.add(flow, "/registry/pods/", 20, 0, 5_000_000, 700);
+  harness.member(follower).core.addLoad(counter.take());
+  const sentence = expect.stringMatching(
+    /^The client "api" at 10.0.0.7 \("app\\x1b"\) dominates member \S+, mostly under "\/registry\/pods\/": 20 requests with 5.0 MB took 0.7 s/,
+  );
+  expect(await findings()).toMatchObject([{ kind: "dominant-client", memberIds: [follower], sentence }]);
+  await harness.cluster.advance(62_000);
+  expect(await findings()).toEqual([]);
+});

@@ -18,6 +18,7 @@ import { KeysScreen } from "./screens/keys/keys-screen.js";
 import { LeasesScreen } from "./screens/leases/leases-screen.js";
 import { RequestsScreen } from "./screens/requests/requests-screen.js";
 import { StorageScreen } from "./screens/storage/storage-screen.js";
+import { UsageScreen } from "./screens/usage/usage-screen.js";
 import { WatchScreen } from "./screens/watch/watch-screen.js";
 
 type Screen = Readonly<{ name: string; icon: IconName; title: () => string; view: ComponentType }>;
@@ -29,6 +30,7 @@ const screens: readonly Screen[] = [
   { name: "leases", icon: "leases", title: () => say("Leases"), view: LeasesScreen },
   { name: "access", icon: "access", title: () => say("Access"), view: AccessScreen },
   { name: "storage", icon: "storage", title: () => say("Storage"), view: StorageScreen },
+  { name: "usage", icon: "usage", title: () => say("Usage"), view: UsageScreen },
   { name: "requests", icon: "requests", title: () => say("Requests"), view: RequestsScreen },
 ];
 
@@ -53,7 +55,7 @@ export function Shell() {
     return () => clearInterval(timer);
   }, [session]);
   usePolled(() => insight.look(), undefined, [session.user.value]);
-  const offered = screens.filter(({ name }) => name !== "requests" || insight.isOffered.value);
+  const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || insight.isOffered.value);
   useEffect(() => {
     document.documentElement.lang = language.value === "zh" ? "zh-CN" : "en";
   }, [language.value]);

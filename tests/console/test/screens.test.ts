@@ -62,6 +62,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     ["Leases", "locks/one"],
     ["Access", "Authentication is disabled."],
     ["Storage", "Counts are exact"],
+    ["Usage", "The last minute"],
     ["Requests", "requests recorded"],
   ] as const;
   for (const [screen, text] of screens) {

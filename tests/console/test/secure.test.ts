@@ -75,6 +75,7 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
   const otherScreens = [
     ["Watch", "Waiting for the first change."],
     ["Leases", "There are no leases."],
+    ["Usage", "You do not have permission for this request."],
     ["Storage", "1 key."],
     ["Requests", "You do not have permission for this request."],
   ] as const;

@@ -37,6 +37,10 @@ function operands(quote: Quote, ...all: readonly ByteString[]): string[] {
   return [...(all.some((one) => one.startsWith("-")) ? ["--"] : []), ...all.map(quote)];
 }
 
+export function duCommand(prefix: ByteString): Command {
+  return { words: ["du", ...(prefix === "" ? [] : operands(quoteWord, prefix))] };
+}
+
 /** The words that name a range in `get`, `del`, `watch` and `role grant-permission`. */
 export function rangeWords(range: KeyRange, quote: Quote = quoteWord): string[] {
   if (range.to === nextKey(range.from)) return operands(quote, range.from);

@@ -8,6 +8,7 @@ const shapes = {
   access:
     "M7 9a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM2 17c0-3 2-5 5-5s5 2 5 5M13 4.5a2.6 2.6 0 0 1 0 4.8M15 12.5c2 .6 3 2.3 3 4.5",
   storage: "M3 5h14v4H3zM3 11h14v4H3zM6 7h0M6 13h0",
+  usage: "M3 3v14h14M6 13l3.5-5 3 3L17 5",
   requests: "M3 5h8M6 10h8M11 15h6",
   copy: "M7 7h9v10H7zM4 13V3h9",
   folder: "M7.5 5l5 5-5 5",

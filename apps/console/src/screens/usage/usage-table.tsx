@@ -1,0 +1,40 @@
+import type { ComponentChildren } from "preact";
+
+type Row = Readonly<{ texts: readonly ComponentChildren[]; figures: readonly ComponentChildren[] }>;
+
+/** A table whose columns of text are followed by columns of figures. */
+export function UsageTable({ label, head, rows }: { label: string; head: Row; rows: readonly Row[] }) {
+  const cells = ({ texts, figures }: Row, Cell: "th" | "td") =>
+    [...texts, ...figures].map((content, at) => (
+      <Cell key={at} class={at < texts.length ? "text" : "number"}>
+        {content}
+      </Cell>
+    ));
+  if (rows.length === 0) return undefined;
+  return (
+    <div class="wide-table">
+      <table class="usage" aria-label={label}>
+        <thead>
+          <tr>{cells(head, "th")}</tr>
+        </thead>
+        <tbody>
+          {rows.map((row, at) => (
+            <tr key={at}>{cells(row, "td")}</tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** A figure above a bar. */
+export function WithBar({ text, share }: { text: string; share: number }) {
+  return (
+    <>
+      {text}
+      <span class="bar">
+        <span style={{ width: `${100 * share}%` }} />
+      </span>
+    </>
+  );
+}

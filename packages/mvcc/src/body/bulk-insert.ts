@@ -43,7 +43,7 @@ export class BulkInsert {
    * as sequence numbers and the revision of a transaction do, and SQL computes them.
    */
   #used = 0;
-  /** By column: the last number, and the step that led to it. */
+  /** By column: the last number, and the step between the first two rows. */
   readonly #last: Float64Array;
   readonly #steps: Float64Array;
   /** Bytes of the last row. The rows are `#isEven` if all have as many, and start equally far apart. */
@@ -102,10 +102,24 @@ export class BulkInsert {
   count(value: number): void {
     const column = this.#column++;
     const step = value - (this.#last[column] as number);
-    if (this.#rows > 2 && step !== this.#steps[column]) this.#used |= 1 << column;
+    const bit = 1 << column;
+    if (this.#rows === 2) this.#steps[column] = step;
+    else if (this.#rows > 2 && (this.#used & bit) === 0 && step !== this.#steps[column]) this.#writeSkipped(column);
     this.#last[column] = value;
-    this.#steps[column] = step;
-    this.#write16(value);
+    if (this.#rows <= 2 || (this.#used & bit) !== 0) this.#write16(value);
+    else this.#word += wordsOf.count;
+  }
+
+  /** The step of a column has changed, so SQL needs the digits of its earlier rows after all. */
+  #writeSkipped(column: number): void {
+    const word = this.#word;
+    const rowWords = this.#words.length / rowsMax;
+    for (let back = 1; back < this.#rows - 2; back++) {
+      this.#word = word - back * rowWords;
+      this.#write16((this.#last[column] as number) - (back - 1) * (this.#steps[column] as number));
+    }
+    this.#word = word;
+    this.#used |= 1 << column;
   }
 
   /** The next number of the row, where it may have 64 bits. */

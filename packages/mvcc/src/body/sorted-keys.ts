@@ -56,8 +56,13 @@ export class SortedKeys {
   readonly places: Uint32Array;
 
   constructor(bytes: Uint8Array, starts: readonly number[]) {
-    this.places = sortedPlaces(bytes, starts);
-    this.starts = new Float64Array(starts.length);
+    this.places = new Uint32Array(starts.length - 1).map((_, place) => place);
+    this.starts = new Float64Array(starts);
+    if (isInOrder(bytes, starts)) {
+      this.bytes = bytes.slice(0, starts.at(-1));
+      return;
+    }
+    sortPlaces(bytes, starts, this.places);
     this.bytes = new Uint8Array(starts[starts.length - 1] as number);
     let at = 0;
     for (let i = 0; i < this.places.length; i++) {
@@ -88,6 +93,13 @@ export class SortedKeys {
   }
 }
 
+/** The keys of a deleted range or lease come in order. */
+function isInOrder(bytes: Uint8Array, starts: readonly number[]): boolean {
+  for (let place = 1; place + 1 < starts.length; place++)
+    if (isBefore(bytes, starts, 0, place, place - 1)) return false;
+  return true;
+}
+
 /** Copies a key. Most are short: what a call of `set` costs is saved. */
 function copyBytes(source: Uint8Array, span: { start: number; end: number }, target: Uint8Array, at: number): void {
   const { start, end } = span;
@@ -99,8 +111,7 @@ function copyBytes(source: Uint8Array, span: { start: number; end: number }, tar
 type Part = Readonly<{ from: number; to: number; depth: number }>;
 
 /** Sorts by four bytes at a time, the first ones first: numbers are sorted several times as fast as texts. */
-function sortedPlaces(bytes: Uint8Array, starts: readonly number[]): Uint32Array {
-  const order = Uint32Array.from({ length: starts.length - 1 }, (_, place) => place);
+function sortPlaces(bytes: Uint8Array, starts: readonly number[], order: Uint32Array): void {
   assert(order.length < placesMax, "a flush has fewer changes than there are places");
   const numbers = new BigUint64Array(order.length);
   const halves = new Uint32Array(numbers.buffer);
@@ -129,7 +140,6 @@ function sortedPlaces(bytes: Uint8Array, starts: readonly number[]): Uint32Array
       first = i + 1;
     }
   }
-  return order;
 }
 
 function fourBytes(bytes: Uint8Array, at: number): number {

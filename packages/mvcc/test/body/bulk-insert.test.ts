@@ -42,21 +42,24 @@ describe("BulkInsert", () => {
     db.close();
   });
 
-  it.each([1, 2, 3, 200, 300])("computes rows that change by constant steps, up to the exception in row %i", (odd) => {
-    const { db, rows, read } = open();
-    const source = Buffer.from(Array.from({ length: 3000 }, (_, i) => i % 251));
-    const expected = Array.from({ length: 258 }, (_, i) => {
-      const shift = i === odd ? 1 : 0;
-      const [start, count, optional] = [5 + 9 * i + shift, 2 ** 53 - 1 - i * 2 ** 40 - shift, 257 - i + shift];
-      rows.row(source, start, start + 4);
-      for (const number of [i, count, optional]) rows.count(number);
-      rows.identity(undefined);
-      return [BigInt(i), BigInt(count), BigInt(optional) || null, source.subarray(start, start + 4), null];
-    });
-    rows.finish();
-    expect(read()).toEqual(expected);
-    db.close();
-  });
+  it.each([1, 2, 3, 4, 200, 300])(
+    "computes rows that change by constant steps, up to the exception in row %i",
+    (odd) => {
+      const { db, rows, read } = open();
+      const source = Buffer.from(Array.from({ length: 3000 }, (_, i) => i % 251));
+      const expected = Array.from({ length: 258 }, (_, i) => {
+        const shift = i === odd ? 1 : 0;
+        const [start, count, optional] = [5 + 9 * i + shift, 2 ** 53 - 1 - i * 2 ** 40 - shift, 257 - i + shift];
+        rows.row(source, start, start + 4);
+        for (const number of [i, count, optional]) rows.count(number);
+        rows.identity(undefined);
+        return [BigInt(i), BigInt(count), BigInt(optional) || null, source.subarray(start, start + 4), null];
+      });
+      rows.finish();
+      expect(read()).toEqual(expected);
+      db.close();
+    },
+  );
 
   it("takes rows out of one source after the other", () => {
     const { db, rows, read } = open();

@@ -24,8 +24,8 @@ export type LoggerOptions = Readonly<{
 export interface AppLogger extends Logger {
   /** A broken invariant: the process is about to end with exit code 2. */
   panic(message: string, fields?: LogFields): void;
-  /** Any level by name, for lines that are decided elsewhere. */
-  write(level: LogLevel, message: string, fields?: LogFields): void;
+  /** Any level by name, for lines that are decided elsewhere. A function for the fields is called only if the line is written. */
+  write(level: LogLevel, message: string, fields?: LogFields | (() => LogFields)): void;
   /** Writes a line that a logger of another thread has made with the same options. */
   relay(line: string, facts: LineFacts | undefined): void;
   /** The same outputs, with `logger: name` on each line. */
@@ -77,7 +77,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
     name: string | undefined,
     entry: (...values: never[]) => void,
     message: string,
-    fields: LogFields | undefined,
+    fields: LogFields | (() => LogFields) | undefined,
   ): void => {
     const rank = logLevels.indexOf(level);
     if (rank < threshold) return;
@@ -88,7 +88,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
       ...(name === undefined ? {} : { logger: name }),
       caller: caller.place,
       msg: message,
-      ...(fields === undefined ? {} : plainFields(fields)),
+      ...(fields === undefined ? {} : plainFields(typeof fields === "function" ? fields() : fields)),
       ...(caller.stack === "" ? {} : { stacktrace: caller.stack }),
     });
     const lost = output.takeLostLines?.() ?? 0;

@@ -1,4 +1,4 @@
-import { formatGoDuration, joinHostPort, type Logger, quoteGoBytes } from "@quorate/common";
+import { formatGoDuration, joinHostPort, type LogFields, quoteGoBytes } from "@quorate/common";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -11,7 +11,7 @@ import {
   TxnRequest,
 } from "@quorate/proto";
 import { lengthOf, viewEntry } from "@quorate/state-machine";
-import { logTime } from "@quorate/telemetry";
+import { type AppLogger, logTime } from "@quorate/telemetry";
 import type { CallInfo } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
 
@@ -66,12 +66,17 @@ const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, respon
  * are told by their size alone.
  */
 export function logRequestStats(
-  { call, answer, tookMs, endedWallMs }: EndedCall,
-  { logger, level }: { logger: Logger; level: "warn" | "debug" },
+  ended: EndedCall,
+  { logger, level }: { logger: Pick<AppLogger, "write">; level: "warn" | "debug" },
 ): void {
+  // All requests of a flood are slow, and the logger's sampling drops nearly all their lines.
+  logger.write(level, "request stats", () => fieldsOf(ended));
+}
+
+function fieldsOf({ call, answer, tookMs, endedWallMs }: EndedCall): LogFields {
   const pieces = piecewise.get(call);
   const stats = statsOf(call, pieces?.ends ?? answer ?? [], pieces?.bytes ?? lengthOf(answer ?? []));
-  logger[level]("request stats", {
+  return {
     "start time": logTime(endedWallMs - tookMs),
     "time spent": formatGoDuration(tookMs),
     remote: joinHostPort(call.peer.remoteAddress, call.peer.remotePort),
@@ -81,7 +86,7 @@ export function logRequestStats(
     "response count": stats.responses,
     "response size": stats.responseBytes,
     "request content": stats.content,
-  });
+  };
 }
 
 function statsOf({ path, context }: EndedCall["call"], answer: readonly Uint8Array[], responseBytes: number): Stats {

@@ -1,4 +1,4 @@
-import { type LogFields, silentLogger } from "@quorate/common";
+import type { LogFields } from "@quorate/common";
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -29,7 +29,7 @@ function statsOf(method: string, context: ToCore | undefined, answer?: readonly 
   const lines: LogFields[] = [];
   const call = new FakeUnary(`/etcdserverpb.${method}`);
   call.context = context;
-  const logger = { ...silentLogger, warn: (_: string, fields: LogFields = {}) => lines.push(fields) };
+  const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
   logRequestStats({ call, answer, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
   const [fields = {}] = lines;
   expect(fields).toMatchObject({
@@ -61,7 +61,7 @@ describe("logRequestStats", () => {
     notePiece(call, [piece], 0);
     piece.buffer.transfer(0);
     const lines: LogFields[] = [];
-    const logger = { ...silentLogger, warn: (_: string, fields: LogFields = {}) => lines.push(fields) };
+    const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
     logRequestStats({ call, answer: undefined, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
     expect(lines).toMatchObject([{ "response count": 3000, "response size": 1003 }]);
   });

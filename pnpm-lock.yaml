@@ -357,6 +357,9 @@ importers:
       '@quorate/tests-data':
         specifier: workspace:*
         version: link:../../tests/data
+      koffi:
+        specifier: 3.3.6
+        version: 3.3.6
 
   packages/proto:
     devDependencies:

@@ -222,6 +222,11 @@ export const exceptions = [
     allowed: "node:process",
     reason: "loads node:crypto only for a test write, which is rare",
   },
+  ...["node:fs", "node:module", "node:os"].map((allowed) => ({
+    where: "packages/mvcc/src/body/written-file.ts",
+    allowed,
+    reason: "writes SQLite's files back in the store thread, with a system call that Node lacks",
+  })),
   {
     where: "packages/mvcc/src/make-directory.ts",
     allowed: "node:fs",

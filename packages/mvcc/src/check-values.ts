@@ -26,6 +26,7 @@ export function checkStoreOptions(options: MvccOptions): void {
     checkpointIntervalMs: 0,
     compactionBatchLimit: 1,
     compactionSleepMs: 0,
+    compactionRewriteBytes: 0,
   });
   const { path } = options;
   checkPath(path, "options.path");

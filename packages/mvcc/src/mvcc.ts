@@ -47,6 +47,11 @@ export type MvccOptions = Readonly<{
   format?: DataFormat;
   /** A conversion to format 2 that makes the file larger waits while this many bytes are in use. No limit by default. */
   conversionBytesMax?: number;
+  /**
+   * A compaction that removes at least this much copies the other rows into a new file, if that is cheaper than
+   * removing them in place. 0: every compaction does, whatever the cost. Default 8 MiB.
+   */
+  compactionRewriteBytes?: number | undefined;
   /** Page size of a new file: 4096 (the default), 8192, 16384. */
   pageBytes?: number;
   /** WAL size from which a checkpoint is started. 96 MiB. */

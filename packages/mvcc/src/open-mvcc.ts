@@ -132,6 +132,8 @@ function openStore(
     conversionBytesMax: options.conversionBytesMax ?? Number.POSITIVE_INFINITY,
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
+    compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
+    writesBack: ports.pacing !== undefined,
   };
   return new Store({
     ...shared,

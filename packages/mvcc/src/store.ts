@@ -103,6 +103,7 @@ export type StoreParts = Readonly<{
     Readonly<{
       compactionBatchLimit: number;
       compactionSleepMs: number;
+      compactionRewriteBytes: number;
       conversionBytesMax: number;
       transactionBytes: number;
       blockBytesMax: number;
@@ -236,7 +237,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
-      { ...rewriting, settings, ports, finishedOne },
+      { ...rewriting, settings, ports, guard: parts.guard, finishedOne },
       { finished, requested: this.#compacted },
     );
     const file = { path: parts.path, guard: parts.guard, size: () => this.#size };
@@ -549,7 +550,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.#pins.yieldToClaim();
     const release = this.#pins.holdFile();
     try {
-      if (this.#pins.isRewriting) await this.#scheduler.afterRunningJob(); // It may be replacing the file.
+      // The running job may be replacing the file.
+      if (this.#pins.isRewriting || this.#compactions.isRewriting) await this.#scheduler.afterRunningJob();
       if (this.#failure !== undefined) throw this.#failure;
       return await this.#parts.backups.scrub(options);
     } finally {

@@ -1,4 +1,4 @@
-import { type LogIndex, silentLogger, silentMeter, type Term, RealClock } from "@quorate/common";
+import { type LogIndex, Pacing, silentLogger, silentMeter, type Term, RealClock } from "@quorate/common";
 import { type MvccPorts, openMvcc } from "@quorate/mvcc";
 
 // Started by kill.test.ts: applies entry after entry until it is killed, and prints the entry that each flush has reached. What an
@@ -6,6 +6,7 @@ import { type MvccPorts, openMvcc } from "@quorate/mvcc";
 const [path = "", mode] = process.argv.slice(2);
 const ports: MvccPorts = {
   clock: new RealClock(),
+  pacing: new Pacing({ clock: new RealClock() }),
   logger: silentLogger,
   meter: silentMeter,
   fatal: (error) => {
@@ -15,7 +16,14 @@ const ports: MvccPorts = {
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const store = openMvcc(
-  { path, flushBytes: 10_000, checkpointBytes: 200_000, compactionSleepMs: 0, compactionBatchLimit: 20 },
+  {
+    path,
+    flushBytes: 10_000,
+    checkpointBytes: 300_000,
+    compactionRewriteBytes: mode === "compacting by rewrite" ? 0 : 1e9,
+    compactionSleepMs: 0,
+    compactionBatchLimit: 20,
+  },
   ports,
 );
 

@@ -45,6 +45,7 @@ describe("a store whose process is killed", () => {
   it.each([
     ["writing", [1, 5, 12, 3]],
     ["defragmenting", [2, 9, 14, 11]],
+    ["compacting by rewrite", [3, 16, 21, 18]],
   ])("while %s is found as it was after some entry at or after the last flush, and goes on", async (mode, kills) => {
     const files = new Set<number>();
     const path = `${scratchDirectory()}/db`;
@@ -70,6 +71,6 @@ describe("a store whose process is killed", () => {
       await store.close();
     }
     expect(modelIndex).toBeGreaterThan(100);
-    expect(files.size > 1).toBe(mode === "defragmenting");
+    expect(files.size > 1).toBe(mode !== "writing");
   });
 });

@@ -29,6 +29,7 @@ const variants: Variant[] = [
       "large record",
       "large write",
       "install",
+      "compaction by rewrite",
       "format upgrade",
       "mirror read",
       "snapshot read across a compaction",

@@ -39,6 +39,8 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     blockFile: { directory: undefined, bytesMax: 0 },
   };
   const scheduling = { budgetMs: 0.4 / 400 ** random.fraction(), writeWindowMs: 1 / 100 ** random.fraction() };
+  // Half of the processes compact by rewriting the file, however little they remove.
+  const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
   // A watch response is fragmented from 512 KiB above the largest request.
-  return { memory, scheduling, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
+  return { memory, compactionRewriteBytes, scheduling, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
 }

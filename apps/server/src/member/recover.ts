@@ -73,6 +73,7 @@ export async function recoverMember(
         ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),
         compactionBatchLimit: settings.store.compactionBatchLimit,
         compactionSleepMs: settings.store.compactionSleepMs,
+        compactionRewriteBytes: settings.store.compactionRewriteBytes,
       },
       { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: layerTracer(ports, "mvcc") },
     );

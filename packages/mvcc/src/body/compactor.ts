@@ -10,6 +10,17 @@ import { SeqSet } from "./seq-set.js";
 /** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
 
+/** All rows that a compaction has to remove. Their sizes are estimated from the rows that supersede them. */
+export type Removal = Readonly<{
+  to: number;
+  rows: Pick<SeqSet, "has">;
+  bytes: number;
+  /** Without overflow pages, which are freed without being written. */
+  leafBytes: number;
+}>;
+
+/** What a row takes beside its record, about. */
+const rowOverheadBytes = 24;
 /** Bytes of records that one slice removes at most, about: their space is given back page by page. */
 const sliceBytesMax = 16 * 1024 * 1024;
 /** Longer records are read one at a time, when their keys are needed. */
@@ -29,6 +40,8 @@ type Stretch = [
   previous: string | null,
   isSound: number | null,
   posts: string | null,
+  supersedingBytes: number,
+  supersedingLeafBytes: number,
 ];
 /** A row with a signpost. */
 type Post = [seq: number, main: number, kind: number, record: Uint8Array | null];
@@ -45,7 +58,12 @@ type Walk = {
   doomed: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   /** The size of a row, about. */
   averageBytes: number;
+  /** As in `Removal`, for `found`. */
+  bytes: number;
+  leafBytes: number;
 };
+
+const nothingFound = () => ({ found: new SeqSet(), doomed: undefined, averageBytes: 0, bytes: 0, leafBytes: 0 });
 
 /**
  * Removes what nobody can read any more. Walks the changes between the last finished compaction and this one, in order, and removes
@@ -71,10 +89,13 @@ export class Compactor {
     this.#foundBytesMax = foundBytesMax;
     const { isSound, size } = rowSqlOf(formatOf(db));
     this.#path = db.name;
+    const pageBytes = db.pragma("page_size", { simple: true }) as number;
+    const superseding = `iif(previous IS NOT NULL, bytes + ${rowOverheadBytes})`;
     // Rows beyond the revision are verified too: one of them may only seem to be.
     this.#stretch = db
       .prepare(
-        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq))
+        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq)),
+           total(${superseding}), total(min(${superseding}, ${pageBytes}))
          FROM (SELECT iif(main <= @to, seq) AS seq, iif(main <= @to, previous) AS previous,
                  iif(main <= @to, length(record)) AS bytes, kind, ${isSound} AS sound
                FROM history h WHERE h.seq > ? ORDER BY h.seq ${givenLimit})`,
@@ -93,6 +114,13 @@ export class Compactor {
     this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
   }
 
+  /** What is left to remove, between the slice that has found the last row and the next one. */
+  removalOf(slice: CompactionSlice): Removal | undefined {
+    const walk = this.#walk;
+    if (walk?.to !== slice.to || !walk.isOver || walk.doomed !== undefined) return undefined;
+    return { to: walk.to, rows: walk.found, bytes: walk.bytes, leafBytes: walk.leafBytes };
+  }
+
   /**
    * Does one slice; call it in a transaction. When that fails, another compactor has to go on, which begins again.
    * @returns where the next one goes on, undefined when it is over.
@@ -100,12 +128,16 @@ export class Compactor {
   advance(
     slice: CompactionSlice,
     end: HistoryEnd,
-    file: Readonly<{ hasCompressed: boolean }>,
+    file: Readonly<{ hasCompressed: boolean; rewriteBytesMin?: number | undefined }>,
   ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings } {
     const walk = this.#walkOf(slice, end);
     let [rows, gone] = [0, { removed: 0, savings: noSavings }];
     if (walk.doomed === undefined) {
-      rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
+      if (!walk.isOver) {
+        rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
+        const mayRewrite = walk.isOver && walk.leafBytes >= (file.rewriteBytesMin ?? Number.POSITIVE_INFINITY);
+        if (mayRewrite) return { afterSeq: walk.afterSeq, rows, ...gone };
+      }
       if (walk.isOver || walk.found.bytes >= this.#foundBytesMax) {
         const rest = walk.found.ascending();
         walk.doomed = { rest, next: rest.next().value };
@@ -121,15 +153,19 @@ export class Compactor {
     const walk = this.#walk;
     if (walk !== undefined && walk.to === slice.to && walk.afterSeq === slice.afterSeq) return walk;
     const afterSeq = this.#firstSeq(slice.from, end) - 1;
-    this.#walk = { to: slice.to, afterSeq, isOver: false, found: new SeqSet(), doomed: undefined, averageBytes: 0 };
+    this.#walk = { to: slice.to, afterSeq, isOver: false, ...nothingFound() };
     return this.#walk;
   }
 
   /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
   #look(walk: Walk, limit: number): number {
-    const [count, last, bytes, previous, isSound, posts] = this.#stretch.get(walk.afterSeq, limit, {
-      to: walk.to,
-    }) as Stretch;
+    const [count, last, bytes, previous, isSound, posts, foundBytes, leafBytes] = this.#stretch.get(
+      walk.afterSeq,
+      limit,
+      {
+        to: walk.to,
+      },
+    ) as Stretch;
     if (isSound === 0) throw corruption(this.#path, unsoundRow);
     walk.isOver = count < limit;
     if (last === null) return 0;
@@ -139,6 +175,8 @@ export class Compactor {
       this.#removeSignpost.run(keyOf(record ?? (this.#record.get(seq) as Uint8Array)), main, seq);
     }
     walk.afterSeq = last;
+    walk.bytes += foundBytes;
+    walk.leafBytes += leafBytes;
     walk.averageBytes = Math.max(walk.averageBytes, (bytes ?? 0) / count);
     return count;
   }
@@ -158,7 +196,7 @@ export class Compactor {
       }
       removed += this.#removeRows.run(first, end - 1).changes;
     }
-    if (doomed.next === undefined) Object.assign(walk, { found: new SeqSet(), doomed: undefined, averageBytes: 0 });
+    if (doomed.next === undefined) Object.assign(walk, nothingFound());
     return { removed, savings: { savedBytes, extremeBytes } };
   }
 

@@ -1,7 +1,8 @@
 import { assert, assertNever, withCode } from "@quorate/common";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
+import { CompactionRewrite } from "./compaction-rewrite.js";
 import { fitSlice } from "./compaction-space.js";
-import { type CompactionSlice, Compactor } from "./compactor.js";
+import { Compactor } from "./compactor.js";
 import { Converter } from "./converter.js";
 import { failureKindOf, withSystemCause } from "./failures.js";
 import { FileGuard } from "./file-guard.js";
@@ -17,10 +18,20 @@ import { type Connection, openForWriting, type WriterSettings } from "./schema.j
 import { SizeSurvey } from "./size-survey.js";
 import { upgradeFormat } from "./upgrade.js";
 import { UsageScan } from "./usage-scan.js";
+import { WriteBack } from "./write-back.js";
 import { BodyWriter } from "./writer.js";
 
 /** What a job answers, before size and time are added. */
 type Outcome = Omit<BodyResult, "size" | "workMs">;
+
+/** A compaction's rewrite ends with the compaction, and yields to a defragmentation. */
+const endsCompactionRewrite: ReadonlySet<BodyJob["kind"]> = new Set([
+  "finish-compaction",
+  "rewrite",
+  "end-rewrite",
+  "vacuum",
+  "pack",
+]);
 
 /** Carries out the store thread's jobs on the writing connection, one at a time. */
 export class BodyExecutor {
@@ -30,7 +41,9 @@ export class BodyExecutor {
   readonly #freeBytes: (path: string) => number;
   readonly #rewriter: Rewriter;
   readonly #usageScans = new Map<number, UsageScan>();
+  readonly #compactionRewrite: CompactionRewrite;
   #db: Connection;
+  #writeBack: WriteBack | undefined;
   #writer: BodyWriter;
   #compactor: Compactor;
   #converter: Converter | undefined;
@@ -43,6 +56,7 @@ export class BodyExecutor {
     this.#settings = settings;
     this.#freeBytes = freeBytes;
     this.#rewriter = new Rewriter(settings.path, freeBytes);
+    this.#compactionRewrite = new CompactionRewrite(this.#rewriter);
     this.#path = settings.path;
     this.#db = openForWriting(settings);
     try {
@@ -66,6 +80,7 @@ export class BodyExecutor {
     const start = performance.now();
     checkIdentities(this.files);
     if (job.kind !== "gather" || job.spans.length === 0) this.#endGathering();
+    if (endsCompactionRewrite.has(job.kind)) this.#compactionRewrite.end();
     try {
       const outcome = this.#execute(job);
       return { ...outcome, size: this.#writer.size(), workMs: performance.now() - start };
@@ -76,6 +91,7 @@ export class BodyExecutor {
       this.#compactor = new Compactor(this.#db);
       if (job.kind === "hash") this.#hasher = undefined;
       const cause = withSystemCause(this.#path, error);
+      this.#compactionRewrite.end();
       // The store's own writes need the space more.
       if (failureKindOf(cause) === "no-space") this.#rewriter.giveUp();
       throw cause;
@@ -85,7 +101,13 @@ export class BodyExecutor {
   close(): void {
     this.#endGathering();
     this.#rewriter.end();
+    this.#closeFile();
+  }
+
+  #closeFile(): void {
     this.#db.close();
+    this.#writeBack?.close();
+    this.#writeBack = undefined;
   }
 
   #execute(job: BodyJob): Outcome {
@@ -97,8 +119,10 @@ export class BodyExecutor {
         return {};
       case "checkpoint":
         return { isComplete: this.#checkpoint() };
+      case "write-back":
+        return this.#sendToDisk(job);
       case "compact":
-        return this.#compact(job);
+        return this.#compactByRewrite(job) ?? this.#compactInPlace(job);
       case "upgrade":
         upgradeFormat(this.#db);
         this.#writer = new BodyWriter(this.#db);
@@ -152,11 +176,33 @@ export class BodyExecutor {
     this.#writer = new BodyWriter(this.#db);
   }
 
-  #compact(slice: CompactionSlice): Outcome {
+  #sendToDisk({ isBeforeCheckpoint }: BodyJob & { kind: "write-back" }): Outcome {
+    this.#writeBack ??= new WriteBack(this.#db, realPathOf(this.#path));
+    this.#writeBack.writeLog();
+    if (!isBeforeCheckpoint) return {};
+    // The commit that `writeDatabase` needs. It changes one page, without which the file is still complete.
+    this.#writer.inTransaction(() => this.#writer.writeSlack(this.#writer.size().slackPages));
+    this.#writeBack.writeDatabase();
+    return {};
+  }
+
+  #compactByRewrite(slice: BodyJob & { kind: "compact" }): Outcome | undefined {
+    const removal = this.#compactor.removalOf(slice);
+    if (removal === undefined || slice.rewrite === undefined) return undefined;
+    const { guard, bytesMin } = slice.rewrite;
+    const file = { db: this.#db, size: this.#writer.size(), replace: () => this.#replace(new FileGuard(guard)) };
+    const rewrite = this.#compactionRewrite.advance(file, removal, bytesMin);
+    if (rewrite === undefined) return undefined;
+    if (rewrite.kind !== "complete") return { rewrite, afterSeq: slice.afterSeq };
+    return { rewrite, removed: file.size.historyRows - this.#writer.state.historyRows };
+  }
+
+  #compactInPlace(slice: BodyJob & { kind: "compact" }): Outcome {
+    this.#compactionRewrite.end();
     const wanted = { path: this.#path, rows: slice.rows, pageBytes: this.#writer.size().pageBytes };
     const { rows, isShortOfSpace } = fitSlice(wanted, this.#freeBytes);
     return this.#writer.inTransaction(() => {
-      const file = { hasCompressed: this.#writer.state.savedBytes > 0 };
+      const file = { hasCompressed: this.#writer.state.savedBytes > 0, rewriteBytesMin: slice.rewrite?.bytesMin };
       const { savings, ...outcome } = this.#compactor.advance({ ...slice, rows }, this.#writer.end(), file);
       this.#writer.count(-outcome.removed, savings);
       return { ...outcome, isShortOfSpace };
@@ -207,6 +253,7 @@ export class BodyExecutor {
     try {
       this.#db.close();
       this.#rewriter.replace();
+      this.#closeFile();
       this.#db = openForWriting(this.#settings);
       this.#writer = new BodyWriter(this.#db);
       this.#compactor = new Compactor(this.#db);

@@ -30,9 +30,10 @@ export class HistoryScan {
   /** Bytes of an average record of the slice before. */
   #averageBytes = 1024;
 
-  constructor(db: Connection) {
-    this.#path = db.name;
-    this.decoder = decoderOf(db);
+  /** @param origin the database that the rows were copied from, which is to blame for corrupt ones. */
+  constructor(db: Connection, origin: Connection = db) {
+    this.#path = origin.name;
+    this.decoder = decoderOf(origin);
     const record = joinedRecord({ size: "NULL" }, rowSqlOf(formatOf(db)).isSound);
     this.#rows = db
       .prepare(

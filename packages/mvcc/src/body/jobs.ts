@@ -78,7 +78,17 @@ export type BodyJob =
     }
   | { kind: "roll-back" }
   | { kind: "checkpoint" }
-  | { kind: "compact"; from: number; to: number; afterSeq: number; rows: number }
+  /** Sends SQLite's log to the disk in small steps. Before a checkpoint, it does the same for the database file. */
+  | { kind: "write-back"; isBeforeCheckpoint: boolean }
+  | {
+      kind: "compact";
+      from: number;
+      to: number;
+      afterSeq: number;
+      rows: number;
+      /** Present while the file may be replaced. `guard` is as for "replace"; `bytesMin` is `compactionRewriteBytes`. */
+      rewrite?: Readonly<{ guard: SharedArrayBuffer; bytesMin: number }> | undefined;
+    }
   | { kind: "finish-compaction"; to: number }
   | { kind: "vacuum"; pages: number }
   | { kind: "pack"; afterSeq: number; lastSeq: number }

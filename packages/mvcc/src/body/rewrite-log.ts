@@ -1,8 +1,8 @@
 import { rewriteFile } from "./files.js";
 import type { Connection } from "./schema.js";
 
-const logHeaderBytes = 32;
-const frameHeaderBytes = 24;
+export const logHeaderBytes = 32;
+export const frameHeaderBytes = 24;
 
 /**
  * Writes what an earlier process has left in SQLite's log file once more, byte for byte, so that the next checkpoint's sync covers it.

@@ -1,21 +1,32 @@
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
-import { readState } from "./body-state.js";
+import { metaChecksumName, readMeta, readState, stateNames } from "./body-state.js";
 import { inconsistency } from "./corruption.js";
 import { verifyLeaseIndex } from "./cross-check.js";
-import { createFileLike, removeFile, syncFile } from "./files.js";
+import { createFileLike, fileBytes, removeFile, syncFile } from "./files.js";
 import { HistoryScan } from "./history-scan.js";
 import type { BodyState } from "./jobs.js";
 import { LeaseIndexCopy } from "./lease-index-copy.js";
-import { latestChecksum, leaseFromText, rowSqlOf } from "./row-checksums.js";
+import { latestChecksum, leaseFromText, metaChecksum, rowSqlOf } from "./row-checksums.js";
 import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "./schema.js";
 import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
+import { isCompressedAt, originalAt } from "./record-decoder.js";
+import { trailer } from "./record-encoder.js";
+import { addSavings, noSavings } from "./savings.js";
+import type { SeqSet } from "./seq-set.js";
 import { writeSlack } from "./slack.js";
+import { stepsOfRange } from "./write-back.js";
+import { WrittenFile } from "./written-file.js";
 
 const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
 const extraRowsMax = 250_000;
 const noKey = Buffer.alloc(0);
+/** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile. */
+const batchBytes = 1024 * 1024;
+
+/** Rows of the history that the new file leaves out. Their signposts must be gone already. */
+export type OmittedRows = Pick<SeqSet, "has">;
 
 type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null];
 type Signpost = [key: Uint8Array, main: number, seq: number];
@@ -36,31 +47,40 @@ export class Rewrite {
   readonly #sql: Statements;
   readonly #leases: LeaseIndexCopy;
   readonly #indexSlices: Generator<void>;
-  /** The last row of the history that the copy has. */
+  readonly #file: WrittenFile;
+  readonly #omitted: OmittedRows | undefined;
+  #syncedBytes = 0;
+  #batchRows = 64;
+  /** Of the rows that the copy has. */
+  #savings = noSavings;
+  /** The last row of the history that was copied or omitted. */
   #copiedSeq = 0;
   /** The end of the history when `catchUp` last ran. */
   #seenSeq: number | undefined;
   /** Of the copy. `signposts` is the number that the index has, less the number that the history calls for. */
-  readonly #counts = { keys: 0, rows: 0, signposts: 0 };
+  readonly #counts = { keys: 0, rows: 0, omitted: 0, signposts: 0 };
 
   /** @param paths `from` is the file that `source` has open. */
-  constructor(source: Connection, paths: Readonly<{ from: string; to: string }>) {
+  constructor(source: Connection, paths: Readonly<{ from: string; to: string }>, omitted?: OmittedRows) {
+    this.#omitted = omitted;
     this.path = paths.to;
     this.#source = source;
     // The new file gets an index of its own, which would hide that revocations have missed keys.
     verifyLeaseIndex(source, "main");
     this.#start = readState(source);
-    this.#scan = new HistoryScan(source);
     const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
     let copy: Connection | undefined;
     try {
       createFileLike(paths.to, paths.from);
       copy = openForCopy({ path: paths.to, cacheBytes, ...shape });
-      // A journal would take memory, and the file is discarded after any failure. Each slice is synced.
-      copy.unsafeMode(true).exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL").unsafeMode(false);
+      // A journal would take memory, and the file is discarded after any failure.
+      copy.unsafeMode(true).exec("PRAGMA journal_mode = OFF").unsafeMode(false);
       copy.prepare("ATTACH ? AS source").run(paths.from);
+      copy.pragma(`source.cache_size = -${cacheBytes / 1024}`);
+      this.#scan = new HistoryScan(copy, source);
       this.#leases = new LeaseIndexCopy(source, copy);
       this.#sql = prepareStatements(source, copy);
+      this.#file = new WrittenFile(paths.to);
     } catch (error) {
       copy?.close();
       removeFile(paths.to);
@@ -93,6 +113,7 @@ export class Rewrite {
       for (const table of ["meta", "bucket", "fences"]) {
         copy.exec(`DELETE FROM main.${table}; INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table}`);
       }
+      if (this.#counts.omitted > 0) this.#writeCounts();
       writeSlack(copy, 0);
     });
     copy.exec("DETACH source");
@@ -101,11 +122,14 @@ export class Rewrite {
     // Done later, this would need a rollback journal, and a kill would leave one that read-only tools cannot use.
     copy.pragma("journal_mode = WAL");
     copy.close();
+    this.#file.sync();
+    this.#file.close();
     syncFile(this.path);
   }
 
   discard(): void {
     this.#copy.close();
+    this.#file.close();
     for (const suffix of ["", "-wal", "-shm"]) removeFile(this.path + suffix);
   }
 
@@ -114,11 +138,28 @@ export class Rewrite {
       this.#copy.exec("BEGIN");
       const result = run();
       this.#copy.exec("COMMIT");
+      this.#sync();
       return result;
     } catch (error) {
       if (!String((error as { code?: unknown }).code).startsWith("SQLITE_CONSTRAINT")) throw error;
       throw inconsistency(this.#source.name, `a row is repeated or has a wrong type: ${(error as Error).message}`);
     }
+  }
+
+  #sync(): void {
+    const bytes = fileBytes(this.path);
+    this.#file.writeBack(stepsOfRange([this.#syncedBytes, bytes]));
+    this.#file.sync();
+    this.#syncedBytes = bytes;
+  }
+
+  #writeCounts(): void {
+    const meta = readMeta(this.#source)
+      .set(stateNames.historyRows, this.#counts.rows)
+      .set(stateNames.savedBytes, this.#savings.savedBytes)
+      .set(stateNames.extremeBytes, this.#savings.extremeBytes);
+    const put = this.#copy.prepare("INSERT OR REPLACE INTO main.meta VALUES (?, ?)");
+    for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);
   }
 
   *#copyIndexes(): Generator<void> {
@@ -174,19 +215,61 @@ export class Rewrite {
 
   /** Copies a slice, after `extraRows` rows that do not count for it. @returns true at the end of the history. */
   #copyHistory(extraRows: number): boolean {
-    const { lastSeq, compactedPlusOne } = this.#start;
     for (let [rows, bytes] = [-extraRows, 0]; rows < sliceRows && bytes < sliceBytes; ) {
       const after = this.#copiedSeq;
-      for (const row of this.#scan.slice(after + 1, Number.MAX_SAFE_INTEGER, sliceRows)) {
-        this.#copiedSeq = row.seq;
-        if (++rows > 0) bytes += row.end - row.start;
-        if (row.kind !== rowKind.put && row.main >= compactedPlusOne) this.#counts.signposts--;
-        if (row.seq > lastSeq) this.#copyIndexRows(keyOf(row.bytes.subarray(row.start, row.end)), row);
-      }
-      if (this.#copiedSeq === after) return true;
-      this.#counts.rows += this.#sql.copyHistory.run(after, this.#copiedSeq).changes;
+      const batch = this.#copyBatch();
+      if (batch.rows === 0) return true;
+      this.#verifyCopied(after);
+      rows += batch.rows;
+      if (rows > 0) bytes += batch.copiedBytes;
     }
     return false;
+  }
+
+  /** Copies the next rows, each run between two omitted ones with one statement. The values of those are not read. */
+  #copyBatch(): Readonly<{ rows: number; copiedBytes: number }> {
+    const { listHistory, copyHistory } = this.#sql;
+    const listed = listHistory.get(this.#copiedSeq, this.#batchRows) as [string, string];
+    const [seqs, lengths] = listed.map((list) => JSON.parse(list)) as [number[], number[]];
+    let [rows, bytes, copiedBytes, runAfter] = [0, 0, 0, this.#copiedSeq];
+    const copyRun = (): void => {
+      if (this.#copiedSeq > runAfter) this.#counts.rows += copyHistory.run(runAfter, this.#copiedSeq).changes;
+    };
+    for (; rows < seqs.length && copiedBytes < batchBytes; rows++) {
+      const [seq, length] = [seqs[rows] as number, lengths[rows] as number];
+      if (seq <= this.#copiedSeq) throw inconsistency(this.#source.name, "the rows of the history are out of order");
+      bytes += length;
+      if (this.#omitted?.has(seq) === true) {
+        copyRun();
+        runAfter = seq;
+        this.#counts.omitted++;
+      } else copiedBytes += length;
+      this.#copiedSeq = seq;
+    }
+    copyRun();
+    if (rows > 0) this.#batchRows = Math.min(sliceRows, Math.ceil((rows * batchBytes) / bytes));
+    return { rows, copiedBytes };
+  }
+
+  /** Reads the rows back from the new file, and copies the index rows of those that are newer than the start. */
+  #verifyCopied(afterSeq: number): void {
+    const { lastSeq, compactedPlusOne } = this.#start;
+    for (let [before, after] = [-1, afterSeq]; after > before; ) {
+      before = after;
+      for (const row of this.#scan.slice(after + 1, Number.MAX_SAFE_INTEGER, sliceRows)) {
+        const { bytes, start, end } = row;
+        after = row.seq;
+        if (isCompressedAt(bytes, end)) {
+          this.#savings = addSavings(
+            this.#savings,
+            originalAt(bytes, end).bytes,
+            end - start + trailer.compressedBytes,
+          );
+        }
+        if (row.kind !== rowKind.put && row.main >= compactedPlusOne) this.#counts.signposts--;
+        if (row.seq > lastSeq) this.#copyIndexRows(keyOf(bytes.subarray(start, end)), row);
+      }
+    }
   }
 
   #copyIndexRows(key: Uint8Array, row: Readonly<{ seq: number; main: number; kind: number }>): void {
@@ -200,7 +283,8 @@ export class Rewrite {
 
   /** A corrupt page can hide rows from a scan. They would be lost for good with the old file. */
   #verifyCounts(): void {
-    const { keys, rows, signposts } = this.#counts;
+    const { keys, signposts } = this.#counts;
+    const rows = this.#counts.rows + this.#counts.omitted;
     const { name } = this.#source;
     const counted = this.#source.prepare("SELECT total(count) FROM fences").pluck().get();
     if (keys !== counted) throw inconsistency(name, `there are ${keys} keys, and ${counted} are counted`);
@@ -212,7 +296,7 @@ export class Rewrite {
 
 type Statements = Readonly<
   Record<"latest" | "signposts" | "copyLatest" | "copySignposts" | "copyHistory", Statement> &
-    Record<"removeKey" | "copyKey" | "copySignpost", Statement>
+    Record<"listHistory" | "removeKey" | "copyKey" | "copySignpost", Statement>
 >;
 
 function prepareStatements(source: Connection, copy: Connection): Statements {
@@ -229,6 +313,12 @@ function prepareStatements(source: Connection, copy: Connection): Statements {
       .raw(),
     copyLatest: insert("latest", `key > ? ORDER BY key ${givenLimit}`),
     copySignposts: insert("versions", `${afterSignpost} AND seq <= ? ${signpostOrder}`),
+    listHistory: copy
+      .prepare(
+        `SELECT json_group_array(seq), json_group_array(bytes)
+         FROM (SELECT seq, octet_length(record) AS bytes FROM source.history WHERE seq > ? ORDER BY seq ${givenLimit})`,
+      )
+      .raw(),
     copyHistory: insert("history", "seq > ? AND seq <= ?"),
     removeKey: copy.prepare("DELETE FROM main.latest WHERE key = ?"),
     copyKey: insert("latest", "key = ?"),

@@ -1,7 +1,7 @@
 import { failureFault, failureKindOf, withSystemCause } from "./failures.js";
 import { holdFilesNow, realPathOf, replaceFile, rewritePath } from "./files.js";
 import { type BodySize, inUseBytesOf, type RewriteState } from "./jobs.js";
-import { Rewrite } from "./rewrite.js";
+import { type OmittedRows, Rewrite } from "./rewrite.js";
 import type { Connection } from "./schema.js";
 
 const mebibyte = 1024 * 1024;
@@ -28,8 +28,8 @@ export class Rewriter {
   }
 
   /** Begins, or copies the next slice. */
-  advance(db: Connection, size: BodySize): RewriteState {
-    return this.#attempt(db, size, (rewrite) => ({ kind: rewrite.advance() ? "copied" : "copying" }));
+  advance(db: Connection, size: BodySize, omitted?: OmittedRows): RewriteState {
+    return this.#attempt(db, size, (rewrite) => ({ kind: rewrite.advance() ? "copied" : "copying" }), omitted);
   }
 
   /** Copies what has changed since. If that was all and `mayFinish`, the new file is "complete", and `replace` must follow at once. */
@@ -71,7 +71,12 @@ export class Rewriter {
     }
   }
 
-  #attempt(db: Connection, size: BodySize, step: (rewrite: Rewrite) => RewriteState): RewriteState {
+  #attempt(
+    db: Connection,
+    size: BodySize,
+    step: (rewrite: Rewrite) => RewriteState,
+    omitted?: OmittedRows,
+  ): RewriteState {
     const bytes = inUseBytesOf(size);
     const reserveBytes = this.#running?.reserveBytes ?? reserveFor(bytes);
     const noSpace = { kind: "no-space", neededBytes: bytes + reserveBytes } as const;
@@ -82,7 +87,11 @@ export class Rewriter {
         this.end();
         return noSpace;
       }
-      this.#running ??= { rewrite: new Rewrite(db, { from: target, to: rewritePath(target) }), target, reserveBytes };
+      this.#running ??= {
+        rewrite: new Rewrite(db, { from: target, to: rewritePath(target) }, omitted),
+        target,
+        reserveBytes,
+      };
       return step(this.#running.rewrite);
     } catch (error) {
       const cause = withSystemCause(this.#path, error);

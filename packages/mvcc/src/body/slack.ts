@@ -16,7 +16,7 @@ export function readSlack(db: Connection): number | undefined {
 }
 
 /** Call it in a transaction. */
-export function writeSlack(db: Connection, pages: number): void {
+export function writeSlack(db: Connection, pages: number | undefined): void {
   db.exec("CREATE TABLE IF NOT EXISTS main.slack(pages); DELETE FROM main.slack");
-  db.prepare("INSERT INTO main.slack VALUES (?)").run(pages);
+  db.prepare("INSERT INTO main.slack VALUES (?)").run(pages ?? null);
 }

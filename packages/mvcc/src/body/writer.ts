@@ -107,7 +107,7 @@ export class BodyWriter {
   }
 
   /** Call it in a transaction. */
-  writeSlack(pages: number): void {
+  writeSlack(pages: number | undefined): void {
     writeSlack(this.#db, pages);
     this.#slackPages = pages;
   }

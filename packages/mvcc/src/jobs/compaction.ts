@@ -1,8 +1,10 @@
 import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
+import type { FileGuard } from "../body/file-guard.js";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";
 import type { MvccPorts } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
 import type { Pins } from "./pins.js";
 import type { RewriteTurns } from "./rewrite-turns.js";
 import type { BackgroundTask, Scheduler } from "./scheduler.js";
@@ -13,6 +15,8 @@ import type { MvccTelemetry } from "./telemetry.js";
 export const hashRowsPerSlice = 4000;
 /** Hashes of past compactions that are remembered, as etcd does. */
 const hashesKept = 10;
+/** The pause after a reader of an older state has kept a new file from replacing the old one. */
+const busyRetryMs = 50;
 
 /** A hash taken by a compaction: HashKV at its revision answers it. */
 export type CompactionHash = Readonly<{ hash: number; previous: Revision | undefined; revision: Revision }>;
@@ -20,11 +24,11 @@ export type CompactionHash = Readonly<{ hash: number; previous: Revision | undef
 /** Who waits for a compaction. */
 type Waiter = Readonly<{ revision: Revision; resolve: () => void; reject: (error: Error) => void }>;
 
-type Settings = Readonly<{ compactionBatchLimit: number; compactionSleepMs: number }>;
+type Settings = Readonly<{ compactionBatchLimit: number; compactionSleepMs: number; compactionRewriteBytes: number }>;
 
 /**
- * The physical side of compaction: takes the hash, then removes rows in slices with pauses, then notes that it is finished. One
- * request after the other; what a restart interrupts begins again.
+ * The physical side of compaction: takes the hash, then removes rows in slices, in place or by a rewrite of the file, then notes
+ * that it is finished. One request after the other; what a restart interrupts begins again.
  */
 export class Compactions implements BackgroundTask {
   readonly #settings: Settings;
@@ -35,6 +39,7 @@ export class Compactions implements BackgroundTask {
   readonly #telemetry: MvccTelemetry;
   readonly #finishedOne: () => void;
   readonly #lock: HashLock;
+  readonly #guard: FileGuard;
   readonly #ports: Pick<MvccPorts, "clock" | "logger">;
   /** Rows that the running compaction has removed. */
   #removed = 0;
@@ -47,6 +52,8 @@ export class Compactions implements BackgroundTask {
   #requested: Revision | undefined;
   #stage: { kind: "hash"; isStarted: boolean } | { kind: "rows"; afterSeq: number } | { kind: "finish" } | undefined;
   #isSleeping = false;
+  /** The second file of a rewrite: the unfinished one, or the replaced one. */
+  #secondFile: "none" | "held" | "being-freed" = "none";
   #span: Span | undefined;
   #waiters: Waiter[] = [];
 
@@ -59,6 +66,7 @@ export class Compactions implements BackgroundTask {
       surveys: SizeSurveys;
       telemetry: MvccTelemetry;
       lock: HashLock;
+      guard: FileGuard;
       ports: Pick<MvccPorts, "clock" | "logger">;
       finishedOne: () => void;
     },
@@ -72,6 +80,7 @@ export class Compactions implements BackgroundTask {
     this.#telemetry = parts.telemetry;
     this.#finishedOne = parts.finishedOne;
     this.#lock = parts.lock;
+    this.#guard = parts.guard;
     this.#ports = parts.ports;
     this.#finished = state.finished;
     this.#requested = state.requested;
@@ -84,6 +93,11 @@ export class Compactions implements BackgroundTask {
   /** The last compaction whose rows are gone. */
   get finished(): Revision | undefined {
     return this.#finished;
+  }
+
+  /** True when the next slice, or the running one, may replace the file. */
+  get isRewriting(): boolean {
+    return this.#secondFile !== "none";
   }
 
   /** Takes note of a compaction when it is applied. Its rows may go once it is in the body: see `start`. */
@@ -120,7 +134,7 @@ export class Compactions implements BackgroundTask {
     }
     const isBlocked = this.#stage.kind !== "hash" && !this.#pins.mayRewrite();
     this.#turns.noteBlocked(isBlocked);
-    if (isBlocked) return undefined;
+    if (isBlocked) return this.#freeSecondFile();
     switch (this.#stage.kind) {
       case "hash":
         return this.#hashJob(request, this.#stage);
@@ -132,6 +146,9 @@ export class Compactions implements BackgroundTask {
           to: request.to,
           afterSeq,
           rows: this.#settings.compactionBatchLimit,
+          rewrite: this.#pins.isFileOpen()
+            ? undefined
+            : { guard: this.#guard.memory, bytesMin: this.#settings.compactionRewriteBytes },
         };
       }
       case "finish":
@@ -143,6 +160,9 @@ export class Compactions implements BackgroundTask {
   take(result: BodyResult): boolean {
     const [request] = this.#queue;
     if (request === undefined || this.#stage === undefined) return false;
+    const wasFreeing = this.#secondFile === "being-freed";
+    this.#secondFile = result.rewrite === undefined ? "none" : "held";
+    if (wasFreeing) return false;
     if (this.#stage.kind === "hash") {
       if (result.hash === undefined) return false;
       this.#lock.release(this);
@@ -152,14 +172,24 @@ export class Compactions implements BackgroundTask {
       this.#telemetry.countCompactionSlice(result);
       this.#removed += result.removed ?? 0;
       this.#stage = result.afterSeq === undefined ? { kind: "finish" } : { kind: "rows", afterSeq: result.afterSeq };
-      if (result.afterSeq !== undefined) this.#sleep();
-      else this.#surveys.noteRemoved(this.#isResumed ? undefined : this.#removed);
+      const { rewrite } = result;
+      if (rewrite?.kind === "failed") {
+        const error = new MvccError(rewrite.fault).message;
+        this.#ports.logger.warn("the compaction could not rewrite the database; continuing in place", { error });
+      }
+      if (result.afterSeq !== undefined)
+        this.#sleep(rewrite?.kind === "busy" ? busyRetryMs : this.#settings.compactionSleepMs);
+      else if (rewrite === undefined) this.#surveys.noteRemoved(this.#isResumed ? undefined : this.#removed);
     } else this.#finish(request, result);
     return false;
   }
 
   /** Without its hash, a compaction can still remove the corrupt record that the hash has met. */
   skip(): boolean {
+    if (this.#secondFile === "being-freed") {
+      this.#secondFile = "none";
+      return true;
+    }
     if (this.#stage?.kind !== "hash") return false;
     this.#lock.release(this);
     this.#stage = { kind: "rows", afterSeq: 0 };
@@ -170,6 +200,13 @@ export class Compactions implements BackgroundTask {
     this.#telemetry.fail(this.#span, error);
     for (const waiter of this.#waiters) waiter.reject(error);
     this.#waiters = [];
+  }
+
+  /** A copy may take long, and may need the space. A defragmentation has freed the file by itself. */
+  #freeSecondFile(): BodyJob | undefined {
+    if (this.#secondFile === "none" || this.#pins.isRewriting) return undefined;
+    this.#secondFile = "being-freed";
+    return { kind: "end-rewrite" };
   }
 
   #hashJob(request: CompactionRequest, stage: { isStarted: boolean }): BodyJob | undefined {
@@ -186,10 +223,10 @@ export class Compactions implements BackgroundTask {
     if (this.#hashes.length > hashesKept) this.#hashes.shift();
   }
 
-  #sleep(): void {
-    if (this.#settings.compactionSleepMs <= 0) return;
+  #sleep(delayMs: number): void {
+    if (delayMs <= 0) return;
     this.#isSleeping = true;
-    this.#scheduler.after(this.#settings.compactionSleepMs, () => {
+    this.#scheduler.after(delayMs, () => {
       this.#isSleeping = false;
     });
   }

@@ -14,6 +14,8 @@ export type FlushSettings = Readonly<{
   flushDelayMs: number;
   checkpointBytes: number;
   checkpointIntervalMs: number | undefined;
+  /** Whether writes go to the disk in small steps, ahead of the syncs of a checkpoint. */
+  writesBack: boolean;
 }>;
 
 /** What the flusher tells the store. */
@@ -32,6 +34,10 @@ const quietMs = 100;
 const checkpointRetryMs = 50;
 /** Maintenance is checkpointed in small steps: the syncs of the member's WAL wait for the disk meanwhile. */
 const maintenanceCheckpointBytes = 8 * 1024 * 1024;
+/** SQLite's log is written back whenever it has grown by this much. */
+const logWriteBackBytes = 2 * 1024 * 1024;
+/** A smaller checkpoint needs no write-back: its pages are few even if no two are adjacent. */
+const checkpointWriteBackBytes = 256 * 1024;
 
 /** Decides when the head's layers go to the body and when the body is synced, and who waited for that. */
 export class Flusher {
@@ -49,6 +55,12 @@ export class Flusher {
   #isPausing = false;
   /** Maintenance has written since the last checkpoint, which therefore counts as its work. */
   #isMaintaining = false;
+  #logBytes = 0;
+  /** The size of SQLite's log after the last write-back of any kind, and after the last one before a checkpoint. */
+  readonly #writtenBack = { log: 0, database: 0 };
+  #isCheckpointPrepared = false;
+  /** The duration of that write-back, which counts as part of its checkpoint. */
+  #preparingMs = 0;
   #flushWaiters: Waiter[] = [];
   #durableWaiters: Waiter[] = [];
   #drainWaiters: (() => void)[] = [];
@@ -137,6 +149,9 @@ export class Flusher {
 
   /** Looks at what each job has left in SQLite's log: compaction and conversion fill it too. */
   noteSize(size: BodySize, kind: BodyJob["kind"]): void {
+    this.#logBytes = size.walBytes;
+    this.#writtenBack.log = Math.min(this.#writtenBack.log, size.walBytes);
+    this.#writtenBack.database = Math.min(this.#writtenBack.database, size.walBytes);
     const isMaintenance = kind === "compact" || kind === "convert";
     this.#isMaintaining ||= isMaintenance;
     const bytesMax = Math.min(
@@ -167,6 +182,9 @@ export class Flusher {
     if (isAsked && !this.#isPausing) return this.#checkpoint({ isRequired: true });
     if (this.#periodic.next === "flush" && this.#head.isEmpty) this.#periodic.flushed();
     if (this.#periodic.next === "checkpoint") return this.#checkpoint({ isRequired: false });
+    if (this.#settings.writesBack && this.#logBytes - this.#writtenBack.log >= logWriteBackBytes) {
+      return this.#writeBack({ isBeforeCheckpoint: false });
+    }
     if (this.#periodic.next === "flush" || this.#needsFlush()) return this.#flush();
     return undefined;
   }
@@ -245,13 +263,34 @@ export class Flusher {
     return { job, done, failed };
   }
 
+  /** One that fails is not repeated: the checkpoint does its work. */
+  #writeBack({ isBeforeCheckpoint }: { isBeforeCheckpoint: boolean }): Work {
+    const ended = (): void => {
+      this.#writtenBack.log = this.#logBytes;
+      if (isBeforeCheckpoint) this.#writtenBack.database = this.#logBytes;
+      this.#isCheckpointPrepared = isBeforeCheckpoint;
+    };
+    const done = (result: BodyResult): void => {
+      if (isBeforeCheckpoint) this.#preparingMs = result.workMs;
+      ended();
+    };
+    return { job: { kind: "write-back", isBeforeCheckpoint }, done, failed: ended };
+  }
+
   /** @param options `isRequired`: it is repeated before any further flush. A periodic one just waits for its next turn. */
   #checkpoint({ isRequired }: { isRequired: boolean }): Work {
+    const isLarge = this.#logBytes - this.#writtenBack.database >= checkpointWriteBackBytes;
+    if (this.#settings.writesBack && isLarge && !this.#isCheckpointPrepared)
+      return this.#writeBack({ isBeforeCheckpoint: true });
+    const preparingMs = this.#preparingMs;
+    this.#isCheckpointPrepared = false;
+    this.#preparingMs = 0;
     if (isRequired) this.#wantsCheckpoint = false;
     this.#periodic.checkpointing();
     const { flushed } = this;
     const span = this.#telemetry.start("mvcc.checkpoint", {});
-    const done = (result: BodyResult): void => {
+    const done = (own: BodyResult): void => {
+      const result = { ...own, workMs: preparingMs + own.workMs };
       this.#telemetry.end(span, result);
       this.#telemetry.countCheckpoint(result);
       if (this.#isMaintaining) this.#listener.maintained(result.workMs);

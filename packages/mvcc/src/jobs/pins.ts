@@ -28,7 +28,7 @@ export class Pins {
   /** As `mayRewrite`, for a defragmentation: true when no copy or scrub has the file open. */
   mayReplaceFile(): boolean {
     for (const { awaited } of this.#freezes) awaited();
-    if (this.#isFileOpen()) this.#claim ??= Promise.withResolvers();
+    if (this.isFileOpen()) this.#claim ??= Promise.withResolvers();
     else this.endClaim();
     return this.#claim === undefined;
   }
@@ -41,10 +41,11 @@ export class Pins {
 
   /** Lets a defragmentation that has waited for the last reader start its job, so that readers in a row cannot starve it. */
   async yieldToClaim(): Promise<void> {
-    if (!this.#isFileOpen()) await this.#claim?.promise;
+    if (!this.isFileOpen()) await this.#claim?.promise;
   }
 
-  #isFileOpen(): boolean {
+  /** True while a copy or a scrub has the file open. */
+  isFileOpen(): boolean {
     return this.#freezes.size > 0 || this.#holds.size > 0;
   }
 

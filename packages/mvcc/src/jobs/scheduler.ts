@@ -174,7 +174,8 @@ export class Scheduler {
     }
     const urgent = this.#urgent();
     if (urgent !== undefined) {
-      this.#wasUrgent = true;
+      // A write-back takes no turn: a slice between it and its checkpoint would be written unpaced.
+      this.#wasUrgent = urgent.job.kind !== "write-back";
       this.#run(urgent.job, urgent.done, urgent.failed);
       return true;
     }

@@ -1,7 +1,9 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync, writeSync } from "node:fs";
+import { Pacing } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Mvcc, openMvcc } from "../../src/index.js";
+import { entriesOf, putAll } from "../support/fragment.js";
 import { buildPorts, realClock, removeScratch, scratchDirectory } from "../support/open.js";
 import { compactFully, put } from "../support/write.js";
 
@@ -14,7 +16,7 @@ afterEach(() => {
 /** Another process that tries to have a database for itself. @returns what asks it to try, and tells the answer. */
 function startOther(): (path: string) => Promise<unknown> {
   const child = fork(new URL("take-over.ts", import.meta.url), { execArgv: [] });
-  children.push(child);
+  children.push(child.setMaxListeners(0));
   return (path) =>
     new Promise((resolve, reject) => {
       child.once("message", resolve);
@@ -43,7 +45,10 @@ describe("the lock on the database file", () => {
   it.each([true, false])("outlasts all that a store does to its files (with a thread: %s)", async (storeThread) => {
     const path = `${scratchDirectory()}/db`;
     const open = (at: string): Mvcc =>
-      openMvcc({ path: at, storeThread, compactionSleepMs: 0 }, buildPorts({ clock: realClock }));
+      openMvcc(
+        { path: at, storeThread, compactionSleepMs: 0 },
+        buildPorts({ clock: realClock, pacing: new Pacing({ clock: realClock }) }),
+      );
     const takeOver = startOther();
     const before = open(path);
     put(before, "a", "1");
@@ -54,6 +59,15 @@ describe("the lock on the database file", () => {
     const steps: readonly [string, () => unknown][] = [
       ["opening", () => {}],
       ["a checkpoint", () => store.checkpoint()],
+      [
+        "a large write",
+        () =>
+          putAll(
+            store,
+            entriesOf(1000, () => ({})),
+          ),
+      ],
+      ["a write-back", () => store.checkpoint()],
       ["a backup", () => readSome(store)],
       ["a hash", () => store.hash()],
       ["a compaction", () => compactFully(store, store.revision)],

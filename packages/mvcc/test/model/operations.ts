@@ -194,6 +194,7 @@ export const starts: fc.Arbitrary<Start> = fc.record({
     pageBytes: fc.constantFrom(4096, 4096, 16_384),
     checkpointBytes: fc.constantFrom(100_000, 96_000_000),
     compactionBatchLimit: fc.constantFrom(1, 3, 1000),
+    compactionRewriteBytes: fc.constantFrom(0, 8_000_000),
   }),
 });
 

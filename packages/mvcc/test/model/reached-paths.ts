@@ -1,4 +1,5 @@
 import { vi } from "vitest";
+import { CompactionRewrite } from "../../src/body/compaction-rewrite.js";
 import { Fences } from "../../src/body/fences.js";
 import { BlockFile } from "../../src/cache/block-file.js";
 import { LentRecords } from "../../src/cache/lent-records.js";
@@ -16,6 +17,7 @@ export type Path =
   | "compressed record with a lease"
   | "count from the history"
   | "large write"
+  | "compaction by rewrite"
   | "install"
   | "format upgrade"
   | "mirror read"
@@ -26,6 +28,7 @@ export class ReachedPaths extends Set<Path> {
   readonly #splice = vi.spyOn(Fences.prototype, "splice").mock;
   readonly #largeRead = vi.spyOn(LentRecords.prototype, "note").mock;
   readonly #renewal = vi.spyOn(Block.prototype, "with").mock;
+  readonly #rewrite = vi.spyOn(CompactionRewrite.prototype, "advance").mock;
   readonly #load = vi.spyOn(BlockFile.prototype, "load").mock;
   readonly #find = vi.spyOn(BlockFile.prototype, "find").mock;
 
@@ -48,6 +51,7 @@ export class ReachedPaths extends Set<Path> {
     if (this.#renewal.calls.length > 0) this.add("block renewal");
     if (this.#load.results.some(({ value }) => value)) this.add("range in a queued block");
     if (this.#find.results.some(({ value }) => value)) this.add("lookup in a queued block");
+    if (this.#rewrite.results.some(({ value }) => value?.kind === "complete")) this.add("compaction by rewrite");
     vi.clearAllMocks();
   }
 }

@@ -82,6 +82,8 @@ export type StoreOptions = Readonly<{
   dataFormatMax?: number | undefined;
   compactionBatchLimit: number;
   compactionSleepMs: number;
+  /** As in `MvccOptions`; the store's default when absent. */
+  compactionRewriteBytes?: number | undefined;
   unsafeNoSync: boolean;
   /** The database is defragmented at the start if that frees so many MiB; 0 or absent: never. */
   defragmentMegabytes?: number | undefined;

@@ -1,0 +1,97 @@
+import { copyFileSync, statSync } from "node:fs";
+import { Pacing } from "@quorate/common";
+import Database from "better-sqlite3";
+import fc from "fast-check";
+import { afterEach, expect, it, vi } from "vitest";
+import { BodyExecutor } from "../../src/body/executor.js";
+import { type ByteRange, stepLimits, stepsOfPages } from "../../src/body/write-back.js";
+import { WrittenFile } from "../../src/body/written-file.js";
+import { MvccTelemetry } from "../../src/jobs/telemetry.js";
+import { contentOf, entriesOf, putAll } from "../support/fragment.js";
+import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "../support/open.js";
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  removeScratch();
+});
+
+const entries = entriesOf(800, (data) => ({ value: data.bytes(3000) }));
+
+it("puts each dirty page into one step, within the limits on operations and bytes", () => {
+  const pageBytes = 16_384;
+  const largest = { operations: 0, bytes: 0 };
+  const runs = fc.array(fc.tuple(fc.nat(20_000), fc.constantFrom(1, 1, 1, 1, 1, 1, 2, 3, 90)), {
+    maxLength: 100,
+    size: "max",
+  });
+  fc.assert(
+    fc.property(runs, (drawn) => {
+      const pages = Uint32Array.from(
+        drawn.flatMap(([at, length]) => Array.from({ length }, (_, i) => at + i + 1)),
+      ).sort();
+      const dirty = [...new Set(pages)];
+      const steps = [...stepsOfPages(pages, pageBytes)].map(([from, to]) =>
+        dirty.filter((page) => page * pageBytes > from && page * pageBytes <= to),
+      );
+      expect(steps.flat()).toEqual(dirty);
+      for (const step of steps) {
+        largest.operations = Math.max(largest.operations, step.filter((page, i) => step[i - 1] !== page - 1).length);
+        largest.bytes = Math.max(largest.bytes, step.length * pageBytes);
+      }
+    }),
+  );
+  expect(largest).toEqual(stepLimits);
+});
+
+it("writes the pages of a checkpoint back, and leaves its completion and sync to SQLite", () => {
+  const path = `${scratchDirectory()}/db`;
+  const executor = new BodyExecutor({ path, pageBytes: 4096, cacheBytes: 1e6 });
+  const reader = new Database(path);
+  reader.exec("CREATE TABLE filler AS SELECT randomblob(3000000); BEGIN; SELECT * FROM meta");
+  const calls: ByteRange[][] = [];
+  vi.spyOn(WrittenFile.prototype, "writeBack").mockImplementation((ranges) => void calls.push([...ranges]));
+  const { size } = executor.run({ kind: "write-back", isBeforeCheckpoint: true });
+  expect(calls.map((steps) => steps.length)).toEqual([3, 3]);
+  expect(calls[1]?.at(-1)?.[1]).toBe(statSync(path).size);
+  expect([size.walBytes > 0, size.walBytes < 50_000, size.slackPages]).toEqual([true, true, undefined]);
+  reader.close();
+  expect(executor.run({ kind: "checkpoint" }).isComplete).toBe(true);
+  executor.close();
+});
+
+it("precedes the large checkpoints of a paced store, also in a new file", async () => {
+  const path = `${scratchDirectory()}/db`;
+  const ports = buildPorts({ clock: realClock, pacing: new Pacing({ clock: realClock }) });
+  const store = mustOpen({ path, storeThread: true }, ports);
+  const jobs = vi.spyOn(MvccTelemetry.prototype, "countJob");
+  for (const [count, expected] of [
+    [800, true],
+    [1, false],
+    [800, true],
+  ] as const) {
+    await store.defragment();
+    jobs.mockClear();
+    putAll(store, entries.slice(0, count));
+    await store.checkpoint();
+    expect(
+      jobs.mock.calls
+        .map(([, kind]) => kind)
+        .join()
+        .includes("write-back,checkpoint"),
+    ).toBe(expected);
+  }
+  copyFileSync(path, `${path}-alone`);
+  const alone = mustOpen({ path: `${path}-alone` });
+  expect(await contentOf(alone)).toEqual(await contentOf(store));
+  await Promise.all([store.close(), alone.close()]);
+});
+
+// Only Linux has the call.
+it.runIf(process.platform === "linux")("reports a failure of the system call", () => {
+  const path = `${scratchDirectory()}/db`;
+  new Database(path).close();
+  const file = new WrittenFile(path);
+  file.writeBack([[0, 4096]]);
+  file.close();
+  expect(() => file.writeBack([[0, 4096]])).toThrow("sync_file_range failed with EBADF");
+});

@@ -1,8 +1,10 @@
 // pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
 //                 [--phases quiet,list,snapshot,compact,defrag] [--json FILE]
+//                 [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
 // maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
+// With --volume, or one of its limits, each member has a modelled cloud volume, and is rebooted before the list.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,6 +13,7 @@ import { parseArgs } from "node:util";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { quorateBinary } from "../server.mjs";
 import { markdownTable } from "../table.mjs";
+import { defaultLimits } from "../volume/ration.ts";
 import { type Figures, PodsRun, type Shape } from "./workload.ts";
 
 const text = { type: "string" } as const;
@@ -27,10 +30,25 @@ const { values } = parseArgs({
     backup: flag,
     phases: text,
     json: text,
+    volume: flag,
+    iops: text,
+    "mib-per-second": text,
+    "latency-ms": text,
   },
 });
+const hasVolume = values.volume || (values.iops ?? values["mib-per-second"] ?? values["latency-ms"]) !== undefined;
+const limits = {
+  iops: Number(values.iops ?? defaultLimits.iops),
+  mibPerSecond: Number(values["mib-per-second"] ?? defaultLimits.mibPerSecond),
+  latencyMs: Number(values["latency-ms"] ?? defaultLimits.latencyMs),
+};
+if (!(limits.iops > 0 && limits.mibPerSecond > 0 && limits.latencyMs >= 0)) {
+  console.error("--iops and --mib-per-second must be above 0, and --latency-ms at least 0");
+  process.exit(2);
+}
 const shape: Shape = {
-  pods: Number(values.pods ?? 150_000),
+  volume: hasVolume ? limits : undefined,
+  pods: Number(values.pods ?? (hasVolume ? 50_000 : 150_000)),
   podBytes: Number(values["pod-bytes"] ?? 14_000),
   members: Number(values.members ?? 1),
   isRandom: values.random,

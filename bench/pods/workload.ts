@@ -7,6 +7,8 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MemoryGroup } from "../memory-group.ts";
 import { quorateBinary, Server } from "../server.mjs";
+import type { VolumeLimits } from "../volume/ration.ts";
+import { Volume } from "../volume/volume.ts";
 
 export type Shape = Readonly<{
   pods: number;
@@ -19,6 +21,8 @@ export type Shape = Readonly<{
   isLimited: boolean;
   /** Quorate also writes a base of a continuous backup, and restores it. Needs one member. */
   hasBackup: boolean;
+  /** Each member has a modelled volume, and the list follows a reboot. */
+  volume?: VolumeLimits | undefined;
 }>;
 
 /** Figures by name. Less is better in all of them. */
@@ -38,6 +42,7 @@ export class PodsRun {
   readonly #shape: Shape;
   readonly #program: string;
   readonly #groups: MemoryGroup[] = [];
+  readonly #volumes = new Map<Member, Volume>();
   #client: ChildProcess | undefined;
 
   constructor(side: string, binary: string, shape: Shape, program: string) {
@@ -55,10 +60,13 @@ export class PodsRun {
       this.#groups.push(new MemoryGroup(memoryLimit));
       one.binary = this.#groups.at(-1)?.launcher(one.binary, `${one.directory}/launch`);
     }
+    const { volume } = this.#shape;
+    if (volume !== undefined)
+      for (const one of all) this.#volumes.set(one, new Volume(`${one.directory}/data`, volume));
     for (const one of founders) this.#spawn(one, founders);
     await Promise.all(founders.map((one) => one.answered()));
     const sampling = setInterval(() => this.#sampleMemory(founders), 100);
-    await this.#runPhases(founders).finally(() => clearInterval(sampling));
+    await this.#runAllPhases(founders).finally(() => clearInterval(sampling));
     const first = founders[0] as Member;
     await first.stop("SIGKILL");
     this.#spawn(first, founders);
@@ -71,6 +79,10 @@ export class PodsRun {
 
   async destroy(): Promise<void> {
     this.#client?.kill("SIGKILL");
+    for (const [one, volume] of this.#volumes) {
+      if (one.child !== undefined) await one.stop("SIGKILL");
+      volume.remove();
+    }
     await this.#server.destroy();
     for (const group of this.#groups.splice(0)) group.remove();
   }
@@ -85,18 +97,46 @@ export class PodsRun {
     this.figures.peakMB = Math.max(this.figures.peakMB ?? 0, ...running.map((one) => one.memory("RssAnon")));
   }
 
-  async #runPhases(members: readonly Member[]): Promise<void> {
-    const { pods, podBytes, isRandom, phases } = this.#shape;
+  async #runAllPhases(members: readonly Member[]): Promise<void> {
+    const phases = ["fill", "history", ...this.#shape.phases];
+    const listAt = phases.indexOf("list");
+    if (this.#shape.volume === undefined || listAt === -1) return this.#runPhases(members, phases);
+    await this.#runPhases(members, phases.slice(0, listAt));
+    await Promise.all(members.map((one) => one.stop()));
+    for (const volume of this.#volumes.values()) volume.remount();
+    for (const one of members) this.#spawn(one, members);
+    this.figures.rebootSeconds = Math.max(...(await Promise.all(members.map((one) => one.answered()))));
+    this.figures.rebootReadMB = ioBytes(members[0] as Member, "read") / 1e6;
+    await this.#runPhases(members, phases.slice(listAt));
+  }
+
+  /** Reads of data that was in the page cache before show that the machine has evicted it. */
+  #diskUse(member: Member): Figures {
+    const operations = this.#volumes.get(member)?.operations();
+    return {
+      ReadMB: ioBytes(member, "read") / 1e6,
+      ...(operations && { Reads: operations.reads, Writes: operations.writes }),
+    };
+  }
+
+  async #runPhases(members: readonly Member[], phases: readonly string[]): Promise<void> {
+    const { pods, podBytes, isRandom } = this.#shape;
     const endpoints = members.map(({ client }) => client).join();
     const env = { ...process.env, POD_BYTES: String(podBytes), POD_RANDOM: isRandom ? "1" : "" };
-    const words = [endpoints, String(pods), String(updatesPerSecond), "fill", "history", ...phases];
+    const words = [endpoints, String(pods), String(updatesPerSecond), ...phases];
     const client = spawn(this.#program, words, { env, stdio: ["ignore", "pipe", "inherit"] });
     this.#client = client;
     const exited = once(client, "exit");
     const first = members[0] as Member;
     let before: Record<string, number> = first.cpuByThread();
+    let diskBefore = this.#diskUse(first);
     for await (const line of createInterface({ input: client.stdout })) {
-      this.#note(JSON.parse(line) as Phase, first);
+      const result = JSON.parse(line) as Phase;
+      this.#note(result, first);
+      const disk = this.#diskUse(first);
+      for (const [name, value] of Object.entries(disk))
+        this.figures[result.phase + name] = value - (diskBefore[name] ?? 0);
+      diskBefore = disk;
       const now: Record<string, number> = first.cpuByThread();
       const spent = Object.entries(now).map(([name, us]) => [name, (us - (before[name] ?? 0)) / 1e6] as const);
       const threads = spent
@@ -112,14 +152,15 @@ export class PodsRun {
   #note({ phase, s, put, watch, failed, dbMB }: Phase, member: Member): void {
     const { figures } = this;
     figures.failed = (figures.failed ?? 0) + failed;
-    if (phase === "fill" || phase === "history") figures.loadSeconds = (figures.loadSeconds ?? 0) + s;
-    else {
+    if (phase === "fill" || phase === "history") {
+      figures.loadSeconds = (figures.loadSeconds ?? 0) + s;
+      figures.loadP99Ms = Math.max(figures.loadP99Ms ?? 0, put?.[1] ?? 0);
+    } else {
       figures[`${phase}Seconds`] = s;
       figures[`${phase}P99Ms`] = Math.max(put?.[1] ?? 0, watch?.[1] ?? 0);
     }
     if (phase !== "history") return;
-    const written = /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${member.child.pid}/io`, "utf8"))?.[1];
-    Object.assign(figures, { writtenGB: Number(written) / 1e9, fileGB: (dbMB * 2 ** 20) / 1e9 });
+    Object.assign(figures, { writtenGB: ioBytes(member, "write") / 1e9, fileGB: (dbMB * 2 ** 20) / 1e9 });
   }
 
   async #backUp(member: Member, members: readonly Member[]): Promise<void> {
@@ -150,6 +191,11 @@ export class PodsRun {
     await until("the snapshot is installed", async () => logs(joiner, "applied snapshot"));
     return (performance.now() - joiner.startedAt) / 1000;
   }
+}
+
+function ioBytes(member: Member, direction: "read" | "write"): number {
+  const counters = readFileSync(`/proc/${member.child.pid}/io`, "utf8");
+  return Number(new RegExp(`^${direction}_bytes: (\\d+)`, "m").exec(counters)?.[1]);
 }
 
 function logs(member: Member, message: string): boolean {

@@ -603,6 +603,9 @@ importers:
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.2
         version: 2.12.2(@opentelemetry/api@1.10.0)
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../../packages/proto
       '@quorate/server':
         specifier: workspace:*
         version: link:../../apps/server

@@ -168,7 +168,7 @@ class ServingMember implements RunningMember {
     collectMember(metrics, { member, quotaBytes: shownQuota(config) });
     collectLoad(metrics, member);
     if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
-    metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list()));
+    metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
     life.identified(member, this.#prepared?.isInitialised === true);
     life.listening(member.id);

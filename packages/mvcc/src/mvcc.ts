@@ -484,9 +484,9 @@ export interface Mvcc {
   /** What a mirror has to take before it is read: in parts, of which the caller makes one message. Not while a transaction is open. */
   news(seen: MirrorState): Uint8Array[];
   /** @throws MvccError "mvcc/compacted", "mvcc/future-revision". */
-  hashKv(revision: Revision | undefined): Promise<HashKvResult>;
+  hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult>;
   /** CRC-32C over the whole logical content, side tables included, the applied entry excluded. */
-  hash(): Promise<number>;
+  hash(parent?: SpanContext): Promise<number>;
   /** Waits until the physical work up to the present compaction revision is over, and `size` reflects it. */
   whenCompacted(): Promise<void>;
   size(): StoreSize;
@@ -560,7 +560,7 @@ export interface Mvcc {
    * @throws MvccError "mvcc/no-space", whose reason says what was freed and what was not; "mvcc/corrupt";
    * "mvcc/replaced". The data is unchanged then.
    */
-  defragment(): Promise<void>;
+  defragment(parent?: SpanContext): Promise<void>;
   /** Frees what is kept of the file's pages and for writing: for quiet times. Reads and writes fetch what they need again. */
   releasePages(): void;
   /** Empties all caches that can be emptied, for a process that is short of memory. */

@@ -155,12 +155,12 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.news(seen, this.#guard.fileNumber);
   }
 
-  hashKv(revision: Revision | undefined): Promise<HashKvResult> {
-    return this.#store.hashKv(revision);
+  hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
+    return this.#store.hashKv(revision, parent);
   }
 
-  hash(): Promise<number> {
-    return this.#store.hash();
+  hash(parent?: SpanContext): Promise<number> {
+    return this.#store.hash(parent);
   }
 
   whenCompacted(): Promise<void> {
@@ -243,8 +243,8 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.upgradeFormat();
   }
 
-  defragment(): Promise<void> {
-    return this.#store.defragment();
+  defragment(parent?: SpanContext): Promise<void> {
+    return this.#store.defragment(parent);
   }
 
   evictCaches(): void {

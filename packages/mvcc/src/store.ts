@@ -346,6 +346,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   finish(outcome: TransactionOutcome | undefined): void {
     this.#transaction = undefined;
+    const parent = this.#transactionSpan?.parent;
     if (this.#transactionSpan !== undefined) {
       this.#transactionSpan.end(outcome);
       this.#transactionSpan = undefined;
@@ -356,7 +357,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#lastSeq = outcome.lastSeq;
     if (outcome.compact !== undefined) {
       this.#compacted = outcome.compact;
-      this.head.active.compactions.push(this.#compactions.request(outcome.compact));
+      this.head.active.compactions.push({ ...this.#compactions.request(outcome.compact), parent });
     }
     for (const change of bucketChanges) {
       this.#buckets.apply(change, outcome.entry.index);
@@ -447,12 +448,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#news.newsSince(seen, { file, revision, compacted, lastSeq, flushedSeq, averageRecordBytes });
   }
 
-  hashKv(revision: Revision | undefined): Promise<HashKvResult> {
-    return this.#hashes.ofHistory(revision);
+  hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
+    return this.#hashes.ofHistory(revision, parent);
   }
 
-  hash(): Promise<number> {
-    return this.#hashes.ofAll();
+  hash(parent?: SpanContext): Promise<number> {
+    return this.#hashes.ofAll(parent);
   }
 
   async whenCompacted(): Promise<void> {
@@ -575,11 +576,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return upgraded;
   }
 
-  async defragment(): Promise<void> {
+  async defragment(parent?: SpanContext): Promise<void> {
     const compacted = this.#compacted;
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    await this.#defragmentations.request(compacted);
+    await this.#defragmentations.request(compacted, parent);
   }
 
   evictCaches(): void {

@@ -7,6 +7,8 @@ export type Exemplar = Readonly<{
   labels: Readonly<Record<string, string>>;
   value: number;
   traceId: string;
+  /** No collector has this ID. It gets the label `request_id`, and is shown only in a bucket without a trace. */
+  isRequestId?: boolean;
   /** Milliseconds since the Unix epoch. */
   atMs: number;
 }>;
@@ -20,7 +22,9 @@ export const openMetricsContentType = "application/openmetrics-text; version=1.0
  * @see OpenMetrics 1.0.0
  */
 export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[]): string {
-  const own = exemplars.filter((one) => one.family === family.name).sort((a, b) => b.atMs - a.atMs);
+  const own = exemplars
+    .filter((one) => one.family === family.name)
+    .sort((a, b) => Number(a.isRequestId === true) - Number(b.isRequestId === true) || b.atMs - a.atMs);
   const samples = samplesText(family, (labelValues, above, upTo) => {
     const found = own.find(
       ({ value, labels }) =>
@@ -28,7 +32,7 @@ export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[
     );
     return found === undefined
       ? ""
-      : ` # {trace_id="${found.traceId}"} ${found.value} ${(found.atMs / 1000).toFixed(3)}`;
+      : ` # {${found.isRequestId === true ? "request_id" : "trace_id"}="${found.traceId}"} ${found.value} ${(found.atMs / 1000).toFixed(3)}`;
   });
   return samples && openMetricsHead(family) + samples;
 }

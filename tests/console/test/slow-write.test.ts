@@ -68,7 +68,7 @@ describe("one slow write", () => {
     const id = /trace ([0-9a-f]{32})/.exec(diagnosis)?.[1] ?? "";
     const trace = ctl("trace", id);
     keepText("slow-write-trace", trace);
-    const [, took = "0", unit] = new RegExp(`core\\.sync +${slowName()} .*█ +([\\d.]+) (ms|s)`).exec(trace) ?? [];
+    const [, took = "0", unit] = new RegExp(`wal\\.append +${slowName()} .*█ +([\\d.]+) (ms|s)`).exec(trace) ?? [];
     expect(Number(took) * (unit === "s" ? 1000 : 1)).toBeGreaterThanOrEqual(800);
   });
 
@@ -82,7 +82,7 @@ describe("one slow write", () => {
     await takePicture(page, "slow-write-cluster");
     await page.getByRole("link", { name: "Requests", exact: true }).click();
     await page.getByRole("link", { name: "KV/Put" }).first().click();
-    await page.getByRole("cell", { name: "sync", exact: true }).waitFor();
+    await page.getByRole("cell", { name: "wal.append", exact: true }).first().waitFor();
     await takePicture(page, "slow-write-waterfall");
     expect(problems).toEqual([]);
   });

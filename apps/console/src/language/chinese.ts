@@ -6,6 +6,7 @@ export const chinese: Readonly<Record<string, string>> = {
     "学习者先复制全部数据，暂不参与投票。等它追上进度后再提升；在此之前，出错不会影响集群。",
   "A learner replicates all data but does not vote. After promotion, the quorum is {majority} of {voters} members. Promotion is rejected until the learner has caught up.":
     "学习者接收全部数据，但没有投票权。追上进度后可以成为投票成员：此后每次写入需要 {voters} 个成员中的 {majority} 个。如果它仍落后太多，请求会被拒绝。",
+  "Exported as trace {id}": "已导出为追踪 {id}",
   "Request trace": "请求",
   Access: "权限",
   Action: "操作",

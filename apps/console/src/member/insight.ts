@@ -4,6 +4,7 @@ import { Refusal, unimplemented } from "./gateway.js";
 
 /** One request that a member remembers. Times are in microseconds, as text. */
 export type TraceSummary = Readonly<{
+  trace_id?: string;
   id: string;
   method?: string;
   member_id?: string;
@@ -125,7 +126,7 @@ export class Insight {
   }
 
   trace(id: string, stop: AbortSignal): Promise<Trace> {
-    return this.#connection.ask("/quorate/v1/trace", { id }, { signal: stop });
+    return this.#connection.ask("/quorate/v1/trace", { id, exported_names: true }, { signal: stop });
   }
 
   /** Nothing about revisions of which no member knows, and nothing for users who may not ask. */

@@ -34,7 +34,9 @@ To trace a request of your own: put --trace <key> <value>`,
     const [id] = args;
     const session = await context.connect();
     if (id !== undefined) {
-      const answer = await session.call(rpcs.trace, { id }, { timeoutMs });
+      // Machine-readable output keeps the names that it was released with.
+      const exportedNames = context.globals["write-out"] === "simple";
+      const answer = await session.call(rpcs.trace, { id, exportedNames }, { timeoutMs });
       const silent = await silentLines(session, answer.silentMembers);
       return {
         simple: (page) => page.text(drawWaterfall(answer) + silent),

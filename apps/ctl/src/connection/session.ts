@@ -116,12 +116,12 @@ export class Session {
     this.client.close();
   }
 
-  /** Has the member remember the request. The trace itself is not sampled: nothing is sent to a collector. */
+  /** Has the member remember the request, and export its trace if it has a collector. */
   #newTrace(): Pick<CallOptions, "metadata"> {
     if (!this.#isTraced) return {};
     const id = randomBytes(16).toString("hex");
     this.#traces.push(id);
-    return { metadata: { "quorate-trace": "1", traceparent: `00-${id}-${randomBytes(8).toString("hex")}-00` } };
+    return { metadata: { "quorate-trace": "1", traceparent: `00-${id}-${randomBytes(8).toString("hex")}-01` } };
   }
 
   #logFailure(error: ClientError): void {

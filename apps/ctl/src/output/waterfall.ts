@@ -15,7 +15,7 @@ export async function waterfallsOf(session: Session): Promise<string> {
   const parts: string[] = [];
   for (const id of session.traces.slice(0, shownMax)) {
     try {
-      const answer = await session.client.call(rpcs.trace, { id }, { timeoutMs: answerMs });
+      const answer = await session.client.call(rpcs.trace, { id, exportedNames: true }, { timeoutMs: answerMs });
       parts.push(drawWaterfall(answer), await silentLines(session, answer.silentMembers));
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -43,6 +43,7 @@ export function drawWaterfall({ trace, spans }: TraceResponse): string {
     return `${label.padEnd(labelCells)}  ${member.padEnd(memberCells)}  ${barOf(span, totalUs)}  ${time}`;
   });
   const summary = harmless(trace?.explanation || `${trace?.method} took ${shownTime(totalUs)}`);
+  if (trace?.traceId) lines.push(`Exported as trace ${harmless(trace.traceId)}`);
   return `${summary}\n${lines.join("\n")}\n`;
 }
 

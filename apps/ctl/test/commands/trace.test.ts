@@ -97,7 +97,9 @@ describe("trace", () => {
   it("draws one request, and nothing that a terminal would obey", async () => {
     const run = await runFake(["trace", id], member);
     expect(run.stdout.replaceAll(/ +(?=\n)/g, "")).toBe(drawing);
-    expect(TraceRequest.decode(run.requests[0]?.message ?? new Uint8Array()).id).toBe(id);
+    expect(TraceRequest.decode(run.requests[0]?.message ?? new Uint8Array())).toEqual({ id, exportedNames: true });
+    const json = await runFake(["trace", id, "-w", "json"], member);
+    expect(TraceRequest.decode(json.requests[0]?.message ?? new Uint8Array()).exportedNames).toBe(false);
   });
 
   it("calls silent members by their names, where they have one", async () => {

@@ -11,6 +11,7 @@ import type { LeaveCluster } from "./members/leave-cluster.js";
 import type { WriteRequest } from "./propose/write-queue.js";
 import { openRequestParts, type RequestParts } from "./request-parts.js";
 import { scheduleRequest } from "./schedule/request-queue.js";
+import { startChildSpan } from "./tracing/child-span.js";
 
 /**
  * The heart of a member: takes requests from its fronts, gets them through the log, applies them,
@@ -173,16 +174,21 @@ export class MemberCore implements CoreLink {
       case "watch-close":
         return this.#served.watches.take(message);
       case "rpc":
-        return this.#features.routeOf(message.path).handle(message);
+        return this.#kernel.others.traced(message.trace, () => this.#features.routeOf(message.path).handle(message));
       case "downgrade":
         return this.#served.downgrade.request(message);
       case "member-change":
         if (message.request.kind === "promote") {
-          return this.#served.promoteLearner.request(message.serial, message.request.id, message.caller.token);
+          return this.#served.promoteLearner.request(
+            message.serial,
+            message.request.id,
+            message.caller.token,
+            message.trace,
+          );
         }
-        return this.#served.changeMembers.request(message.serial, message.request);
+        return this.#served.changeMembers.request(message.serial, message.request, message.trace);
       case "move-leader":
-        return this.#moveLeader(message.serial, message.to);
+        return this.#moveLeader(message);
       case "raise-no-space":
         return this.#served.spaceAlarm.raise();
       case "pull":
@@ -293,8 +299,10 @@ export class MemberCore implements CoreLink {
     if (!isKnown) this.#kernel.proposals.giveUp(serial, waitedMs);
   }
 
-  #moveLeader(serial: number, to: MemberId): void {
+  #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
+    const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
     this.#kernel.leadership.move(to, (fault) => {
+      span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
       if (fault === undefined) this.#kernel.requests.reply(serial, [new Uint8Array(0)]);
       else this.#kernel.requests.fail(serial, fault);
     });

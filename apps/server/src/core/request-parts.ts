@@ -80,7 +80,7 @@ export function openRequestParts(
   const leaveCluster = new LeaveCluster({ state, leadership }, options.raft, ports);
   const clusterVersion = new ClusterVersion({ state, proposals, leadership, questions }, options, ports);
   const downgrade = new Downgrade(
-    { state, ids, requests, gate, headers, leadership, proposals, clusterVersion },
+    { state, ids, requests, gate, headers, leadership, proposals, clusterVersion, readSpans: kernel.readSpans },
     options,
     ports,
   );

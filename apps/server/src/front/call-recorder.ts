@@ -2,6 +2,7 @@ import type { Clock } from "@quorate/common";
 import type { TraceSpan } from "@quorate/proto";
 import { type CallInfo, Code, Metadata } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
+import { ifSampled } from "../core/tracing/sampled.js";
 
 /** Metadata by which a client asks for the stages of its request in the trailers of the answer. */
 const askKey = "quorate-trace";
@@ -25,6 +26,8 @@ export type EndedCall = Readonly<{
   refusal: string;
   /** The id of the trace that the client has begun, or an empty text. */
   clientTrace: string;
+  /** The ID of the exported trace, or an empty text if the call is not sampled. */
+  traceId: string;
   /** The client has asked for its stages. */
   isAsked: boolean;
 }>;
@@ -94,7 +97,8 @@ export class CallRecorder {
     this.#memory.stagesNow({ ...described, refusal, code: Code.OK, isAsked: true }, ({ id, spans }) => {
       take(
         new Metadata([
-          ["quorate-trace-id", id],
+          ["quorate-trace-id", described.traceId || id],
+          ["quorate-request-id", id],
           ["server-timing", spans.map(timingOf).join(", ")],
         ]),
       );
@@ -104,7 +108,9 @@ export class CallRecorder {
   #describe(call: CallInfo, startMs: number, endMs: number): Omit<EndedCall, "code" | "isAsked"> {
     const refusal = this.#refusal?.call === call ? this.#refusal.message : "";
     const clientTrace = /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(call.metadata.get("traceparent") ?? "")?.[1] ?? "";
-    return { path: call.path, question: call.context as ToCore | undefined, startMs, endMs, refusal, clientTrace };
+    const traceId = ifSampled(call.span?.spanContext())?.traceId ?? "";
+    const question = call.context as ToCore | undefined;
+    return { path: call.path, question, startMs, endMs, refusal, clientTrace, traceId };
   }
 }
 

@@ -20,7 +20,13 @@ export function registerCluster(services: GrpcServices, front: Front): void {
     const request = decodeRequest(call, MemberListRequest, message);
     if (request === undefined) return;
     const { linearizable } = request;
-    front.link.send({ kind: "member-list", serial: front.expect(call), caller: callerOf(front, call), linearizable });
+    front.link.send({
+      kind: "member-list",
+      serial: front.expect(call),
+      caller: callerOf(front, call),
+      linearizable,
+      trace: call.span?.spanContext(),
+    });
   });
   services.unary(`${service}MemberAdd`, (call, message) => {
     const request = decodeRequest(call, MemberAddRequest, message);
@@ -50,5 +56,6 @@ export function registerCluster(services: GrpcServices, front: Front): void {
 function change(front: Front, call: UnaryCall, request: MemberRequest): void {
   const serial = front.expectLong(call);
   call.onCancel(() => front.forget(serial));
-  front.link.send({ kind: "member-change", serial, caller: callerOf(front, call), request });
+  const trace = call.span?.spanContext();
+  front.link.send({ kind: "member-change", serial, caller: callerOf(front, call), request, trace });
 }

@@ -20,13 +20,26 @@ export function registerMaintenance(services: GrpcServices, front: Front): void 
     const request = decodeRequest(call, DowngradeRequest, message);
     if (request === undefined) return;
     const { action, version } = request;
-    front.link.send({ kind: "downgrade", serial: front.expect(call), caller: callerOf(front, call), action, version });
+    front.link.send({
+      kind: "downgrade",
+      serial: front.expect(call),
+      caller: callerOf(front, call),
+      action,
+      version,
+      trace: call.span?.spanContext(),
+    });
   });
   services.unary(`${service}MoveLeader`, (call, message) => {
     const request = decodeRequest(call, MoveLeaderRequest, message);
     if (request === undefined) return;
     const caller = callerOf(front, call);
-    front.link.send({ kind: "move-leader", serial: front.expectLong(call), caller, to: request.targetID as MemberId });
+    front.link.send({
+      kind: "move-leader",
+      serial: front.expectLong(call),
+      caller,
+      to: request.targetID as MemberId,
+      trace: call.span?.spanContext(),
+    });
   });
 }
 

@@ -9,7 +9,8 @@ export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonl
   for (const { path, request: codec, duration, metadataKey } of rpcs) {
     const send = (call: CallInfo, serial: number, request: unknown): void => {
       const metadata = metadataKey === undefined ? undefined : call.metadata.get(metadataKey);
-      front.link.send({ kind: "rpc", serial, caller: callerOf(front, call), path, request, metadata });
+      const trace = call.span?.spanContext();
+      front.link.send({ kind: "rpc", serial, caller: callerOf(front, call), path, request, metadata, trace });
     };
     if (duration === "stream") {
       services.serverStream(path, (call, message) => {

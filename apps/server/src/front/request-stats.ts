@@ -14,11 +14,12 @@ import { lengthOf, viewEntry } from "@quorate/state-machine";
 import { type AppLogger, logTime } from "@quorate/telemetry";
 import type { CallInfo } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
+import { ifSampled, traceField } from "../core/tracing/sampled.js";
 
 /** A unary call that has ended, and when. */
 export type EndedCall = Readonly<{
   /** Its context is what the core was asked, if it was. */
-  call: Pick<CallInfo, "path" | "peer" | "context">;
+  call: Pick<CallInfo, "path" | "peer" | "context"> & Partial<Pick<CallInfo, "span">>;
   /** The reply in parts; undefined when the call has failed. */
   answer: readonly Uint8Array[] | undefined;
   tookMs: number;
@@ -86,6 +87,7 @@ function fieldsOf({ call, answer, tookMs, endedWallMs }: EndedCall): LogFields {
     "response count": stats.responses,
     "response size": stats.responseBytes,
     "request content": stats.content,
+    ...traceField(ifSampled(call.span?.spanContext())?.traceId),
   };
 }
 

@@ -26,6 +26,7 @@ type RememberedRequest = Readonly<{
   code: number;
   id: string;
   clientTrace: string;
+  traceId: string;
   startWallMs: number;
   tookMs: number;
 }>;
@@ -96,14 +97,21 @@ export class CallMetrics {
 
 const versionsMax = 100;
 
-/** The remembered requests as exemplars of the latency. `quoratectl trace` takes their ids. */
-export function exemplarsOf(requests: readonly RememberedRequest[]): readonly Exemplar[] {
-  return requests.flatMap(({ path, code, id, clientTrace, startWallMs, tookMs }) => {
+/**
+ * The remembered requests as exemplars of the latency. `quoratectl trace` takes their ids.
+ * A member that exports traces calls only those `trace_id` that its collector has.
+ */
+export function exemplarsOf(
+  requests: readonly RememberedRequest[],
+  { isExporting }: { isExporting: boolean },
+): readonly Exemplar[] {
+  return requests.flatMap(({ path, code, id, clientTrace, traceId: exported, startWallMs, tookMs }) => {
     const type = requestTypes[path];
     if (type === undefined) return [];
     const labels = { type, success: String(code === 0) };
-    const traceId = clientTrace === "" ? id : clientTrace;
+    const isRequestId = isExporting && exported === "";
+    const traceId = (isExporting ? exported : clientTrace) || id;
     const family = "etcd_server_request_duration_seconds";
-    return [{ family, labels, value: tookMs / 1000, traceId, atMs: startWallMs + tookMs }];
+    return [{ family, labels, value: tookMs / 1000, traceId, isRequestId, atMs: startWallMs + tookMs }];
   });
 }

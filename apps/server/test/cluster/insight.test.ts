@@ -21,8 +21,8 @@ async function call(harness: ClusterHarness, at: MemberId, method: string, reque
 
 const tracesAt = async (harness: ClusterHarness, at: MemberId, request: PlainMessage = {}) =>
   TracesResponse.decode(await call(harness, at, "Traces", request));
-const traceAt = async (harness: ClusterHarness, at: MemberId, id: string) =>
-  TraceResponse.decode(await call(harness, at, "Trace", { id }));
+const traceAt = async (harness: ClusterHarness, at: MemberId, id: string, exportedNames = false) =>
+  TraceResponse.decode(await call(harness, at, "Trace", { id, exported_names: exportedNames }));
 const troublesAt = async (harness: ClusterHarness, at: MemberId): Promise<readonly Finding[]> =>
   DiagnoseResponse.decode(await call(harness, at, "Diagnose")).findings;
 
@@ -32,8 +32,9 @@ type Line = Readonly<{ id: string; parent: string; text: string }>;
 function treeOf(lines: readonly Line[], parent = "", depth = 0): string[] {
   return lines
     .filter((line) => line.parent === parent)
-    .sort((a, b) => (a.text < b.text ? -1 : 1))
-    .flatMap((line) => [`${"  ".repeat(depth)}${line.text}`, ...treeOf(lines, line.id, depth + 1)]);
+    .map((line) => [`${"  ".repeat(depth)}${line.text}`, ...treeOf(lines, line.id, depth + 1)])
+    .sort((a, b) => (a.join() < b.join() ? -1 : 1))
+    .flat();
 }
 
 const lineOf = ({ id, parentId, name, memberId }: TraceSpan): Line => ({
@@ -50,7 +51,11 @@ async function onlyPut(harness: ClusterHarness, at: MemberId): Promise<string> {
 }
 
 describe("a trace that a member remembers", () => {
-  it("of a put through a follower is the tree that a verbose OpenTelemetry trace shows", async () => {
+  it.each([
+    ["follower", true, 13],
+    ["follower", false, 12],
+    ["leader", false, 11],
+  ])("of a put at a %s is the tree that OpenTelemetry shows (verbose: %s)", async (role, isVerbose, count) => {
     const exporters = new Map<MemberId, InMemorySpanExporter>();
     const tracers = new Map(
       [1n, 2n, 3n].map((id) => {
@@ -61,9 +66,9 @@ describe("a trace that a member remembers", () => {
       }),
     );
     const tracer = (id: MemberId) => tracers.get(id)!;
-    const harness = await mustStart({ tracer, verboseTracer: tracer });
+    const harness = await mustStart({ tracer, ...(isVerbose && { verboseTracer: tracer }) });
     const leader = await harness.led();
-    const at = harness.founders.find((id) => id !== leader) as MemberId;
+    const at = harness.founders.find((id) => (id === leader) === (role === "leader")) as MemberId;
     await harness.level();
     for (const exporter of exporters.values()) exporter.reset();
     const span = tracers.get(at)!.startSpan("etcdserverpb.KV/Put", { kind: SpanKind.SERVER }, ROOT_CONTEXT);
@@ -76,11 +81,12 @@ describe("a trace that a member remembers", () => {
         return { id: one.spanContext().spanId, parent, text: `${one.name} @${member}` };
       }),
     );
-    const { spans, silentMembers } = await traceAt(harness, at, await onlyPut(harness, at));
+    const { spans, silentMembers } = await traceAt(harness, at, await onlyPut(harness, at), !isVerbose);
     expect(silentMembers).toEqual([]);
     const tree = treeOf(spans.map(lineOf));
-    expect(tree.length).toBe(13);
-    expect(tree).toEqual(treeOf(exported).filter((line) => !/^ *(wal|mvcc|raft)\./.test(line)));
+    expect(tree.length).toBe(count);
+    const omitted = isVerbose ? /^ *(wal|mvcc|raft)\./ : /wal\.sync|mvcc\./;
+    expect(tree).toEqual(treeOf(exported).filter((line) => !omitted.test(line)));
   });
 
   it("is found from every member, and says which disk a majority has waited for", async () => {
@@ -97,6 +103,28 @@ describe("a trace that a member remembers", () => {
     expect([trace?.memberId, spans[0]?.memberId]).toEqual([leader, leader]);
     const sync = spans.find(({ name, memberId }) => name === "core.sync" && memberId === slow);
     expect(Number(sync?.durationUs)).toBe(790_000);
+  });
+
+  it.each([
+    ["a slow follower", 1, /^Put took \S+ ms/],
+    ["a timeout", 2, /^Put failed after (\S+) s.*\(\1 s waiting/],
+  ])("shows no wait longer than the request, after %s", async (_, slowCount, explanation) => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    await harness.level();
+    const slow = harness.founders.filter((id) => id !== leader).slice(0, slowCount);
+    for (const id of slow) harness.cluster.machine(id).syncMs = { min: 12_000, max: 12_000 };
+    harness.begin(leader, "KV/Put", { key: "a" });
+    await harness.cluster.advance(14_000);
+    const id = await onlyPut(harness, leader);
+    const { trace, spans } = await traceAt(harness, leader, id, true);
+    expect(trace?.explanation).toMatch(explanation);
+    expect(spans.filter(({ durationUs }) => durationUs > (trace?.durationUs ?? 0n))).toEqual([]);
+    const append = spans.find(({ name, memberId }) => name === "wal.append" && memberId === slow[0]);
+    expect(append).toMatchObject({
+      open: true,
+      attributes: expect.arrayContaining([{ name: "total_ms", value: "12000" }]),
+    });
   });
 
   describe("does not blame the network or the disk", () => {

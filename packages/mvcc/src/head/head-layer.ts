@@ -129,7 +129,12 @@ export class HeadKey implements OrderedKey {
 }
 
 /** A compaction that was applied: to which revision, which one came before, and whether it takes a hash of what it finds. */
-export type CompactionRequest = Readonly<{ to: Revision; previous: Revision | undefined; takesHash: boolean }>;
+export type CompactionRequest = Readonly<{
+  to: Revision;
+  previous: Revision | undefined;
+  takesHash: boolean;
+  parent?: SpanContext | undefined;
+}>;
 
 /** Where the store stands after an entry. */
 export type LayerState = Readonly<{

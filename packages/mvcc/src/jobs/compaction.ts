@@ -129,7 +129,7 @@ export class Compactions implements BackgroundTask {
     if (this.#stage === undefined) {
       this.#startedMs = this.#ports.clock.monotonicMs();
       this.#removed = 0;
-      this.#span = this.#telemetry.start("mvcc.compact", { "mvcc.revision": request.to });
+      this.#span = this.#telemetry.startBelow(request.parent, "mvcc.compact", { "mvcc.revision": request.to });
       this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
     }
     const isBlocked = this.#stage.kind !== "hash" && !this.#pins.mayRewrite();

@@ -1,4 +1,4 @@
-import { formatGoBytes, type Logger, type Span } from "@quorate/common";
+import { formatGoBytes, type Logger, type Span, type SpanContext } from "@quorate/common";
 import type { FileGuard } from "../body/file-guard.js";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type RewriteState } from "../body/jobs.js";
 import { MvccError } from "../mvcc-error.js";
@@ -29,6 +29,8 @@ export type DefragmentationParts = Readonly<{
 }>;
 
 export interface DefragmentationOwner {
+  /** The span of a request that waits for it. */
+  parent(): SpanContext | undefined;
   /** False while a compaction has to come first. */
   mayBegin(): boolean;
   /** The new file is begun. It will lack the rows of the compactions that have finished by now. */
@@ -66,7 +68,7 @@ export class Defragmentation implements BackgroundTask {
 
   nextJob(): BodyJob | undefined {
     if (!this.#owner.mayBegin()) return undefined;
-    this.#span ??= this.#parts.telemetry.start("mvcc.defragment", {});
+    this.#span ??= this.#parts.telemetry.startBelow(this.#owner.parent(), "mvcc.defragment", {});
     return this.#next();
   }
 

@@ -1,3 +1,4 @@
+import type { SpanContext } from "@quorate/common";
 import type { MvccError } from "../mvcc-error.js";
 import type { Compactions } from "./compaction.js";
 import { Defragmentation, type DefragmentationParts } from "./defragmentation.js";
@@ -10,7 +11,12 @@ const automaticPagesMin = 1024;
 const failedWritesMax = 3;
 
 /** `compacted` is the compaction whose rows have to be gone; -1 for none. */
-type Request = Readonly<{ compacted: number; resolve: () => void; reject: (error: Error) => void }>;
+type Request = Readonly<{
+  compacted: number;
+  parent: SpanContext | undefined;
+  resolve: () => void;
+  reject: (error: Error) => void;
+}>;
 
 type Parts = DefragmentationParts & Readonly<{ compactions: Compactions; surveys: SizeSurveys }>;
 
@@ -27,9 +33,9 @@ export class Defragmentations {
   }
 
   /** @param compacted the store's compaction revision, which has been flushed. */
-  request(compacted: number | undefined): Promise<void> {
+  request(compacted: number | undefined, parent?: SpanContext): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#requests.push({ compacted: compacted ?? -1, resolve, reject });
+      this.#requests.push({ compacted: compacted ?? -1, parent, resolve, reject });
       this.#start();
     });
   }
@@ -54,6 +60,7 @@ export class Defragmentations {
     const awaited = this.#requests[0]?.compacted ?? -1;
     let covered: number | undefined;
     const task = new Defragmentation(this.#parts, {
+      parent: () => this.#requests.find(({ parent }) => parent !== undefined)?.parent,
       mayBegin: () =>
         covered !== undefined || this.#failedWrites >= failedWritesMax || (finished() >= awaited && !surveys.isRunning),
       copying: () => {

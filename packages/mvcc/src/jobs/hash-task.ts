@@ -1,4 +1,4 @@
-import type { Span } from "@quorate/common";
+import type { Span, SpanContext } from "@quorate/common";
 import type { BodyJob, BodyResult, HashRequest } from "../body/jobs.js";
 import { hashRowsPerSlice } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
@@ -11,6 +11,7 @@ import type { MvccTelemetry } from "./telemetry.js";
  */
 export class HashTask implements BackgroundTask {
   readonly #request: () => HashRequest;
+  readonly #parent: SpanContext | undefined;
   readonly #lock: HashLock;
   readonly #telemetry: MvccTelemetry;
   readonly #resolve: (hash: number) => void;
@@ -21,12 +22,14 @@ export class HashTask implements BackgroundTask {
   /** @param request made when the task begins, with what is true of the body then. */
   constructor(parts: {
     request: () => HashRequest;
+    parent: SpanContext | undefined;
     lock: HashLock;
     telemetry: MvccTelemetry;
     resolve: (hash: number) => void;
     reject: (error: Error) => void;
   }) {
     this.#request = parts.request;
+    this.#parent = parts.parent;
     this.#lock = parts.lock;
     this.#telemetry = parts.telemetry;
     this.#resolve = parts.resolve;
@@ -38,7 +41,7 @@ export class HashTask implements BackgroundTask {
     if (!this.#lock.take(this)) return undefined;
     this.#isStarted = true;
     const request = this.#request();
-    this.#span = this.#telemetry.start("mvcc.hash", { "mvcc.revision": request.upTo });
+    this.#span = this.#telemetry.startBelow(this.#parent, "mvcc.hash", { "mvcc.revision": request.upTo });
     return { kind: "hash", request, rows: hashRowsPerSlice };
   }
 

@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import type { Revision } from "@quorate/common";
+import type { Revision, SpanContext } from "@quorate/common";
 import { emptyHash } from "../body/hasher.js";
 import type { HashRequest } from "../body/jobs.js";
 import type { Buckets } from "../head/buckets.js";
@@ -49,7 +49,7 @@ export class Hashes {
   }
 
   /** @see `Mvcc.hashKv`. */
-  async ofHistory(revision: Revision | undefined): Promise<HashKvResult> {
+  async ofHistory(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
     const { bounds } = this.#store;
     const { current, compacted } = bounds;
     const upTo = revision === undefined || revision === 0 ? current : revision;
@@ -62,18 +62,18 @@ export class Hashes {
       return { hash: stored.hash, compactRevision: stored.previous, hashRevision: asked, revision: current };
     }
     checkReadable(upTo, bounds);
-    const hash = await this.#ofRows(upTo, compacted);
+    const hash = await this.#ofRows(upTo, compacted, parent);
     return { hash, compactRevision: compacted, hashRevision: upTo, revision: current };
   }
 
   /** @see `Mvcc.hash`. */
-  async ofAll(): Promise<number> {
+  async ofAll(parent?: SpanContext): Promise<number> {
     const tables = this.#buckets.content();
     const { current, compacted } = this.#store.bounds;
-    return crc32c(tables, await this.#ofRows(current, compacted));
+    return crc32c(tables, await this.#ofRows(current, compacted, parent));
   }
 
-  async #ofRows(upTo: Revision, compacted: Revision | undefined): Promise<number> {
+  async #ofRows(upTo: Revision, compacted: Revision | undefined, parent: SpanContext | undefined): Promise<number> {
     const release = this.#pins.add(compacted ?? 0);
     try {
       await this.#store.flush();
@@ -83,7 +83,7 @@ export class Hashes {
         finished: this.#compactions.finished,
         isCompaction: false,
       });
-      const parts = { request, lock: this.#lock, telemetry: this.#telemetry };
+      const parts = { request, parent, lock: this.#lock, telemetry: this.#telemetry };
       return await new Promise((resolve, reject) => this.#scheduler.add(new HashTask({ ...parts, resolve, reject })));
     } finally {
       release();

@@ -15,6 +15,7 @@ import type { TracedRange } from "../read/snapshot.js";
 
 /** The span of an open write transaction. */
 export interface TransactionSpan {
+  readonly parent: SpanContext;
   /** @param committed undefined when it was aborted. */
   end(committed: Committed | LargeCommit | undefined): void;
 }
@@ -30,6 +31,7 @@ export class RequestSpans {
   transaction(entry: EntryId, parent: SpanContext): TransactionSpan {
     const span = this.#start("txn", { "raft.index": entry.index }, parent);
     return {
+      parent,
       end: (committed) => {
         if (committed === undefined) span.setAttribute("mvcc.aborted", true);
         else span.setAttributes({ "mvcc.revision": committed.revision, "mvcc.changes": changeCountOf(committed) });

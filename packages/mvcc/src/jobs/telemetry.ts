@@ -1,4 +1,4 @@
-import { SpanStatusCode } from "@opentelemetry/api";
+import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import type { Meter, Span, SpanContext, Tracer } from "@quorate/common";
 import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
 import { RequestSpans } from "./request-spans.js";
@@ -35,6 +35,15 @@ export class MvccTelemetry {
     links: readonly SpanContext[] = [],
   ): Span | undefined {
     return this.#tracer?.startSpan(name, { attributes, links: links.map((context) => ({ context })) });
+  }
+
+  /** As `start`, for work that one request may have asked for. */
+  startBelow(
+    parent: SpanContext | undefined,
+    name: MvccSpanName,
+    attributes: Readonly<Record<string, number>>,
+  ): Span | undefined {
+    return this.#tracer?.startSpan(name, { attributes }, parent && trace.setSpanContext(ROOT_CONTEXT, parent));
   }
 
   end(span: Span | undefined, result: BodyResult | undefined): void {

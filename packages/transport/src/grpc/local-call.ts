@@ -24,6 +24,8 @@ export type LocalOrigin = Readonly<{
   peer: PeerInfo;
   /** Milliseconds after which the call is cancelled with DEADLINE_EXCEEDED; undefined: never. */
   timeoutMs: number | undefined;
+  /** The span of a call that this one is a step of. A caller without a tracer gives it to the handler, and leaves it open. */
+  span?: Span | undefined;
 }>;
 
 /** Takes what a method answers. */
@@ -138,6 +140,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   constructor(route: HandledRoute, origin: LocalOrigin, replies: LocalReplies, caller: LocalCaller) {
     this.route = route;
     this.#origin = origin;
+    if (caller.tracing === undefined) this.span = origin.span;
     this.#replies = replies;
     this.#caller = caller;
     this.#startedMs = caller.ports.clock.monotonicMs();

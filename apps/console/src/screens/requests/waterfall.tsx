@@ -39,6 +39,9 @@ export function Waterfall({ id }: { id: string }) {
           {trace.explanation === undefined ? "" : ` · ${trace.explanation}`}
         </p>
       )}
+      {trace?.trace_id === undefined ? undefined : (
+        <p class="faint">{say("Exported as trace {id}", { id: trace.trace_id })}</p>
+      )}
       {silent.length === 0 ? undefined : (
         <p class="faint">{say("Spans from {count} {count|member|members} are missing.", { count: silent.length })}</p>
       )}
@@ -60,9 +63,7 @@ export function Waterfall({ id }: { id: string }) {
               const facts = (span.attributes ?? []).map(({ name, value: text }) => `${name} = ${text}`).join("\n");
               return (
                 <tr key={span.id} title={facts}>
-                  <td style={{ paddingInlineStart: `${(depths.get(span.id) ?? 0) * 14}px` }}>
-                    {shortMethod(span.name ?? "")}
-                  </td>
+                  <td style={{ paddingInlineStart: `${(depths.get(span.id) ?? 0) * 14}px` }}>{span.name}</td>
                   <td>{span.member_name}</td>
                   <td class="number">{span.open === true ? say("in progress") : sayMicroseconds(took)}</td>
                   <td class="times">

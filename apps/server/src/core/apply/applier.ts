@@ -44,6 +44,7 @@ import { whenCompacted } from "./answer-compaction.js";
 import { AlarmLog } from "./alarm-log.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { logAuthChange } from "./log-auth-change.js";
+import { traceField } from "../tracing/sampled.js";
 
 /** A request whose entry is being applied, and what was found out before that. */
 type Applying = Readonly<{
@@ -195,7 +196,9 @@ export class Applier {
     const isAwaited = id !== undefined && ids.mayBeAwaited(id);
     const nowMs = this.#ports.clock.monotonicMs();
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
+    const span = this.#parts.spans.applying(index, isAwaited ? id.serial : undefined);
     const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, ruling);
+    span?.end(outcome.kind === "refused" ? { fault: outcome.fault.code } : { committed: undefined });
     firstElection.membersChanged();
     peers.membersChanged();
     changeMembers.applied(change, outcome, isAwaited ? id.serial : undefined);
@@ -277,7 +280,7 @@ export class Applier {
       this.#finishedWrite = this.#parts.writes.find(view.serial);
       progress.ownBufferedBytes += Math.max(0, state.mvcc.headBytes() - bufferedBefore);
     }
-    if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs);
+    if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs, span?.context.traceId);
     if (outcome.kind === "refused") {
       state.mvcc.markApplied({ index, term });
       span?.end({ fault: outcome.fault.code });
@@ -315,12 +318,13 @@ export class Applier {
     }
   }
 
-  #warnSlow(view: EntryView, tookMs: number): void {
+  #warnSlow(view: EntryView, tookMs: number, traceId: string | undefined): void {
     this.#ports.logger.warn("apply request took too long", {
       took: formatGoDuration(tookMs),
       "expected-duration": formatGoDuration(this.#options.limits.slowApplyMs),
       prefix: "",
       request: `ID:${view.serial} field:${view.field} size:${view.end - view.start}`,
+      ...traceField(traceId),
     });
   }
 

@@ -1,3 +1,4 @@
+import type { SpanContext } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
 import type { Fault } from "@quorate/state-machine";
 import type { AnswerHeaders } from "./answer-headers.js";
@@ -20,7 +21,12 @@ export type Rpc = Readonly<{
 export type Rpcs = Readonly<Record<string, Rpc>>;
 
 /** A permitted call. The handler ends it through `Requests`, by its serial. */
-export type RpcCall<Request> = Readonly<{ serial: number; request: Request; metadata: string | undefined }>;
+export type RpcCall<Request> = Readonly<{
+  serial: number;
+  request: Request;
+  metadata: string | undefined;
+  trace?: SpanContext | undefined;
+}>;
 
 export type Route = Pick<Rpc, "path" | "permission"> & Readonly<{ handle(call: RpcCall<unknown>): void }>;
 
@@ -49,10 +55,10 @@ export type Told<T> = { readonly answer: T } | { readonly fault: Fault };
 export function responding<Request, Response>(
   { requests, headers }: Readonly<{ requests: Requests; headers: AnswerHeaders }>,
   codec: Pick<MessageCodec<Response>, "encode">,
-  work: (request: Request) => Promise<Told<Partial<Response>>>,
+  work: (request: Request, trace: SpanContext | undefined) => Promise<Told<Partial<Response>>>,
 ): (call: RpcCall<Request>) => void {
-  return ({ serial, request }) => {
-    void work(request).then((told) => {
+  return ({ serial, request, trace }) => {
+    void work(request, trace).then((told) => {
       if ("fault" in told) requests.fail(serial, told.fault);
       else requests.reply(serial, [Buffer.concat([headers.now(), codec.encode(told.answer)])]);
     });

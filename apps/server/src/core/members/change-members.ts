@@ -1,4 +1,4 @@
-import type { Clock, Logger, MemberId, PeerNetwork } from "@quorate/common";
+import type { Clock, Logger, MemberId, PeerNetwork, SpanContext } from "@quorate/common";
 import { type MemberRecord, memberIdOf } from "@quorate/datadir";
 import { MemberCondition } from "@quorate/proto";
 import type { ConfChange } from "@quorate/raft";
@@ -52,11 +52,11 @@ export class ChangeMembers implements RequestOwner {
   }
 
   /** A client asks. It waits as long as it likes: there may be no quorum for the change. */
-  request(serial: number, request: ChangeRequest): void {
+  request(serial: number, request: ChangeRequest, trace?: SpanContext): void {
     const members = this.#others.ids.filter((id) => reachableSinceMs(this.#ports.network, id) !== undefined);
     const isChecked = this.#options.strictReconfigCheck && request.kind !== "update";
     if (!isChecked || members.length === 0 || this.#state.compatibility.isMigrating) {
-      return this.#checkAndPropose(serial, request, []);
+      return this.#checkAndPropose(serial, request, [], trace);
     }
     // A member under repair is connected, but does not vote.
     let isWanted = true;
@@ -64,13 +64,15 @@ export class ChangeMembers implements RequestOwner {
       isWanted = false;
     };
     this.#requests.enter(serial, { cancel, giveUp: () => {} });
-    void this.#others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, { members }).then((answers) => {
-      const absent = answers.filter(({ answer }) => answer.integrity?.repairState).map(({ member }) => member);
-      if (isWanted) this.#checkAndPropose(serial, request, absent);
-    });
+    void this.#others
+      .ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, { members, trace })
+      .then((answers) => {
+        const absent = answers.filter(({ answer }) => answer.integrity?.repairState).map(({ member }) => member);
+        if (isWanted) this.#checkAndPropose(serial, request, absent, trace);
+      });
   }
 
-  #checkAndPropose(serial: number, request: ChangeRequest, absent: readonly MemberId[]): void {
+  #checkAndPropose(serial: number, request: ChangeRequest, absent: readonly MemberId[], trace?: SpanContext): void {
     const change = this.#changeOf(request);
     const obstacle = this.#options.strictReconfigCheck ? findObstacle(change, this.#health(absent)) : undefined;
     if (obstacle !== undefined) {
@@ -79,16 +81,16 @@ export class ChangeMembers implements RequestOwner {
       return this.#requests.fail(serial, fault);
     }
     this.#requests.enter(serial, this);
-    this.propose(serial, change, (outcome) => this.answer(serial, outcome));
+    this.propose(serial, change, (outcome) => this.answer(serial, outcome), trace);
   }
 
   /**
    * Has a change put into the log that was checked.
    * @param tell gets the outcome when the change is applied.
    */
-  propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void): void {
+  propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void, trace?: SpanContext): void {
     this.#waiting.set(serial, tell);
-    this.#proposals.proposeConfChange(serial, encodeMemberChange(change));
+    this.#proposals.proposeConfChange(serial, encodeMemberChange(change), trace);
   }
 
   answer(serial: number, outcome: Outcome): void {

@@ -13,6 +13,7 @@ import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ClusterVersion } from "./cluster-version.js";
+import type { ReadSpans } from "../tracing/read-spans.js";
 
 type DowngradeQuestion = Extract<ToCore, { kind: "downgrade" }>;
 
@@ -21,6 +22,7 @@ type DowngradeParts = Readonly<{
   ids: RequestIds;
   requests: Requests;
   gate: ReadGate;
+  readSpans: ReadSpans;
   headers: AnswerHeaders;
   leadership: Leadership;
   proposals: Proposals;
@@ -62,16 +64,16 @@ export class Downgrade implements RequestOwner {
 
   request(question: DowngradeQuestion): void {
     const { serial, action, version } = question;
-    if (action === DowngradeAction.CANCEL) return this.#afterCommitted(serial, () => this.#cancelJob(serial));
+    if (action === DowngradeAction.CANCEL) return this.#afterCommitted(question, () => this.#cancelJob(question));
     if (action !== DowngradeAction.VALIDATE && action !== DowngradeAction.ENABLE) {
       return this.#parts.requests.fail(serial, { code: "server/unknown-method" });
     }
     const target = parseTarget(version);
     if (target === undefined) return this.#parts.requests.fail(serial, { code: "server/downgrade-version-format" });
-    this.#afterCommitted(serial, () => {
+    this.#afterCommitted(question, () => {
       const fault = this.#findFault(target);
       if (fault !== undefined) return this.#parts.requests.fail(serial, fault);
-      if (action === DowngradeAction.ENABLE) this.#propose(serial, { enabled: true, ver: target });
+      if (action === DowngradeAction.ENABLE) this.#propose(question, { enabled: true, ver: target });
       else this.#reply(serial);
     });
   }
@@ -87,22 +89,28 @@ export class Downgrade implements RequestOwner {
 
   #forget(serial: number): void {
     const read = this.#waiting.get(serial);
-    this.#waiting.delete(serial);
+    this.#endWait(serial);
     if (read !== undefined) this.#parts.gate.forget(read);
   }
 
-  #afterCommitted(serial: number, run: () => void): void {
+  #afterCommitted({ serial, trace }: DowngradeQuestion, run: () => void): void {
     const read: WaitingRead = {
       serve: () => {
-        if (this.#waiting.delete(serial)) run();
+        if (this.#endWait(serial)) run();
       },
       refuse: (fault) => {
-        if (this.#waiting.delete(serial)) this.#parts.requests.fail(serial, fault);
+        if (this.#endWait(serial)) this.#parts.requests.fail(serial, fault);
       },
     };
     this.#waiting.set(serial, read);
     this.#parts.requests.enter(serial, this);
+    this.#parts.readSpans.waiting(serial, trace);
     this.#parts.gate.wait(read);
+  }
+
+  #endWait(serial: number): boolean {
+    this.#parts.readSpans.waited(serial);
+    return this.#waiting.delete(serial);
   }
 
   #findFault(target: string): Fault | undefined {
@@ -115,12 +123,12 @@ export class Downgrade implements RequestOwner {
   }
 
   /** As in etcd, cancelling when nothing is in progress succeeds. */
-  #cancelJob(serial: number): void {
+  #cancelJob(question: DowngradeQuestion): void {
     if (this.#parts.state.membership.downgrade !== undefined) {
-      return this.#propose(serial, { enabled: false, ver: "" });
+      return this.#propose(question, { enabled: false, ver: "" });
     }
     this.#logger.warn("failed to cancel a downgrade", { error: "etcdserver: no inflight downgrade job" });
-    this.#reply(serial);
+    this.#reply(question.serial);
   }
 
   #reply(serial: number): void {
@@ -128,11 +136,11 @@ export class Downgrade implements RequestOwner {
     requests.reply(serial, [encodeDowngradeAnswer(headers.now(), state.membership.clusterVersion)]);
   }
 
-  #propose(serial: number, info: { enabled: boolean; ver: string }): void {
+  #propose({ serial, trace }: DowngradeQuestion, info: { enabled: boolean; ver: string }): void {
     const { ids, proposals } = this.#parts;
     const id = { proposer: ids.proposer, serial };
     const entry = encodeEntry(EntryField.downgradeInfoSet, DowngradeInfoSetRequest.encode(info), id);
-    proposals.propose(serial, entry, undefined);
+    proposals.propose(serial, entry, trace);
   }
 
   /** The leader ends a downgrade that has reached all members. */

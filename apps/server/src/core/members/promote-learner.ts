@@ -1,4 +1,12 @@
-import { type Clock, type Logger, type MemberId, PeerError, type PeerNetwork, type Timer } from "@quorate/common";
+import {
+  type Clock,
+  type Logger,
+  type MemberId,
+  PeerError,
+  type PeerNetwork,
+  type Timer,
+  type SpanContext,
+} from "@quorate/common";
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import { type Fault, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
@@ -12,6 +20,8 @@ import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ChangeMembers } from "./change-members.js";
 import { mayPromote } from "./reconfig-guard.js";
+import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
+import { ifSampled } from "../tracing/sampled.js";
 
 /** A learner may be promoted when it has this part of the leader's log. */
 const readyShare = 0.9;
@@ -56,13 +66,21 @@ export class PromoteLearner implements RequestOwner {
     this.#parts = parts;
     this.#options = options;
     this.#ports = ports;
-    parts.questions.register(PeerQuestion.memberPromote, (body) => this.#answerPeer(decodeId(body)));
+    parts.questions.register(PeerQuestion.memberPromote, (body) =>
+      this.#answerPeer(decodeId(body.subarray(0, 8)), decodeTrace(body.subarray(8))),
+    );
   }
 
   /** A client asks. An etcd leader checks its token again. */
-  request(serial: number, learner: MemberId, token?: string): void {
+  request(serial: number, learner: MemberId, token?: string, trace?: SpanContext): void {
     this.#parts.requests.enter(serial, this);
-    this.#try(serial, learner, this.#ports.clock.monotonicMs() + this.#options.limits.requestTimeoutMs, token);
+    this.#try(
+      serial,
+      learner,
+      this.#ports.clock.monotonicMs() + this.#options.limits.requestTimeoutMs,
+      token,
+      ifSampled(trace),
+    );
   }
 
   cancel(serial: number): void {
@@ -80,30 +98,31 @@ export class PromoteLearner implements RequestOwner {
    * Promotes here if this member leads. Otherwise asks the leader, and waits for one while there is
    * none.
    */
-  #try(serial: number, learner: MemberId, deadlineMs: number, token: string | undefined): void {
+  #try(serial: number, learner: MemberId, deadlineMs: number, token: string | undefined, trace?: SpanContext): void {
     if (this.#isStopped) return;
     const { requests, leadership, changeMembers, forwarded, state, raft } = this.#parts;
     const { clock, network } = this.#ports;
     if (leadership.isLeader) {
-      return this.#promote(serial, learner, (outcome) => changeMembers.answer(serial, outcome));
+      return this.#promote(serial, learner, trace, (outcome) => changeMembers.answer(serial, outcome));
     }
     const { leader } = leadership;
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) {
       return requests.fail(serial, { code: leader === undefined ? "server/no-leader" : "server/timed-out" });
     }
-    const retry = (): void => {
+    const retry = (nextTrace: SpanContext | undefined): void => {
       const waitMs = Math.min(this.#options.raft.heartbeatMs, leftMs);
       const timer = clock.after(waitMs, () => {
         this.#retries.delete(serial);
-        this.#try(serial, learner, deadlineMs, token);
+        this.#try(serial, learner, deadlineMs, token, nextTrace);
       });
       this.#retries.set(serial, timer);
     };
-    if (leader === undefined || network === undefined) return retry();
+    if (leader === undefined || network === undefined) return retry(trace);
     // A leader that is not listed yet has no status, but may be reached on its own connection.
-    if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry();
-    const question = encodeQuestion(PeerQuestion.memberPromote, encodeId(learner));
+    if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry(trace);
+    const context = trace === undefined || state.compatibility.isMigrating ? [] : [encodeTrace(trace)];
+    const question = encodeQuestion(PeerQuestion.memberPromote, Buffer.concat([encodeId(learner), ...context]));
     forwarded.add(serial);
     network.ask(leader, question, { timeoutMs: leftMs, token }).then(
       (members) => {
@@ -115,14 +134,15 @@ export class PromoteLearner implements RequestOwner {
         const isAwaited = forwarded.delete(serial);
         const fault = refusalOf(error);
         if (!isAwaited) return;
-        if (fault === undefined) retry();
+        // A leader of version 0.2 refuses a question with a trace context.
+        if (fault === undefined) retry(undefined);
         else requests.fail(serial, fault);
       },
     );
   }
 
   /** Judges the learner and has its promotion put into the log. */
-  #promote(serial: number, learner: MemberId, tell: (outcome: Outcome) => void): void {
+  #promote(serial: number, learner: MemberId, trace: SpanContext | undefined, tell: (outcome: Outcome) => void): void {
     const { progress, changeMembers } = this.#parts;
     const end = (outcome: Outcome): void => {
       const refusal = outcome.kind === "refused" ? publicError(outcome.fault).message : undefined;
@@ -132,7 +152,7 @@ export class PromoteLearner implements RequestOwner {
     progress.whenCaughtUp(caughtUpMs, (isApplied) => {
       const fault: Fault | undefined = isApplied ? this.#findFault(learner) : { code: "server/timed-out-apply" };
       if (fault !== undefined) end({ kind: "refused", fault });
-      else changeMembers.propose(serial, { kind: "promote", id: learner }, end);
+      else changeMembers.propose(serial, { kind: "promote", id: learner }, end, trace);
     });
   }
 
@@ -159,7 +179,7 @@ export class PromoteLearner implements RequestOwner {
    * Another member asks this one because it leads.
    * @returns the encoded list of members; rejects with the refusal.
    */
-  #answerPeer(learner: MemberId): Promise<Uint8Array> {
+  #answerPeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
     const { leadership, ids, changeMembers } = this.#parts;
     return new Promise((resolve, reject) => {
       const refuse = (fault: Fault): void => reject(new Error(`${promotionRefused}${fault.code}`));
@@ -171,7 +191,7 @@ export class PromoteLearner implements RequestOwner {
         changeMembers.cancel(serial);
         refuse({ code: "server/not-leader" });
       });
-      this.#promote(serial, learner, (outcome) => {
+      this.#promote(serial, learner, trace, (outcome) => {
         timer.cancel();
         if (outcome.kind === "refused") return refuse(outcome.fault);
         const { members } = MemberListResponse.decode(outcome.reply);

@@ -114,7 +114,8 @@ export class Proposals {
    * Proposes a change of the members, again and again while another one is in progress, until
    * `cancel` is called.
    */
-  proposeConfChange(serial: number, change: ConfChange): void {
+  proposeConfChange(serial: number, change: ConfChange, caller?: SpanContext): void {
+    this.#parts.spans.proposed(serial, caller);
     const stamped = stampConfChange(change, { proposer: this.#parts.ids.proposer, serial });
     this.#changes.set(serial, { change: stamped, retry: undefined });
     this.#parts.inbox.push({ kind: "propose-conf-change", change: stamped, proposalId: serial });
@@ -128,7 +129,7 @@ export class Proposals {
     this.#parts.forwarded.delete(serial);
     this.#held.giveUp(serial);
     this.#changes.get(serial)?.retry?.cancel();
-    this.#changes.delete(serial);
+    if (this.#changes.delete(serial)) this.#parts.spans.cancelled(serial);
   }
 
   /** The caller of a proposal has waited as long as it may. */

@@ -1,8 +1,9 @@
 import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Committed, LargeCommit } from "@quorate/mvcc";
-import { type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
-import { type EntryView, viewEntry } from "@quorate/state-machine";
+import { decodeConfChange, type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
+import { viewEntry } from "@quorate/state-machine";
+import { readConfChange } from "../wire/conf-change-id.js";
 import { FollowerSpans } from "./follower-spans.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
@@ -242,6 +243,11 @@ export class ProposalSpans {
     traced.root?.setAttribute("error.type", fault).end();
   }
 
+  /** Nobody waits for a request any more. Once it is applied, its remaining spans end by themselves. */
+  cancelled(serial: number): void {
+    if (this.#bySerial.has(serial)) this.dropped(serial, "server/deadline");
+  }
+
   /** Begins a span for something that the core does by itself. */
   start(name: "core.lease-expiry", attributes: Readonly<Record<string, number>>): Span | undefined {
     return this.#tracer?.startSpan(name, { root: true, attributes });
@@ -266,8 +272,11 @@ export class ProposalSpans {
   }
 
   #keyOf(entry: Pick<Entry, "kind" | "data">): Key {
-    if (entry.kind !== "normal" || entry.data.length === 0) return -1;
-    const { proposer, serial }: EntryView = viewEntry(entry.data);
+    if (entry.data.length === 0) return -1;
+    const id =
+      entry.kind === "normal" ? viewEntry(entry.data) : readConfChange(decodeConfChange(entry.kind, entry.data)).id;
+    if (id === undefined) return -1;
+    const { proposer, serial } = id;
     return proposer === this.#proposer ? serial : `${proposer}/${serial}`;
   }
 

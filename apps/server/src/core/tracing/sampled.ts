@@ -9,3 +9,8 @@ export function isSampled(caller: SpanContext): boolean {
 export function ifSampled(caller: SpanContext | undefined): SpanContext | undefined {
   return caller !== undefined && isSampled(caller) ? caller : undefined;
 }
+
+/** The field by which a log viewer links a line to an exported trace. */
+export function traceField(traceId: string | undefined): { trace_id?: string } {
+  return traceId ? { trace_id: traceId } : {};
+}

@@ -39,6 +39,7 @@ export function partOf(
   if (isLeader) {
     const endMs = earliest(persistedMs, applied?.atMs);
     pieces.push({ name: "core.propose", startMs: arrivedMs, endMs, facts });
+    pieces.push({ name: "wal.append", startMs: handedMs, endMs: persistedMs, facts });
     const quorum =
       committed?.by === undefined ? [] : [{ name: "raft.quorum.member", value: committed.by.toString(16) }];
     if (!isAlone) pieces.push({ name: "core.replicate", startMs: handedMs, endMs: committed?.atMs, facts: quorum });

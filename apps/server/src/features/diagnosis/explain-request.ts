@@ -16,7 +16,7 @@ export function explainRequest(request: KeptRequest, self: MemberId, nameOf: Nam
   const { tookMs, refusal } = request;
   const longest = longestStretch(request, self, nameOf);
   const isNamed = longest !== undefined && longest.ms > 0 && longest.ms >= tookMs * shareMin;
-  const why = isNamed ? `${duration(longest.ms)} ${longest.what}` : "";
+  const why = isNamed ? `${duration(Math.min(longest.ms, tookMs))} ${longest.what}` : "";
   const method = request.path.slice(request.path.lastIndexOf("/") + 1);
   if (request.hasFailed) {
     const failed = `${method} failed after ${duration(tookMs)}${refusal === "" ? "" : `: ${refusal}`}`;
@@ -29,7 +29,10 @@ function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): S
   const { work } = request;
   if (work.kind === "none") return undefined;
   const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, self, nameOf);
-  const stretches = attributeWaits(withQueueTime(waits, request, nameOf(self)), request.interruptions, nameOf);
+  // An entry's stages go on after a timeout, and those of other members are placed only approximately.
+  const clamp = (ms: number): number => Math.min(Math.max(ms, request.startMs), request.endMs);
+  const during = waits.map((wait) => ({ ...wait, startMs: clamp(wait.startMs), endMs: clamp(wait.endMs) }));
+  const stretches = attributeWaits(withQueueTime(during, request, nameOf(self)), request.interruptions, nameOf);
   return stretches.reduce<Stretch | undefined>((best, one) => (best && best.ms >= one.ms ? best : one), undefined);
 }
 

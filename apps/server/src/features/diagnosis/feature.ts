@@ -45,7 +45,7 @@ export function openDiagnosis(
     changes: new NoteTaker({ notes, witness: kernel.witness }, ports),
     routes: routesOf(diagnosisRpcs, {
       traces: responding(kernel, TracesResponse, (request) => traceAnswers.list(request)),
-      trace: responding(kernel, TraceResponse, ({ id }) => traceAnswers.show(id)),
+      trace: responding(kernel, TraceResponse, (request, trace) => traceAnswers.show(request, trace)),
       changes: responding(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
       diagnose: responding(kernel, DiagnoseResponse, () => diagnose(kernel, traceAnswers, moreFindings)),
     }),

@@ -5,10 +5,12 @@ import type { MemberPart } from "./entry-part.js";
 
 /** A request that is remembered, with what is known of its way. Times are monotonic milliseconds. */
 export type KeptRequest = {
-  /** 32 hexadecimal digits: the member that was asked, and the request's own number there. */
+  /** 32 hexadecimal digits: the member that was asked, and the request's own number there; or the trace that began with it. */
   readonly id: string;
   /** The trace of the client, or an empty text. */
   readonly clientTrace: string;
+  /** The exported trace, or an empty text. */
+  readonly traceId: string;
   /** As `/etcdserverpb.KV/Put`. */
   readonly path: string;
   readonly startMs: number;

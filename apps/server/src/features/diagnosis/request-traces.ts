@@ -7,6 +7,7 @@ import type { Limits } from "../../core/contract/core-options.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
 import { type Interruption, interruptionKinds } from "../../core/tracing/interruptions.js";
+import { traceField } from "../../core/tracing/sampled.js";
 import type { Stages } from "../../core/tracing/stages.js";
 import type { RequestIds } from "../../core/wire/request-ids.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
@@ -24,6 +25,7 @@ import { explainRequest } from "./explain-request.js";
 import type { KeptRequest, Work } from "./kept-request.js";
 import { RequestShelves } from "./request-shelves.js";
 import { spansOf } from "./span-tree.js";
+import { exportedSpansOf } from "./exported-tree.js";
 
 /** Members forget what they did for an entry within seconds, so they are asked this soon. */
 const gatherAfterMs = 250;
@@ -130,10 +132,11 @@ export class RequestTraces {
 
   summaryOf(request: KeptRequest): TraceSummary {
     const { member } = this.#parts.state;
-    const { id, clientTrace, path, startWallMs, tookMs, code } = request;
+    const { id, clientTrace, traceId, path, startWallMs, tookMs, code } = request;
     return TraceSummary.create({
       id,
       clientTrace,
+      traceId,
       method: path.slice(1),
       memberId: member,
       memberName: this.#parts.others.nameOf(member),
@@ -144,8 +147,8 @@ export class RequestTraces {
     });
   }
 
-  spansOf(request: KeptRequest): TraceSpan[] {
-    return spansOf(request, this.#parts.state.member, this.#parts.others.nameOf);
+  spansOf(request: KeptRequest, { exportedNames }: { exportedNames: boolean }): TraceSpan[] {
+    return (exportedNames ? exportedSpansOf : spansOf)(request, this.#parts.state.member, this.#parts.others.nameOf);
   }
 
   stop(): void {
@@ -158,14 +161,16 @@ export class RequestTraces {
   }
 
   #requestOf(call: EndedCall): KeptRequest {
-    const { path, question, startMs, endMs, code, refusal, clientTrace } = call;
+    const { path, question, startMs, endMs, code, refusal, clientTrace, traceId } = call;
     const { state, ids } = this.#parts;
     const serial = question !== undefined && "serial" in question ? question.serial : ids.next();
-    const id = state.member.toString(16).padStart(16, "0") + ids.hexOf(serial);
+    // A trace that began here has only this request, so one ID serves for both.
+    const isRoot = traceId !== "" && traceId !== clientTrace;
+    const id = isRoot ? traceId : state.member.toString(16).padStart(16, "0") + ids.hexOf(serial);
     const tookMs = endMs - startMs;
     const startWallMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - startMs);
     const work = this.#workOf(question);
-    const request = { id, clientTrace, path, startMs, endMs, tookMs, startWallMs, code, refusal, work };
+    const request = { id, clientTrace, traceId, path, startMs, endMs, tookMs, startWallMs, code, refusal, work };
     const own = work.kind === "write" && work.index !== undefined ? this.#ownPart(work.index) : undefined;
     return {
       ...request,
@@ -279,6 +284,7 @@ export class RequestTraces {
       took: formatGoDuration(slowest.tookMs),
       method: slowest.path.slice(1),
       "request-id": slowest.id,
+      ...traceField(slowest.traceId),
       "slow-requests": slow.length,
     });
   }

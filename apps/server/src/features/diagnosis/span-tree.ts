@@ -8,12 +8,24 @@ import type { KeptRequest } from "./kept-request.js";
 export type NameOf = (member: MemberId) => string;
 
 /**
- * The spans of a request at all members, in the tree that OpenTelemetry shows of a sampled one:
+ * The spans of a request at all members, in the tree of a verbose trace:
  * what a leader did for a follower's client is below that follower's `core.propose`, and what
  * followers did is below the leader's `core.replicate`.
  */
 export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
+  const root = addRequest(tree, request, self, { readIndex: "core.read-index", range: "core.range" });
+  if (request.work.kind === "write") addWrite(tree, root, request, self);
+  return tree.spans;
+}
+
+/** Adds the request's own span, its time in the queue and the stages of a read. @returns the first. */
+export function addRequest(
+  tree: SpanTree,
+  request: KeptRequest,
+  self: MemberId,
+  names: { readIndex: string; range: string },
+): string {
   const { work, queued, startMs, endMs } = request;
   const root = tree.add("", self, { name: request.path.slice(1), startMs, endMs });
   if (queued !== undefined) {
@@ -23,12 +35,11 @@ export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): T
   if (work.kind === "read") {
     const { isLinearizable, isTxn, servedMs } = work;
     const allowedMs = Math.min(servedMs ?? endMs, queued?.startMs ?? endMs);
-    if (isLinearizable) tree.add(root, self, { name: "core.read-index", startMs, endMs: allowedMs });
-    const name = isTxn ? "core.read-txn" : "core.range";
+    if (isLinearizable) tree.add(root, self, { name: names.readIndex, startMs, endMs: allowedMs });
+    const name = isTxn ? "core.read-txn" : names.range;
     if (servedMs !== undefined) tree.add(root, self, { name, startMs: servedMs, endMs });
   }
-  if (work.kind === "write") addWrite(tree, root, request, self);
-  return tree.spans;
+  return root;
 }
 
 function addWrite(tree: SpanTree, root: string, { parts, startMs, endMs }: KeptRequest, self: MemberId): void {
@@ -55,12 +66,12 @@ function addWrite(tree: SpanTree, root: string, { parts, startMs, endMs }: KeptR
   if (own !== undefined) addApply(tree, root, own);
 }
 
-function addApply(tree: SpanTree, parent: string, part: MemberPart): void {
+export function addApply(tree: SpanTree, parent: string, part: MemberPart): void {
   const apply = tree.addNamed(parent, part, "core.apply");
   if (apply !== undefined) tree.addNamed(apply, part, "core.watch");
 }
 
-class SpanTree {
+export class SpanTree {
   readonly #request: KeptRequest;
   readonly #nameOf: NameOf;
   readonly #spans: TraceSpan[] = [];

@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import type { MemberId, SpanContext } from "@quorate/common";
 import {
   TraceRequest,
   TraceResponse,
@@ -31,7 +31,7 @@ export class TraceAnswers {
       TracesResponse.encode({ traces: await this.#own(TracesRequest.decode(body)) }),
     );
     parts.questions.register(PeerQuestion.trace, async (body) =>
-      TraceResponse.encode((await this.#find(TraceRequest.decode(body).id)) ?? {}),
+      TraceResponse.encode((await this.#find(TraceRequest.decode(body))) ?? {}),
     );
   }
 
@@ -62,11 +62,11 @@ export class TraceAnswers {
   }
 
   /** One trace, wherever it is remembered. */
-  async show(id: string): Promise<Told<TraceResponse>> {
-    const own = await this.#find(id);
+  async show(asked: TraceRequest, trace?: SpanContext): Promise<Told<TraceResponse>> {
+    const own = await this.#find(asked);
     if (own !== undefined) return { answer: own };
-    const question = TraceRequest.encode({ id });
-    const answers = await this.#others.ask(PeerQuestion.trace, question, TraceResponse, { timeoutMs: showMs });
+    const question = TraceRequest.encode(asked);
+    const answers = await this.#others.ask(PeerQuestion.trace, question, TraceResponse, { timeoutMs: showMs, trace });
     const found = answers.find(({ answer }) => answer.trace !== undefined);
     return found === undefined ? unknown : { answer: found.answer };
   }
@@ -83,11 +83,11 @@ export class TraceAnswers {
       .slice(0, limitMax);
   }
 
-  async #find(id: string): Promise<TraceResponse | undefined> {
-    const request = this.#traces.find(id);
+  async #find(asked: TraceRequest): Promise<TraceResponse | undefined> {
+    const request = this.#traces.find(asked.id);
     if (request === undefined) return undefined;
     await this.#traces.complete(request);
-    const spans = this.#traces.spansOf(request);
+    const spans = this.#traces.spansOf(request, asked);
     return TraceResponse.create({
       trace: this.#traces.summaryOf(request),
       spans,

@@ -76,9 +76,9 @@ export function openIntegrity(
     condition,
     routes: routesOf(integrityRpcs, {
       status: responding(kernel, IntegrityResponse, status),
-      scrub: responding(kernel, IntegrityResponse, async () => {
+      scrub: responding(kernel, IntegrityResponse, async (_, trace) => {
         const before = conditions.own();
-        scrubber.run();
+        scrubber.run(trace);
         return { answer: { members: [before] } };
       }),
       repair: responding(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),

@@ -1,4 +1,4 @@
-import { formatGoDuration, type Timer } from "@quorate/common";
+import { formatGoDuration, type Timer, type SpanContext } from "@quorate/common";
 import { isDamage } from "@quorate/mvcc";
 import type { IntegrityCondition } from "@quorate/proto";
 import { WalError } from "@quorate/wal";
@@ -7,6 +7,7 @@ import { type DamageResponse, reasonOfDamage } from "./damage-response.js";
 import type { IntegrityFile } from "./integrity-file.js";
 import type { PeerComparison } from "./peer-comparison.js";
 import { checkWal } from "./wal-scrub.js";
+import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
 type Parts = Readonly<{
@@ -57,11 +58,11 @@ export class Scrubber {
   }
 
   /** Starts a scrub, unless one is running. */
-  run(): void {
+  run(trace?: SpanContext): void {
     if (this.#progress !== undefined) return;
     this.#progress = 0;
     this.#error = "";
-    void this.#scrub().finally(() => {
+    void this.#scrub(trace).finally(() => {
       this.#progress = undefined;
     });
   }
@@ -89,10 +90,10 @@ export class Scrubber {
     return false;
   }
 
-  async #scrub(): Promise<void> {
+  async #scrub(trace: SpanContext | undefined): Promise<void> {
     const { clock, logger, tracer } = this.#kernel.ports;
     const { signal } = this.#stopping;
-    const span = tracer?.startSpan("core.scrub", { root: true });
+    const span = startChildSpan(tracer, "core.scrub", trace) ?? tracer?.startSpan("core.scrub", { root: true });
     const [startMs, beganAtMs] = [clock.monotonicMs(), clock.wallMs()];
     logger.info("starting scrub");
     const known = this.#parts.damage.findings;

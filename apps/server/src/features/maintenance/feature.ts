@@ -1,6 +1,7 @@
 import type { Feature } from "../../core/contract/feature.js";
 import { routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
+import { ifSampled } from "../../core/tracing/sampled.js";
 import { AutoCompaction } from "./auto-compaction.js";
 import { CorruptionCheck } from "./corruption-check.js";
 import { FormatAgreement } from "./format-agreement.js";
@@ -42,10 +43,10 @@ export function openMaintenance(
     corruptionCheck,
     routes: routesOf(maintenanceRpcs, {
       status: ({ serial }) => jobs.status(serial),
-      hash: ({ serial }) => jobs.hash(serial),
-      hashKv: ({ serial, request }) => jobs.hashKv(serial, request.revision),
-      defragment: ({ serial }) => jobs.defragment(serial),
-      snapshot: ({ serial, metadata }) => jobs.snapshot(serial, metadata ?? "etcd"),
+      hash: ({ serial, trace }) => jobs.hash(serial, ifSampled(trace)),
+      hashKv: ({ serial, request, trace }) => jobs.hashKv(serial, request.revision, ifSampled(trace)),
+      defragment: ({ serial, trace }) => jobs.defragment(serial, ifSampled(trace)),
+      snapshot: ({ serial, metadata, trace }) => jobs.snapshot(serial, metadata ?? "etcd", trace),
     }),
     start() {
       autoCompaction.start();

@@ -1,4 +1,11 @@
-import { type Clock, type Logger, type Revision, formatGoDuration } from "@quorate/common";
+import {
+  type Clock,
+  type Logger,
+  type Revision,
+  formatGoDuration,
+  type SpanContext,
+  type Tracer,
+} from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
@@ -14,6 +21,7 @@ import type { Turn } from "../../ports/turn.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
 import { SnapshotCopies, type SnapshotFormat } from "./snapshot-copies.js";
+import { startChildSpan } from "../../core/tracing/child-span.js";
 
 /** CRC-32C of the three bytes "key": the HashKV of nothing. */
 const emptyHash = 1_084_519_789;
@@ -47,6 +55,7 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #turn: Turn;
+  readonly #tracer: Tracer | undefined;
   readonly #observe: CoreObserver;
   readonly #fatal: (error: Error) => void;
   /** Backups that are being sent, and what ends the making of a copy. */
@@ -57,7 +66,14 @@ export class MaintenanceJobs implements RequestOwner {
   constructor(
     parts: MaintenanceParts,
     options: Options,
-    ports: { clock: Clock; logger: Logger; turn: Turn; observe: CoreObserver; fatal: (error: Error) => void },
+    ports: {
+      clock: Clock;
+      logger: Logger;
+      turn: Turn;
+      tracer?: Tracer | undefined;
+      observe: CoreObserver;
+      fatal: (error: Error) => void;
+    },
   ) {
     this.#parts = parts;
     this.#options = options;
@@ -65,6 +81,7 @@ export class MaintenanceJobs implements RequestOwner {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#turn = ports.turn;
+    this.#tracer = ports.tracer;
     this.#observe = ports.observe;
     this.#fatal = ports.fatal;
   }
@@ -73,23 +90,23 @@ export class MaintenanceJobs implements RequestOwner {
     this.#parts.requests.reply(serial, [this.#status()]);
   }
 
-  hash(serial: number): void {
-    this.#run(serial, () => this.#hash(serial));
+  hash(serial: number, trace?: SpanContext): void {
+    this.#run(serial, () => this.#hash(serial, trace));
   }
 
-  hashKv(serial: number, revision: bigint): void {
-    this.#run(serial, () => this.#hashKv(serial, requestedRevision(revision), revision));
+  hashKv(serial: number, revision: bigint, trace?: SpanContext): void {
+    this.#run(serial, () => this.#hashKv(serial, requestedRevision(revision), revision, trace));
   }
 
-  defragment(serial: number): void {
-    this.#run(serial, () => this.#defragment(serial));
+  defragment(serial: number, trace?: SpanContext): void {
+    this.#run(serial, () => this.#defragment(serial, trace));
   }
 
-  snapshot(serial: number, format: string): void {
+  snapshot(serial: number, format: string, trace?: SpanContext): void {
     const { requests } = this.#parts;
     if (format !== "etcd" && format !== "sqlite") requests.fail(serial, { code: "server/unknown-snapshot-format" });
     else if (this.#copies.isFull) requests.fail(serial, { code: "server/too-many-requests" });
-    else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format));
+    else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format, trace));
   }
 
   /** Sends the next piece of a backup. */
@@ -129,13 +146,13 @@ export class MaintenanceJobs implements RequestOwner {
     });
   }
 
-  async #hash(serial: number): Promise<void> {
+  async #hash(serial: number, trace?: SpanContext): Promise<void> {
     const { state, requests, headers } = this.#parts;
-    const hash = await this.#timed("hash", () => state.mvcc.hash());
+    const hash = await this.#timed("hash", () => state.mvcc.hash(trace));
     requests.reply(serial, [headers.now(), new MessageBuilder().number(2, hash).take()]);
   }
 
-  async #hashKv(serial: number, revision: Revision | undefined, echo: bigint): Promise<void> {
+  async #hashKv(serial: number, revision: Revision | undefined, echo: bigint, trace?: SpanContext): Promise<void> {
     const { requests, headers } = this.#parts;
     const { mvcc } = this.#parts.state;
     if (echo < 0n) {
@@ -144,7 +161,7 @@ export class MaintenanceJobs implements RequestOwner {
       const body = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: echo });
       return requests.reply(serial, [headers.now(), body]);
     }
-    const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision));
+    const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision, trace));
     const compactRevision = BigInt(result.compactRevision ?? -1);
     const body = HashKVResponse.encode({
       hash: result.hash,
@@ -154,7 +171,7 @@ export class MaintenanceJobs implements RequestOwner {
     requests.reply(serial, [headers.at(result.revision), body]);
   }
 
-  async #defragment(serial: number): Promise<void> {
+  async #defragment(serial: number, trace?: SpanContext): Promise<void> {
     const { state, requests, report } = this.#parts;
     await this.#catchUp();
     if (this.#isStopped) return;
@@ -166,7 +183,7 @@ export class MaintenanceJobs implements RequestOwner {
       "current-db-size-in-use-bytes": before.inUseBytes,
     });
     try {
-      await this.#timed("defragment", () => state.mvcc.defragment());
+      await this.#timed("defragment", () => state.mvcc.defragment(trace));
     } catch (error) {
       if (this.#isStopped) return;
       this.#logger.warn("failed to defragment", { error: (error as Error).message });
@@ -212,11 +229,12 @@ export class MaintenanceJobs implements RequestOwner {
     }
   }
 
-  async #openSnapshot(serial: number, format: SnapshotFormat): Promise<void> {
+  async #openSnapshot(serial: number, format: SnapshotFormat, trace?: SpanContext): Promise<void> {
     this.#parts.requests.enter(serial, this);
     const making = new AbortController();
     this.#snapshots.set(serial, making);
-    const backup = await this.#copies.open(format, making.signal);
+    const span = startChildSpan(this.#tracer, "core.snapshot", trace);
+    const backup = await this.#copies.open(format, making.signal).finally(() => span?.end());
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
     const { compatibility, membership } = this.#parts.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;

@@ -1,4 +1,11 @@
-import { type MemberId, quotaForConverted, type Revision, type Timer, type Wait } from "@quorate/common";
+import {
+  type MemberId,
+  quotaForConverted,
+  type Revision,
+  type Timer,
+  type Wait,
+  type SpanContext,
+} from "@quorate/common";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
@@ -124,8 +131,8 @@ export class ActiveMigration implements MigrationWork {
     this.#run(this.#status(serial, comparesHashes));
   }
 
-  finish(serial: number): void {
-    this.#run(this.#finish(serial));
+  finish(serial: number, trace?: SpanContext): void {
+    this.#run(this.#finish(serial, trace));
   }
 
   admit(message: ToCore): ToCore | undefined {
@@ -178,7 +185,7 @@ export class ActiveMigration implements MigrationWork {
     requests.reply(serial, [headers.now(), status]);
   }
 
-  async #finish(serial: number): Promise<void> {
+  async #finish(serial: number, trace: SpanContext | undefined): Promise<void> {
     const { state, requests, headers, ids, proposals } = this.#parts;
     const fault = await this.#catchUp();
     if (fault !== undefined) return requests.fail(serial, fault);
@@ -189,7 +196,7 @@ export class ActiveMigration implements MigrationWork {
     const reason = findObstacle(members)?.reason;
     if (reason !== undefined) return requests.fail(serial, { code: "server/migration-not-ready", reason });
     const surveyed = members.map(({ ID }) => ID as MemberId);
-    proposals.propose(serial, encodeMigrationFinish(surveyed, { proposer: ids.proposer, serial }), undefined);
+    proposals.propose(serial, encodeMigrationFinish(surveyed, { proposer: ids.proposer, serial }), trace);
   }
 
   #survey(comparison: DivergenceCheck["last"]) {

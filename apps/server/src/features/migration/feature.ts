@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Revision, Wait } from "@quorate/common";
+import type { LogIndex, MemberId, Revision, Wait, SpanContext } from "@quorate/common";
 import {
   MigrationFinishResponse,
   MigrationMember,
@@ -39,7 +39,7 @@ export interface MigrationWork extends LogGuard {
   start(): void;
   stop(): void;
   status(serial: number, comparesHashes: boolean): void;
-  finish(serial: number): void;
+  finish(serial: number, trace?: SpanContext): void;
   vouchesFor(revision: Revision | undefined): Promise<boolean>;
 }
 
@@ -51,7 +51,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   readonly routes = routesOf(migrationRpcs, {
     status: ({ serial, request }) =>
       this.#work ? this.#work.status(serial, request.compareHashes) : this.#status(serial),
-    finish: ({ serial }) => (this.#work ? this.#work.finish(serial) : this.#finish(serial)),
+    finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finish(serial)),
   });
   readonly departures: DepartureLog;
   readonly #parts: Parts;

@@ -104,7 +104,7 @@ export class OwnClient {
   }
 
   #open(method: string, replies: Parameters<LocalCaller["call"]>[2]): LocalCall {
-    const { metadata, peer } = this.#client;
-    return this.#caller.call(`/etcdserverpb.${method}`, { metadata, peer, timeoutMs: undefined }, replies);
+    const { metadata, peer, span } = this.#client;
+    return this.#caller.call(`/etcdserverpb.${method}`, { metadata, peer, span, timeoutMs: undefined }, replies);
   }
 }

@@ -37,7 +37,9 @@ export class WaitingCalls {
     registerKv(services, front);
     registerLease(services, front);
     registerWatch(services, front);
-    this.#caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, ports);
+    // Without a tracer, the steps belong to the span of the client's call.
+    const { clock, logger } = ports;
+    this.#caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, { clock, logger });
   }
 
   /** Calls that have begun and have no answer. */

@@ -1,0 +1,69 @@
+import type { MemberId } from "@quorate/common";
+import type { TraceSpan } from "@quorate/proto";
+import { type MemberPart, pieceNamed } from "./entry-part.js";
+import type { KeptRequest } from "./kept-request.js";
+import { addApply, addRequest, type NameOf, SpanTree } from "./span-tree.js";
+
+/** The stages of a request, with the names and parents that they have in an exported trace. */
+export function exportedSpansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
+  const tree = new SpanTree(request, nameOf);
+  const root = addRequest(tree, request, self, { readIndex: "raft.read-index", range: "mvcc.range" });
+  if (request.work.kind === "write") addWrite(tree, root, request, self);
+  const { spans } = tree;
+  return spans.map((span) => limited(span, spans[0]?.durationUs ?? 0n));
+}
+
+function addWrite(tree: SpanTree, root: string, { parts, queued, startMs, endMs }: KeptRequest, self: MemberId): void {
+  const own = parts.find(({ member }) => member === self);
+  const leader = parts.find(({ isLeader }) => isLeader);
+  let parent = root;
+  if (own?.isLeader !== true) {
+    const knownMs = Math.min(own?.committedMs ?? endMs, endMs);
+    const proposedMs = queued !== undefined && queued.endMs < knownMs ? queued.endMs : startMs;
+    const name = parts.length === 0 ? "raft.propose" : "raft.forward";
+    parent = tree.add(root, self, { name, startMs: proposedMs, endMs: knownMs });
+  }
+  if (leader !== undefined) addLeader(tree, parent, leader);
+  for (const part of parts) {
+    const place = part.isLeader ? parent : addFollower(tree, parent, part, leader);
+    addApply(tree, part === own ? root : place, part);
+  }
+}
+
+function addLeader(tree: SpanTree, parent: string, leader: MemberPart): void {
+  const propose = pieceNamed(leader, "core.propose");
+  if (propose === undefined) return;
+  // Version 0.2 does not report its write separately.
+  const append = pieceNamed(leader, "wal.append") ?? propose;
+  const commit = pieceNamed(leader, "core.replicate") ?? append;
+  tree.add(parent, leader.member, { ...propose, name: "raft.propose", endMs: commit.startMs });
+  tree.add(parent, leader.member, { ...commit, name: "raft.commit" });
+  tree.add(parent, leader.member, { ...append, name: "wal.append" });
+}
+
+/** @returns the parent of the follower's spans. */
+function addFollower(tree: SpanTree, parent: string, follower: MemberPart, leader: MemberPart | undefined): string {
+  const commit = pieceNamed(leader, "core.replicate");
+  const sync = pieceNamed(follower, "core.sync");
+  let place = parent;
+  if (leader !== undefined && commit !== undefined) {
+    const peer = follower.member.toString(16);
+    // The leader records only the acknowledgement that completes the quorum. The others count when they are sent.
+    const hasCompleted = commit.facts?.some(({ value }) => value === peer) === true;
+    const endMs = hasCompleted ? commit.endMs : pieceNamed(follower, "core.acknowledge")?.endMs;
+    const facts = [{ name: "raft.peer", value: peer }];
+    place = tree.add(parent, leader.member, { name: "raft.replicate", startMs: commit.startMs, endMs, facts });
+  }
+  if (sync !== undefined) tree.add(place, follower.member, { ...sync, name: "wal.append" });
+  return place;
+}
+
+/** A request has not waited for work that took longer than itself. That is shown as it stood at the response. */
+function limited(span: TraceSpan, requestUs: bigint): TraceSpan {
+  if (span.durationUs <= requestUs) return span;
+  const offsetUs = span.offsetUs > 0n ? span.offsetUs : 0n;
+  const durationUs = offsetUs < requestUs ? requestUs - offsetUs : 0n;
+  const total = span.open ? [] : [{ name: "total_ms", value: String(Number(span.durationUs) / 1000) }];
+  const open = span.open || span.offsetUs + span.durationUs > requestUs;
+  return { ...span, offsetUs, durationUs, open, attributes: [...span.attributes, ...total] };
+}

@@ -53,8 +53,9 @@ async function callMembership({ call }: Caller, cluster: ChaosCluster): Promise<
   const ID = (await call<proto.MemberAddResponse>("Cluster/MemberAdd", { peerURLs, isLearner: true }, entry)).member
     ?.ID;
   await call("Cluster/MemberUpdate", { ID, peerURLs }, entry);
-  await newcomer.begin();
+  newcomer.member.process.start();
   await eventually(() => call("Cluster/MemberPromote", { ID }, ["raft.commit", "wal.append", "core.apply"]));
+  await cluster.waitUntilServing(newcomer.member);
   await newcomer.member.process.stop();
   await call("Cluster/MemberRemove", { ID }, entry);
   await call("Cluster/MemberList", { linearizable: true }, ["raft.read-index"]);
@@ -110,12 +111,12 @@ async function callOperations({ call }: Caller, leader: ChaosMember): Promise<vo
   await call("Maintenance/Defragment", {}, ["mvcc.defragment"]);
   await call("Maintenance/Snapshot", {}, ["core.snapshot"]);
   await call("Health/Check", {}, []);
-  await call("Health/List", {}, []);
   await call("Health/Watch", {}, [], { responses: 1 });
   await call("Insight/Top", {}, asks);
   await call("Insight/Traces", {}, asks);
   await call("Insight/Trace", { id: "unknown" }, asks, { error: /trace|request/ });
   await call("Insight/Changes", { revisions: [4n] }, asks);
+  await call("Insight/DiskUsage", {}, ["core.disk-usage"]);
   await call("Insight/Diagnose", {}, asks);
   await call("Insight/BackupStatus", {}, asks, { error: /backup/ });
   await call("Insight/BackupNow", {}, local, { error: /backup/ });
@@ -155,7 +156,9 @@ it.each([0, 1])(
     await callAuth(caller);
     await callData(caller);
     await callOperations(caller, leader);
-    expect(new Set(caller.made.map(({ name }) => name))).toEqual(new Set(methods.keys()));
+    const uncalled = [...methods.keys()].filter((method) => !caller.made.some(({ name }) => name === method));
+    for (const name of uncalled)
+      expect((await rawCall(process.clientUrl, name, {})).error, name).toMatch(/^unknown method/);
 
     const { spans } = collector;
     const namesIn = (...ids: unknown[]) => spans.filter(({ traceId }) => ids.includes(traceId)).map(({ name }) => name);

@@ -22,7 +22,7 @@ async function call(harness: ClusterHarness, at: MemberId, method: string, reque
 const tracesAt = async (harness: ClusterHarness, at: MemberId, request: PlainMessage = {}) =>
   TracesResponse.decode(await call(harness, at, "Traces", request));
 const traceAt = async (harness: ClusterHarness, at: MemberId, id: string, exportedNames = false) =>
-  TraceResponse.decode(await call(harness, at, "Trace", { id, exported_names: exportedNames }));
+  TraceResponse.decode(await call(harness, at, "Trace", { id, exportedNames }));
 const troublesAt = async (harness: ClusterHarness, at: MemberId): Promise<readonly Finding[]> =>
   DiagnoseResponse.decode(await call(harness, at, "Diagnose")).findings;
 

@@ -4,7 +4,7 @@ import { isSampled } from "./sampled.js";
 /** Starts a span below that of a request, if the request is sampled. */
 export function startChildSpan(
   tracer: Tracer | undefined,
-  name: "core.ask" | "core.move-leader" | "core.snapshot" | "core.scrub" | "core.catch-up",
+  name: "core.ask" | "core.move-leader" | "core.snapshot" | "core.scrub" | "core.catch-up" | "core.disk-usage",
   parent: SpanContext | undefined,
 ): Span | undefined {
   if (parent === undefined || !isSampled(parent)) return undefined;

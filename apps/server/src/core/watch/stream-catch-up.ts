@@ -1,13 +1,14 @@
-import type { Clock, Timer } from "@quorate/common";
+import type { Clock, Timer, Tracer } from "@quorate/common";
 import type { WatchHub, WatchSink } from "@quorate/mvcc";
 import type { Account, Scheduler } from "../schedule/scheduler.js";
+import { CatchUpSpans, type TracedStream } from "../tracing/catch-up-spans.js";
 
 /** A stream can also get space because other streams have drained, so full ones are looked at this often. */
 const retryMs = 10;
 /** A step counts at least this much, also under a simulated clock. */
 const stepMsMin = 0.01;
 
-type Stream<Handle> = Account & Readonly<{ sink: WatchSink<Handle> }>;
+type Stream<Handle> = Account & TracedStream & Readonly<{ sink: WatchSink<Handle> }>;
 type Parts<Handle> = Readonly<{
   hub: WatchHub<Handle>;
   scheduler: Scheduler;
@@ -19,17 +20,20 @@ type Parts<Handle> = Readonly<{
 export class StreamCatchUp<Handle> {
   readonly #parts: Parts<Handle>;
   readonly #clock: Clock;
+  readonly #spans: CatchUpSpans;
   readonly #scheduled = new Set<Stream<Handle>>();
   readonly #full = new Set<Stream<Handle>>();
   #retry: Timer | undefined;
 
-  constructor(parts: Parts<Handle>, ports: { clock: Clock }) {
+  constructor(parts: Parts<Handle>, ports: { clock: Clock; tracer?: Tracer | undefined }) {
     this.#parts = parts;
     this.#clock = ports.clock;
+    this.#spans = new CatchUpSpans(ports.tracer);
   }
 
   /** A watcher of the stream has fallen behind, or the stream has space again. */
   wake(stream: Stream<Handle>): void {
+    if (stream.trace !== undefined && this.#parts.hub.progressOf(stream.sink) !== "idle") this.#spans.behind(stream);
     if (this.#scheduled.has(stream)) return;
     this.#full.delete(stream);
     this.#scheduled.add(stream);
@@ -39,6 +43,7 @@ export class StreamCatchUp<Handle> {
 
   /** The stream has ended. */
   forget(stream: Stream<Handle>): void {
+    this.#spans.end(stream);
     this.#full.delete(stream);
   }
 
@@ -49,6 +54,7 @@ export class StreamCatchUp<Handle> {
   #step(stream: Stream<Handle>): void {
     this.#scheduled.delete(stream);
     const progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
+    this.#spans.stepped(stream, progress);
     if (progress === "more") this.wake(stream);
     else if (progress === "waiting") {
       this.#full.add(stream);

@@ -137,7 +137,7 @@ export class WatchStreams {
       emit(message: FromCore): void;
     },
     options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes">,
-    ports: { clock: Clock; random: Random; logger: Logger } & Pick<CorePorts, "memoryGauge" | "damaged">,
+    ports: { clock: Clock; random: Random; logger: Logger } & Pick<CorePorts, "memoryGauge" | "damaged" | "tracer">,
   ) {
     this.#damaged = ports.damaged;
     this.#memory = parts.memory;

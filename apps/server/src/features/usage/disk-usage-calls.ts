@@ -1,8 +1,10 @@
+import type { SpanContext } from "@quorate/common";
 import { usageMessageOf } from "@quorate/datadir";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
 import type { RequestOwner } from "../../core/contract/requests.js";
 import type { KernelView } from "../../core/kernel.js";
+import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "requests" | "headers">;
 
@@ -23,7 +25,7 @@ export class DiskUsageCalls implements RequestOwner {
     this.#kernel = kernel;
   }
 
-  open(serial: number, request: DiskUsageRequest): void {
+  open(serial: number, request: DiskUsageRequest, trace?: SpanContext): void {
     const { requests } = this.#kernel;
     const { prefix, depth, limit, largestKeys } = request;
     const excess = (["depth", "limit", "largestKeys"] as const).find((name) => request[name] > maxima[name]);
@@ -37,7 +39,7 @@ export class DiskUsageCalls implements RequestOwner {
     } else {
       // The request's bytes may be a view of the socket's buffer.
       const query = { prefix: new Uint8Array(prefix), depth: depth || 1, limit: limit || limitDefault, largestKeys };
-      void this.#serve(serial, query);
+      void this.#serve(serial, query, trace);
     }
   }
 
@@ -49,7 +51,7 @@ export class DiskUsageCalls implements RequestOwner {
     for (const scan of this.#scans.values()) scan.abort();
   }
 
-  async #serve(serial: number, query: UsageQuery): Promise<void> {
+  async #serve(serial: number, query: UsageQuery, trace: SpanContext | undefined): Promise<void> {
     const { state, requests, headers, options, ports } = this.#kernel;
     const scan = new AbortController();
     const { signal } = scan;
@@ -67,7 +69,8 @@ export class DiskUsageCalls implements RequestOwner {
     };
     try {
       onProgress(0);
-      const report = await state.mvcc.usage(query, { signal, onProgress });
+      const span = startChildSpan(ports.tracer, "core.disk-usage", trace);
+      const report = await state.mvcc.usage(query, { signal, onProgress }).finally(() => span?.end());
       const sizes = { databaseBytes: state.mvcc.chargedBytes(), quotaBytes: options.store.quotaBytes ?? 0 };
       send({ percent: 100, report: usageMessageOf(report, sizes) });
     } catch (error) {

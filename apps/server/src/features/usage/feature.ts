@@ -33,7 +33,7 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
     findings: async (members) => (await Promise.all([quota.find(members), load.find(members)])).flat(),
     addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
-      diskUsage: ({ serial, request }) => diskUsage.open(serial, request),
+      diskUsage: ({ serial, request, trace }) => diskUsage.open(serial, request, trace),
       top: responding(kernel, TopResponse, (request) => top.report(request)),
     }),
     start: () => history.start(),

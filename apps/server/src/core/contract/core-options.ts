@@ -213,7 +213,7 @@ export type SchedulingOptions = Readonly<{
 }>;
 
 export function schedulingOf({ scheduling }: Pick<CoreOptions, "scheduling">): SchedulingOptions {
-  return { budgetMs: 4, queuedMax: 20_000, flowQueuedMin: 16, writeWindowMs: 4, ...scheduling };
+  return { budgetMs: 4, queuedMax: 20_000, flowQueuedMin: 16, writeWindowMs: 0.5, ...scheduling };
 }
 
 /** Settings of a core. */

@@ -39,18 +39,16 @@ type Parts = Readonly<{
 /** What replicating and storing a write is assumed to cost, beside its apply. */
 const entryMs = 0.01;
 const bytesPerMs = 400_000;
-/** The parts of the minimum window that a write over a range is assumed to take: at first, and at least. */
-const rangeShare = { first: 1 / 4, min: 1 / 32 };
+/** The multiples of the minimum window that a write over a range is assumed to take: at first, and at least. */
+const rangeShare = { first: 2, min: 1 / 4 };
 /** How much one write weighs in its flow's average apply time. */
 const weight = { key: 1 / 16, range: 1 / 2 };
-/** A larger estimate would only keep the window closed for longer if the write is lost. */
-const applyMsMax = 64;
 /** The part of the minimum window that a client or a connection gets before the next one is served. */
-const quantumShare = 1 / 16;
+const quantumShare = 1 / 2;
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
-/** While apply is idle, the window is at least its minimum for each such time that the oldest write has waited. */
+/** While apply is idle, the window grows by its minimum for each such time that the oldest write has waited. */
 const waitStepMs = 32;
 
 /**
@@ -69,6 +67,7 @@ export class WriteQueue implements RequestOwner {
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
   readonly #lostAfterMs: number;
+  readonly #heartbeatMs: number;
   #oldest: Write | undefined;
   #newest: Write | undefined;
   #inFlightMs = 0;
@@ -87,6 +86,7 @@ export class WriteQueue implements RequestOwner {
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
     this.#window = new WriteWindow(this.#windowMsMin);
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
+    this.#heartbeatMs = options.raft.heartbeatMs;
     this.#lostAfterMs = options.limits.requestTimeoutMs;
   }
 
@@ -128,12 +128,17 @@ export class WriteQueue implements RequestOwner {
     if (request.coversRange !== true) flow.keyWriteMs += (applyMs - flow.keyWriteMs) * weight.key;
     else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
-    this.#window.sample(write, nowMs, this.#queue.size > 0);
+    // The last write of a batch has waited longest, as one behind it would.
+    if (write.next?.proposedMs !== write.proposedMs) this.#window.sample(write, nowMs, this.#queue.size > 0);
     while (this.#inFlight.has(request.serial)) this.#releaseOldest();
   }
 
-  /** Proposes what fits into the window now. */
+  /** A run of entries has been applied. Each batch costs a sync and messages, so the window is refilled by halves. */
   advance(): void {
+    if (this.#inFlightMs <= this.#window.sizeMs / 2) this.#fill();
+  }
+
+  #fill(): void {
     if (this.#queue.size === 0) return void this.#queue.peek();
     const { requests, waits } = this.#parts;
     const nowMs = this.#clock.monotonicMs();
@@ -150,9 +155,9 @@ export class WriteQueue implements RequestOwner {
     }
   }
 
-  /** A write whose time is over has been lost, unless apply is still busy with it. */
+  /** A write whose time is over has probably been lost. */
   ticked(): void {
-    if (this.#parts.progress.backlog === 0) this.#releaseUntil(this.#clock.monotonicMs() - this.#lostAfterMs);
+    this.#releaseUntil(this.#clock.monotonicMs() - this.#lostAfterMs);
   }
 
   leaderChanged(): void {
@@ -182,21 +187,23 @@ export class WriteQueue implements RequestOwner {
   }
 
   /**
-   * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them. That also gets past
-   * proposals that the network has lost. The bytes stay well below those at which Raft refuses proposals.
+   * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them. One follows
+   * after each heartbeat in any case, since the network may have lost them. The bytes stay well below those at which Raft refuses proposals.
    */
   #isOpen(nowMs: number): boolean {
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
-    if (this.#inFlightMs < this.#window.sizeAt(nowMs)) return true;
-    const steps = (nowMs - this.#oldest.proposedMs) / waitStepMs;
-    return this.#parts.progress.backlog === 0 && this.#inFlightMs < steps * this.#windowMsMin;
+    const excessMs = this.#inFlightMs - this.#window.sizeMs;
+    if (excessMs < 0) return true;
+    if (this.#parts.progress.backlog > 0) return false;
+    if (nowMs - (this.#newest as Write).proposedMs >= this.#heartbeatMs) return true;
+    return excessMs < ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
   }
 
   #propose(write: Write, nowMs: number): boolean {
     const { flow, request } = write;
     const applyMs = request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs;
-    write.costMs = transferMs(request) + Math.min(applyMs, applyMsMax);
+    write.costMs = transferMs(request) + applyMs;
     if (!(write.propose ?? this.#parts.propose)(request)) return false;
     write.aheadMs = this.#inFlightMs;
     write.proposedMs = nowMs;
@@ -219,14 +226,14 @@ export class WriteQueue implements RequestOwner {
     this.#isResuming = true;
     const run = (): void => {
       this.#isResuming = false;
-      this.advance();
+      this.#fill();
     };
     this.#parts.scheduler.enqueue("input", { flow, request: undefined, run });
   }
 
   #releaseUntil(proposedMs: number): void {
     while (this.#oldest !== undefined && this.#oldest.proposedMs <= proposedMs) this.#releaseOldest();
-    this.advance();
+    this.#fill();
   }
 
   #releaseOldest(): void {

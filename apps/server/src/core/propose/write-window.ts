@@ -1,19 +1,21 @@
-/** The window is at most this many times its minimum. */
-const growthMax = 16;
-/** The base latency is measured again after this many times itself, but not more often than once in the second time. */
+/** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
+const growthMax = 128;
+const slack = 40;
+/** The base latency is valid for this many times itself, and at least for the second time. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
 
 /**
  * How much work a member's writes may have between proposal and apply, in milliseconds of estimated CPU time.
- * A small window lets a new write through quickly. It grows only where writes mostly wait for a slow disk or a
- * distant quorum: while their latency stays near the base latency, which is measured with the minimum window.
+ * It grows while their latency stays near the base latency, which is that of the disks and the network, and
+ * shrinks when writes queue behind each other. The base latency is measured with the minimum window.
  */
 export class WriteWindow {
   readonly #minMs: number;
   #sizeMs: number;
   #baseLatencyMs = 0;
   #baseUntilMs = Number.NEGATIVE_INFINITY;
+  #isMeasuringBase = false;
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
   constructor(minMs: number) {
@@ -21,24 +23,29 @@ export class WriteWindow {
     this.#sizeMs = minMs;
   }
 
-  sizeAt(nowMs: number): number {
-    return nowMs < this.#baseUntilMs ? this.#sizeMs : this.#minMs;
+  get sizeMs(): number {
+    return this.#isMeasuringBase ? this.#minMs : this.#sizeMs;
   }
 
-  /** A write has been applied. @param write `aheadMs` is the work that was in flight when it was proposed. */
+  /**
+   * A write has been applied.
+   * @param write `aheadMs` is the work that was in flight when it was proposed.
+   * @param isLimiting other writes wait for the window. Otherwise its size does not matter, and stays.
+   */
   sample(write: Readonly<{ proposedMs: number; aheadMs: number }>, nowMs: number, isLimiting: boolean): void {
     const latencyMs = nowMs - write.proposedMs;
-    const isBaseOld = nowMs >= this.#baseUntilMs;
-    if (isBaseOld && write.aheadMs >= this.#minMs) return;
-    if (isBaseOld || latencyMs < this.#baseLatencyMs) {
+    if (latencyMs < this.#baseLatencyMs || (nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs)) {
       this.#baseLatencyMs = latencyMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);
     }
-    if (write.proposedMs < this.#adjustedMs) return; // It says nothing about the last adjustment.
+    // Writes in a window that was narrowed for a measurement say nothing about its usual size.
+    if (this.#isMeasuringBase) this.#adjustedMs = nowMs;
+    this.#isMeasuringBase = isLimiting && nowMs >= this.#baseUntilMs;
+    if (!isLimiting || this.#isMeasuringBase || write.proposedMs < this.#adjustedMs) return;
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
-    const ratio = (2 * this.#baseLatencyMs + this.#minMs) / latencyMs;
-    const factor = Math.max(0.5, Math.min(ratio, isLimiting ? 2 : 1));
-    this.#sizeMs = Math.max(this.#minMs, Math.min(this.#sizeMs * factor, growthMax * this.#minMs));
+    const ratio = (2 * this.#baseLatencyMs + slack * this.#minMs) / latencyMs;
+    const sizeMs = this.#sizeMs * Math.max(0.5, Math.min(ratio, 2));
+    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#minMs));
   }
 }

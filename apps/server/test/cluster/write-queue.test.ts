@@ -1,0 +1,37 @@
+import type { MemberId } from "@quorate/common";
+import { calmNetwork } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { clusters } from "../support/clusters.js";
+
+const mustStart = clusters();
+
+async function start() {
+  const harness = await mustStart({ options: { scheduling: { writeWindowMs: 0.05 } } });
+  const leader = await harness.led();
+  const follower = harness.founders.find((id) => id !== leader) as MemberId;
+  const flood = (count: number) => Array.from({ length: count }, () => harness.begin(follower, "KV/Put", { key: "p" }));
+  return { harness, leader, follower, flood };
+}
+
+it("keeps a flood at its follower, so that a write at the leader passes it", async () => {
+  const { harness, leader, flood } = await start();
+  const calls = flood(1000);
+  while (calls[0]?.isOver !== true) await harness.cluster.advance(1);
+  const { header } = await harness.must(leader, "KV/Put", { key: "q" });
+  expect((header as { revision: bigint }).revision).toBeLessThan(100n);
+  await harness.cluster.advance(5000);
+  expect(new Set(calls.map(({ status }) => status?.code))).toEqual(new Set([0]));
+});
+
+it("goes on within two heartbeats when the network has lost the write that fills the window", async () => {
+  const { harness, follower, flood } = await start();
+  const { cluster } = harness;
+  cluster.network.setFaults({ ...calmNetwork, dropChance: 1 });
+  const lost = harness.begin(follower, "KV/Put", { key: "large", value: "x".repeat(1_000_000) });
+  await cluster.advance(5);
+  cluster.network.setFaults(calmNetwork);
+  const calls = flood(10);
+  expect(harness.member(follower).core.load().queuedWrites).toBe(10);
+  await cluster.advance(300);
+  expect([lost.isOver, new Set(calls.map(({ status }) => status?.code))]).toEqual([false, new Set([0])]);
+});

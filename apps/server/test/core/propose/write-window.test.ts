@@ -1,0 +1,41 @@
+import { describe, expect, it } from "vitest";
+import { WriteWindow } from "../../../src/core/propose/write-window.js";
+
+/** A flood through a pipeline with a fixed delay, in which each millisecond of estimated work takes `slowness` ms. */
+function build() {
+  const window = new WriteWindow(0.5);
+  let nowMs = 0;
+  /** @returns the median and the maximum latency of the second half of the rounds. */
+  const flood = (delayMs: number, slowness: number, isLimiting = true) => {
+    const latencies = Array.from({ length: 2000 }, () => {
+      const write = { proposedMs: nowMs, aheadMs: window.sizeMs };
+      nowMs += delayMs + slowness * window.sizeMs;
+      window.sample(write, nowMs, isLimiting);
+      return nowMs - write.proposedMs;
+    });
+    const sorted = latencies.slice(1000).sort((one, other) => one - other);
+    return { median: sorted[500], max: sorted[999] };
+  };
+  return { window, flood };
+}
+
+describe("WriteWindow", () => {
+  it("keeps the pipeline short during a long flood, however slow the CPU is", () => {
+    const { flood } = build();
+    expect(flood(1, 1).max).toBeCloseTo(23, 0);
+    expect(flood(1, 20).max).toBeLessThan(60);
+  });
+
+  it("grows to its bound behind a slow disk, and shrinks when that recovers", () => {
+    const { flood } = build();
+    flood(1, 1);
+    expect(flood(200, 1).median).toBeCloseTo(200 + 64);
+    expect(flood(1, 1).max).toBeCloseTo(23, 0);
+  });
+
+  it("does not grow while no write waits", () => {
+    const { window, flood } = build();
+    flood(200, 1, false);
+    expect(window.sizeMs).toBe(0.5);
+  });
+});

@@ -1,6 +1,7 @@
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
 import { corruption, unsoundRow } from "./corruption.js";
+import { scannedLength } from "./large-records.js";
 import { rowSqlOf } from "./row-checksums.js";
 import { noSavings, type Savings, savingsSql } from "./savings.js";
 import { type Connection, formatOf, givenLimit, rowKind } from "./schema.js";
@@ -97,7 +98,7 @@ export class Compactor {
         `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq)),
            total(${superseding}), total(min(${superseding}, ${pageBytes}))
          FROM (SELECT iif(main <= @to, seq) AS seq, iif(main <= @to, previous) AS previous,
-                 iif(main <= @to, length(record)) AS bytes, kind, ${isSound} AS sound
+                 iif(main <= @to, ${scannedLength}) AS bytes, kind, ${isSound} AS sound
                FROM history h WHERE h.seq > ? ORDER BY h.seq ${givenLimit})`,
       )
       .raw();

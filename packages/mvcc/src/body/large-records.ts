@@ -23,6 +23,13 @@ export function joinedRecord({ size }: Pick<RowSql, "size">, isRight: string): s
     THEN CAST(x'${standInHead}' AS TEXT) || printf('%0${digits}d', h.seq) ELSE h.record END`;
 }
 
+/**
+ * SQL for the length of a record, in a scan of the whole history. It reads records of a few pages although it need not:
+ * skipping their overflow pages would stop the system's read-ahead, and each row would cost a disk operation.
+ */
+export const scannedLength =
+  "iif(octet_length(record) BETWEEN 4000 AND 65536, length(CAST(record AS BLOB)), octet_length(record))";
+
 /** SQL that joins what `joinedRecord` has named `name`. The casts change no byte. */
 export function join(name: string): string {
   return `CAST(group_concat(CAST(${name} AS TEXT), '') AS BLOB)`;

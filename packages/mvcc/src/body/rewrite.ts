@@ -6,6 +6,7 @@ import { verifyLeaseIndex } from "./cross-check.js";
 import { createFileLike, fileBytes, removeFile, syncFile } from "./files.js";
 import { HistoryScan } from "./history-scan.js";
 import type { BodyState } from "./jobs.js";
+import { scannedLength } from "./large-records.js";
 import { LeaseIndexCopy } from "./lease-index-copy.js";
 import { latestChecksum, leaseFromText, metaChecksum, rowSqlOf } from "./row-checksums.js";
 import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "./schema.js";
@@ -226,7 +227,7 @@ export class Rewrite {
     return false;
   }
 
-  /** Copies the next rows, each run between two omitted ones with one statement. The values of those are not read. */
+  /** Copies the next rows, each run between two omitted ones with one statement. */
   #copyBatch(): Readonly<{ rows: number; copiedBytes: number }> {
     const { listHistory, copyHistory } = this.#sql;
     const listed = listHistory.get(this.#copiedSeq, this.#batchRows) as [string, string];
@@ -316,7 +317,7 @@ function prepareStatements(source: Connection, copy: Connection): Statements {
     listHistory: copy
       .prepare(
         `SELECT json_group_array(seq), json_group_array(bytes)
-         FROM (SELECT seq, octet_length(record) AS bytes FROM source.history WHERE seq > ? ORDER BY seq ${givenLimit})`,
+         FROM (SELECT seq, ${scannedLength} AS bytes FROM source.history WHERE seq > ? ORDER BY seq ${givenLimit})`,
       )
       .raw(),
     copyHistory: insert("history", "seq > ? AND seq <= ?"),

@@ -36,10 +36,8 @@ with 50,000 pods unless stated; one run carried attempts for several steps. None
 | bytes written | At full size, the WAL takes 4.3 GB, and the compressed records 1.2 GB each in SQLite's log and in the database. Most of the other 1.4 GB is one index page for each updated key. | 2.52–2.53 GB | write buffer of 48 MiB: 2.51–2.53 GB; checkpoints at 256 MiB: 2.53 GB |
 | list | The main thread is saturated. A quarter of its time is decompression, a sixth is SQLite, and two fifths are the concurrent writes and other work outside the list. | 7.0–9.9 s | pieces of 512 KiB: 6.5–9.5 s; no zero-filled buffers while a response is measured: 8.2–8.3 s |
 | snapshot, 60,000 pods | The copy thread takes 49% of the member's CPU time and the main thread 38%. Decompression is 23% of the total and SHA-256 8%. etcd sends its file unchanged. | 8.8–10.8 s | ring of 16 MiB: 8.6–9.1 s; messages of 1 MiB: 7.5–8.3 s |
-| compaction, 150,000 pods in the page cache | The store thread reads the file for the hash, and again to find and remove rows. Half of its time is system calls. | 8.8–9.2 s | SQLite cache of 32 MiB: 10.3–10.8 s; checkpoints at 16 MiB: 10.1–10.4 s |
 | new member | Half of the time, the leader writes and verifies a copy. The transfer, with a sync every 4 MiB, begins after that and takes the other half. | 4.1–4.7 s | copying in slices of 16 MiB: 3.6–4.7 s; reading the copy in pieces of 4 MiB: 3.9–4.2 s |
 | write p99 during the list | Writes wait for the list's steps on the saturated main thread. | 21–42 ms | pieces of 512 KiB: 21–23 ms; no zero-filled buffers: 23–24 ms |
-| write p99 during the compaction | See the compaction. The store thread shares the disk with the WAL's syncs. | 24–158 ms | checkpoints at 32 MiB: 43–44 ms; batches of 4,000 rows: 24–32 ms |
 | list in 1 GiB of memory, 500,000 pods, cold cache | With 1,100,000 pods, the main thread is busy three quarters of the time: 30% in the kernel, with one read for each pod, 27% in Node and zstd, 17% in libc and 7% in SQLite. | 120–145 s | reading ahead in the store thread: 128–137 s; eight malloc arenas: 128–136 s |
 
 The test machine evicts idle pages from its page cache, so the list at full size reads most of the file from disk. In one run, that list took 32 s and a second one 18 s.
@@ -53,11 +51,21 @@ copy slices of 16 MiB and a transfer window of 4 MiB.
 | --- | --- | --- | --- | --- |
 | bytes written | Each value goes to the WAL, to SQLite's log and to the database. etcd writes it twice. | 4.5–4.6 GB | 5.1 GB | 4.6 GB |
 | list | The main thread is saturated. It reads each record twice, to measure the response and to send it. | 5.0–9.4 s | 7.0–9.7 s | 6.9–12.5 s |
-| compaction | The store thread is busy three quarters of the time. It reads all values for the hash. | 5.4–6.8 s | 10.6–15.7 s | 5.5–8.3 s |
 | new member | Not profiled separately: the leader copies and verifies a file of 3.5 times the compressed size before it sends it. | 11.5–13.5 s | 14.8–20.2 s | 12.4–14.2 s |
+
+[Paced checkpoints and compaction by rewrite](../docs/decisions/0058-writes-on-rationed-disks.md) were measured on a modelled volume of 3,000 IOPS and 125 MiB/s.
+These are single runs on a busy machine, so the counts are more reliable than the times.
+
+| step | without | with | remaining limit |
+| --- | --- | --- | --- |
+| write p99 during the load, 20,000 pods | 107–111 ms | 68–73 ms | CPU time: flushes take three times as long as their write-back. |
+| the same, 10,000 incompressible pods | 324–345 ms | 86–110 ms | The store thread is saturated, half by flushes and half by their write-back. |
+| compaction, 20,000 pods | 10.7 s, 12,900 writes, write p99 124 ms | 2.1 s, 1,500 writes, 19 ms | The hash takes a fifth; finding, copying and verifying rows two thirds. |
+| the same, 10,000 incompressible pods | 7,900 writes, write p99 153 ms | 4,000 writes, 34 ms | Three passes read all values, and what stays is written at the volume's bandwidth. Two fifths of the store thread's CPU time are in the kernel. |
 
 | rejected despite a gain | gain | reason |
 | --- | --- | --- |
+| updating the key index at every 16th flush (a prototype of that table alone, 150,000 pods) | 0.17 instead of 0.97 GB in SQLite's log, a tenth of the bytes written | a file whose index lags needs a new data format |
 | pages of 2 KiB | a tenth of the bytes written | the file is 9% larger with pods of 3 kB |
 | mapping the file during a compaction | a quarter of its time | an unreadable sector would end the member with \`SIGBUS\` and no message, again after each restart |
 | sending a copy without verifying it | a quarter of a new member's time | corruption would spread to that member |`;

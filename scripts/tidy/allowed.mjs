@@ -228,6 +228,16 @@ export const exceptions = [
     reason: "writes SQLite's files back in the store thread, with a system call that Node lacks",
   })),
   {
+    where: "packages/mvcc/src/body/database-file.ts",
+    allowed: "node:fs",
+    reason: "reads the file that SQLite has opened, in file order",
+  },
+  {
+    where: "packages/mvcc/src/body/read-worker.ts",
+    allowed: "performance",
+    reason: "a reader thread times its reads, so that more threads start when the disk is slow",
+  },
+  {
     where: "packages/mvcc/src/make-directory.ts",
     allowed: "node:fs",
     reason: "SQLite opens its files itself, so their directory has no port either",

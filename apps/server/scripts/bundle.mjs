@@ -17,6 +17,7 @@ const threads = {
   "front-thread": `${root}dist/threads/front-thread.js`,
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
   worker: beside("@quorate/mvcc", "./body/worker.js"),
+  "read-worker": beside("@quorate/mvcc", "./body/read-worker.js"),
   "copy-worker": beside("@quorate/mvcc", "./body/copy-worker.js"),
   "conversion-worker": beside("@quorate/datadir", "./conversion/conversion-worker.js"),
   "etcd-copy-worker": beside("@quorate/datadir", "./etcd-copy-worker.js"),

@@ -54,6 +54,8 @@ export type {
   PutResult,
   RangeChunk,
   RangeCursor,
+  PieceSink,
+  RangePiece,
   RangeQuery,
   RangeResult,
   RangeSort,

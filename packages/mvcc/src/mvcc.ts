@@ -10,6 +10,7 @@ import type {
   Steps,
   Term,
   Tracer,
+  Wait,
   WaitingSteps,
 } from "@quorate/common";
 import type { KeyRange } from "./record/key-range.js";
@@ -41,6 +42,12 @@ export type MvccOptions = Readonly<{
   caches?: Partial<CacheBounds>;
   /** The temporary file for blocks: beside the database and at most 2 GiB by default. `bytesMax: 0` switches it off. */
   blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
+  /** So much of the file is read into the page cache after opening, in the background. 0. */
+  preloadBytes?: number;
+  /** Threads for a `PieceSink`, at most. They start when they are needed. 2. */
+  readThreads?: number;
+  /** Memory for what those threads have read ahead. 8 MiB. */
+  readAheadBytes?: number;
   /** Size of V8's young generation in the store thread. 24 MiB. */
   threadYoungBytes?: number;
   /** The format of a new file; 2 by default. An existing file keeps its format until `upgradeFormat`. */
@@ -113,12 +120,33 @@ export type RangeSort = Readonly<{
   target: "key" | "version" | "create" | "mod" | "value";
 }>;
 
-/** Lets a reader that only measures its result do without decompression. */
+/** Consecutive records of a range. While `needsValues` returns false, it may have neither `bytes` nor `records`. */
+export type RangePiece = Readonly<{
+  count: number;
+  /** Of `bytes`. */
+  length: number;
+  /** The records, encoded as the field `kvs` of a `RangeResponse`. The receiver owns this memory. */
+  bytes: Uint8Array | undefined;
+  /** Views of `bytes`. */
+  records: readonly Uint8Array[];
+}>;
+
+/** Takes the parts of a result that reader threads have fetched. */
+export interface PieceSink {
+  /** Called in place of `emit`, in the order of the result. */
+  take(piece: RangePiece): void;
+  /** The step ends because a thread is reading. A next step that does not wait reads from the disk itself. */
+  waitFor(wait: Wait): void;
+}
+
+/** How the reader of a `Snapshot` wants the values of a large result. */
 export type ValueDemand = Readonly<{
   /** Asked before each step. While it returns false, values may be zeros of the right length. */
   needsValues?: (() => boolean) | undefined;
-  /** Called after the first step of a range of large records, with an estimate of the bytes that are still to come. */
+  /** Called during a range of large records, with an estimate of the bytes that are still to come. */
   expect?: ((bytes: number) => void) | undefined;
+  /** With this, long ranges of large records in key order are read by threads. */
+  pieces?: PieceSink | undefined;
 }>;
 
 /** A range read. Filters left out are off. */

@@ -6,12 +6,14 @@ import { BlockFile, blockFileBytesMax } from "./cache/block-file.js";
 import type { FileGuard } from "./body/file-guard.js";
 import type { Body } from "./body/jobs.js";
 import { LocalBody } from "./body/local-body.js";
+import { localReadThread, startReadThread } from "./body/read-thread.js";
 import { BodyReader } from "./body/reader.js";
 import { removeStaleBackups } from "./body/files.js";
 import { openForReading, type WriterSettings } from "./body/schema.js";
 import { openThreadBody, replaceInThread } from "./body/thread-body.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
+import { ReadPool } from "./read/read-pool.js";
 import { ReplaceableStore } from "./replaceable-store.js";
 import { addChecks } from "./check-calls.js";
 import { checkStoreOptions } from "./check-values.js";
@@ -74,6 +76,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
       options.storeThread === false ? undefined : (by) => replaceInThread(writerOf(options), by, { fatal, noSpace }),
   });
   removeStaleBackups(path);
+  if (options.storeThread !== false) current?.preload(options.preloadBytes ?? 0);
   return store;
 }
 
@@ -120,6 +123,11 @@ function openStore(
     throw error;
   }
   const blockFile = isAlone ? undefined : openBlockFile(options, ports);
+  const { clock, logger } = ports;
+  const failed = (error: Error): void => logger.warn("a reader thread has failed", { path, error: error.message });
+  const startThread = () =>
+    isAlone ? localReadThread(reader, clock) : startReadThread({ path, guard: shared.guard.memory }, reader, failed);
+  const readLimits = { bytes: options.readAheadBytes ?? 8 * mebibyte, threads: options.readThreads ?? 2 };
   const settings = {
     blockBytesMax: caches?.blockBytes ?? Math.floor(cacheBytes / 4),
     recentBytesMax: caches?.recentBytes ?? Math.floor(cacheBytes * 0.375),
@@ -139,6 +147,7 @@ function openStore(
     ...shared,
     body: behind(ports.writeBarrier, body),
     reader,
+    readPool: new ReadPool({ reader, startThread, clock }, readLimits),
     connect,
     blockFile,
     settings,

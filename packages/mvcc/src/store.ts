@@ -15,6 +15,7 @@ import { BlockCache } from "./cache/block-cache.js";
 import type { BlockFile } from "./cache/block-file.js";
 import { BlockGathering } from "./jobs/block-gathering.js";
 import { type Consequence, failureFault } from "./body/failures.js";
+import { DatabaseFile } from "./body/database-file.js";
 import { isRemoval } from "./body/file-identity.js";
 import type { FileGuard } from "./body/file-guard.js";
 import { type Body, type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "./body/jobs.js";
@@ -70,6 +71,7 @@ import { PinnedRevision } from "./read/pinned-revision.js";
 import { unboundedMemory } from "./read/read-pace.js";
 import { type SnapshotHost, StoreSnapshot, type TracedRange } from "./read/snapshot.js";
 import { Cursor } from "./read/range-cursor.js";
+import type { ReadPool } from "./read/read-pool.js";
 import { ReadView } from "./read/read-view.js";
 import { RecentKeys } from "./cache/recent-keys.js";
 import { RecordMemory } from "./record/record-memory.js";
@@ -90,6 +92,7 @@ import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "
 export type StoreParts = Readonly<{
   body: Body;
   reader: BodyReader;
+  readPool: ReadPool;
   /** Opens another connection for the reader. */
   connect: () => Connection;
   guard: FileGuard;
@@ -124,6 +127,7 @@ const writingBytes = 1024 * 1024;
 export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost, LargeHost, SnapshotHost {
   readonly head: Head;
   readonly view: ReadView;
+  readonly readPool: ReadPool;
   readonly recent: RecentKeys;
   readonly memory = new RecordMemory();
   readonly slab = new ByteSlab();
@@ -146,6 +150,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
+  #file: DatabaseFile;
   #revision: Revision;
   #compacted: Revision | undefined;
   #applied: EntryId;
@@ -160,6 +165,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   constructor(parts: StoreParts) {
     this.#parts = parts;
+    this.readPool = parts.readPool;
+    this.#file = new DatabaseFile(parts.path);
     const { state, fences, buckets, size } = parts.body.opened;
     this.#fences = new Fences(fences);
     this.#revision = state.revision as Revision;
@@ -583,6 +590,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.#defragmentations.request(compacted, parent);
   }
 
+  /** @see MvccOptions.preloadBytes */
+  preload(bytesMax: number): void {
+    void this.#file.preload({ fileBytes: this.size().totalBytes, bytesMax });
+    this.readPool.notePreload(this.#file.preloading);
+  }
+
   evictCaches(): void {
     this.#blocks.clear();
     this.recent.trim(0);
@@ -605,6 +618,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   fail(error: Error): void {
     this.#failure = error;
     this.#scheduler.fail(error);
+    void this.readPool.close();
     this.#largeWrites.fail(error);
     this.#flusher.fail(error);
   }
@@ -619,7 +633,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
     await this.#parts.backups.stop(error);
-    await isIdle;
+    await Promise.all([isIdle, this.readPool.close()]);
     await this.#parts.body.close();
   }
 
@@ -628,6 +642,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#isClosed = true;
     this.#blocks.close();
     this.#parts.reader.close();
+    void this.#file.close();
     return this.#flusher.takeDrainWaiters();
   }
 
@@ -645,10 +660,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#flusher.stop();
     const isIdle = this.#scheduler.stop();
     this.#scheduler.failTasks(this.#failure);
-    await Promise.all([isIdle, this.#parts.backups.stop(this.#failure)]);
+    await Promise.all([isIdle, this.readPool.close(), this.#parts.backups.stop(this.#failure)]);
     this.#blocks.close();
     this.#parts.reader.close();
     await this.#parts.body.close();
+    await this.#file.close();
   }
 
   readonly #freeze: FreezeHistory = async (_, awaited) => {
@@ -742,6 +758,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   #reconnect(): void {
+    this.readPool.endThreads();
+    void this.#file.close();
+    this.#file = new DatabaseFile(this.#parts.path);
     try {
       this.#parts.reader.reconnect(this.#parts.connect());
     } catch (error) {

@@ -30,6 +30,7 @@ const variants: Variant[] = [
       "large write",
       "install",
       "compaction by rewrite",
+      "piece",
       "format upgrade",
       "mirror read",
       "snapshot read across a compaction",
@@ -47,7 +48,7 @@ const variants: Variant[] = [
     runs: 5,
     keys: 24,
     options: { storeThread: true, flushBytes: 1 },
-    paths: ["large write", "mirror read"],
+    paths: ["large write", "mirror read", "piece"],
   },
   {
     title: "behind its thread, with more keys than its cache holds",

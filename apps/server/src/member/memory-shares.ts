@@ -1,9 +1,12 @@
 import type { MvccOptions } from "@quorate/mvcc";
 import type { MemberSettings } from "./member-options.js";
 
+const mebibyte = 1024 * 1024;
+
 /** The store's shares of the memory budget. */
 export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings): Partial<MvccOptions> {
   if (memory === undefined) return cacheBytes === undefined ? {} : { cacheBytes };
+  const { limitBytes = 0 } = memory;
   return {
     caches: {
       blockBytes: memory.blockCacheBytes,
@@ -16,6 +19,10 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     transactionBytes: memory.transactionBytes,
     checkpointBytes: memory.checkpointBytes,
     threadYoungBytes: memory.workerYoungBytes,
+    // A container's limit includes its page cache.
+    preloadBytes: Math.floor(limitBytes / 2),
+    readThreads: Math.min(Math.max(Math.floor(limitBytes / (256 * mebibyte)), 1), 4),
+    readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };
 }
 

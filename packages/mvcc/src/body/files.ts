@@ -29,7 +29,7 @@ import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 
-// With `written-file.ts`, the only file of this package that touches the file system beside SQLite itself. It can not be a port: it runs in the store
+// With `written-file.ts` and `database-file.ts`, the only file of this package that touches the file system beside SQLite itself. It can not be a port: it runs in the store
 // thread, and objects with methods do not cross threads.
 //
 // Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.

@@ -2,11 +2,12 @@ import { equalBytes, type LeaseId, type Revision } from "@quorate/common";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../record/key-range.js";
 import type { Attachment, KeyVolume } from "../mvcc.js";
 import type { Block } from "../record/block.js";
-import { isBlank, keyLatin1Of, keyOf } from "../record/record.js";
+import { isBlank, keyLatin1Of, keyOf, modRevisionOf } from "../record/record.js";
 import { decoderOf } from "./body-state.js";
 import { corruption, unsoundRow } from "./corruption.js";
 import { isStandIn, seqOfStandIn } from "./large-records.js";
 import { NumberList } from "./number-list.js";
+import { type Piece, PieceReader, type PieceRequest } from "./piece-reader.js";
 import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
 import type { DecodeOptions, RecordDecoder } from "./record-decoder.js";
 import { type LatestNumbers, latestChecksum } from "./row-checksums.js";
@@ -75,6 +76,7 @@ export class BodyReader {
   scannedRows = 0;
   #db: Connection;
   #sql: ReadStatements;
+  #pieces: PieceReader | undefined;
   readonly #decoder: RecordDecoder;
 
   constructor(db: Connection) {
@@ -95,6 +97,7 @@ export class BodyReader {
     const sql = prepareReads(db);
     this.#db.close();
     [this.#db, this.#sql] = [db, sql];
+    this.#pieces = undefined;
     this.#begin();
   }
 
@@ -152,6 +155,23 @@ export class BodyReader {
     const record = this.record(seq);
     if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "an index names another key's record", key);
     return record;
+  }
+
+  /** True while the file may hold records without checksums. */
+  get acceptsUnchecked(): boolean {
+    return this.#decoder.acceptsUnchecked;
+  }
+
+  /** What a reader thread does, on this connection. */
+  piece(request: PieceRequest): Piece {
+    this.#pieces ??= new PieceReader(this.#db);
+    return this.#pieces.read(request, this);
+  }
+
+  /** Checks a record against the index entry that has led to it. */
+  verifyLocated(record: Uint8Array, { key, modRevision }: Pick<BodyKey, "key" | "modRevision">): void {
+    if (keyLatin1Of(record) === key && modRevisionOf(record) === modRevision) return;
+    throw corruption(this.#db.name, "an index names another record", bytesFromLatin1(key));
   }
 
   row(seq: number): BodyRow | undefined {

@@ -52,6 +52,12 @@ export class RecordDecoder {
     return record;
   }
 
+  /** Writes the original of a verified record, whose trailer begins at `end`, into memory of exactly its length. */
+  decodeInto(stored: Uint8Array, end: number, record: Uint8Array): void {
+    if (isCompressedAt(stored, end)) this.#inflate(stored, end, record, {});
+    else record.set(stored.subarray(0, end));
+  }
+
   /** Verifies records that SQL has joined. Stand-ins may be among them. */
   split(joined: Uint8Array): JoinedRecords {
     const isVerified = !this.acceptsUnchecked && crc32c(joined) === 0;

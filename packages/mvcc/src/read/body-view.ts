@@ -2,7 +2,7 @@ import { ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/fences.js";
 import type { KeyVolume } from "../mvcc.js";
-import type { BodyKey, BodyReader } from "../body/reader.js";
+import type { BodyKey, BodyReader, BodyRow } from "../body/reader.js";
 import type { DecodeOptions } from "../body/record-decoder.js";
 import { seqOfRevision } from "../body/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
@@ -17,6 +17,7 @@ import {
   modRevisionOf,
   withoutValue,
 } from "../record/record.js";
+import { type Located, mergeByKey, type StoredKey } from "./located.js";
 
 /** Bytes meant to be read from the body in one piece: a few milliseconds. */
 const pieceBytes = 2 * 1024 * 1024;
@@ -134,11 +135,16 @@ export class BodyView {
   }
 
   #recordBefore(key: Uint8Array, from: number, revision: Revision): Uint8Array | undefined {
+    const row = this.#rowBefore(from, revision);
+    return row === undefined ? undefined : this.#reader.recordOf(key, row.seq);
+  }
+
+  #rowBefore(from: number, revision: Revision): BodyRow | undefined {
     for (let seq = from; seq !== 0; ) {
       const row = this.#reader.row(seq);
       // A superseded row that is gone was a deletion that compaction removed, or nothing that this revision may see.
       if (row === undefined) return undefined;
-      if (row.revision <= revision) return row.isDeletion ? undefined : this.#reader.recordOf(key, seq);
+      if (row.revision <= revision) return row.isDeletion ? undefined : row;
       seq = row.previous;
     }
     return undefined;
@@ -183,6 +189,32 @@ export class BodyView {
       }
     }
     for (; !gone.done; gone = goneKeys.next()) yield older(gone.value);
+  }
+
+  /** As `walk`, but it names the rows instead of reading their records. */
+  *locate(span: TextSpan, revision: Revision | undefined, rows: number): Generator<Located> {
+    if (revision === undefined || revision >= this.revision) return yield* this.keys(span, rows);
+    for (const found of mergeByKey(this.keys(span, rows), this.#deletedAfter(span, revision))) {
+      if ("modRevision" in found && found.modRevision <= revision) yield found;
+      else {
+        const { key, seq = 0 } = found;
+        const row = this.#rowBefore(this.#reader.signpostAfter(bytesFromLatin1(key), revision) ?? seq, revision);
+        yield row === undefined ? { key, record: undefined } : { key, seq: row.seq, modRevision: row.revision };
+      }
+    }
+  }
+
+  /** @throws MvccError "mvcc/corrupt" unless this is the record that `locate` has named. */
+  verifyLocated(record: Uint8Array, located: StoredKey): void {
+    this.#reader.verifyLocated(record, located);
+  }
+
+  /** About how many keys a span has. A long one is estimated without reading. */
+  estimateCount(span: TextSpan): number {
+    const fences = this.#fences;
+    const first = fences.find(span.start);
+    const last = span.end === undefined ? fences.length : fences.find(span.end);
+    return last > first + 1 ? fences.sum(first, last) : this.#reader.count(span);
   }
 
   /** The keys of a span with their numbers, in order, the newest state. */

@@ -2,14 +2,20 @@ import type { Revision, Steps } from "@quorate/common";
 import type { TakeRecords, ValueDemand } from "../mvcc.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 import type { WalkOptions } from "./body-view.js";
+import { PieceScan } from "./piece-scan.js";
 import type { ReadPace } from "./read-pace.js";
 import { type Batch, batchLookupsMax, overshootMax, type ReadView } from "./read-view.js";
+import type { ReadPool } from "./read-pool.js";
 
 /** Keys that are looked at in one batch at most. */
 const batchRowsMax = 1000;
 
 /** From this size on, a batch reads no more records than its step takes: none of them comes from a block. */
 const largeRecordBytes = 2048;
+/** Large records that fill this many steps are worth the way through the reader threads. */
+const longScanSteps = 4;
+/** Where a scan may be such a one, it first reads so many records to learn their size. */
+const sampledRows = 4;
 
 /** `keysOnly`: records come without values and leases. `limit`: no more records are wanted. */
 export type ScanOptions = ValueDemand & Readonly<{ keysOnly: boolean; limit: number }>;
@@ -43,8 +49,10 @@ export class RevisionSource implements RangeSource {
   #rowsMax = batchRowsMax;
   readonly #view: ReadView;
   readonly #revision: CurrentRevision;
+  readonly #pool: ReadPool | undefined;
 
-  constructor(view: ReadView, revision: CurrentRevision, pace: ReadPace) {
+  constructor(view: ReadView, revision: CurrentRevision, pace: ReadPace, pool?: ReadPool) {
+    this.#pool = pool;
     this.#view = view;
     this.#revision = revision;
     this.pace = pace;
@@ -63,7 +71,9 @@ export class RevisionSource implements RangeSource {
     return record;
   }
 
-  *scan(span: TextSpan, { keysOnly, limit, needsValues, expect }: ScanOptions, take: TakeRecords): Steps<number> {
+  *scan(span: TextSpan, options: ScanOptions, take: TakeRecords): Steps<number> {
+    const { keysOnly, limit, needsValues = always, expect, pieces: sink } = options;
+    const [view, pace, pool] = [this.#view, this.pace, keysOnly ? undefined : this.#pool];
     let rest = isEmptySpan(span) ? undefined : span;
     const preparation = this.#view.preparation();
     if (preparation !== undefined) yield* preparation;
@@ -71,24 +81,31 @@ export class RevisionSource implements RangeSource {
     let { recordBytes } = this;
     let skippedRows = 0;
     // A function of its own, so that no batch stays referenced while the generator is suspended.
-    const readBatch = (from: TextSpan): TextSpan | undefined => {
+    const readBatch = (from: TextSpan, rowsMax: number): TextSpan | undefined => {
       // Reading beyond the limit is only worth it behind keys that do not exist at the revision.
       const wanted = limit - taken;
-      const lengthsOnly = needsValues?.() === false;
-      const batch = this.#batch(from, { rows: wanted + skippedRows, recordBytes, keysOnly, lengthsOnly });
+      const rows = Math.min(wanted + skippedRows, rowsMax);
+      const batch = this.#batch(from, { rows, recordBytes, keysOnly, lengthsOnly: !needsValues() });
       const records = batch.records.length > wanted ? batch.records.slice(0, wanted) : batch.records;
       skippedRows += batch.rows - batch.records.length;
       recordBytes = batch.bytes / batch.rows;
       taken += records.length;
       return (records.length === 0 || take(records)) && taken < limit ? batch.rest : undefined;
     };
+    const isLong = (rows: number): boolean =>
+      recordBytes >= largeRecordBytes && rows * recordBytes >= longScanSteps * pace.memory.stepBytes();
     for (let isFirst = true; rest !== undefined && limit > 0; isFirst = false) {
-      if (this.pace.isStepOver()) yield;
-      rest = readBatch(rest);
-      if (isFirst && rest !== undefined && recordBytes >= largeRecordBytes) {
-        // A few large records at the start say little about the others.
-        expect?.(Math.min(recordBytes, this.recordBytes) * Math.min(limit - taken, this.#view.count(rest)));
-      }
+      if (pace.isStepOver()) yield;
+      rest = readBatch(rest, isFirst && sink && pool && isLong(limit) ? sampledRows : batchRowsMax);
+      if (rest === undefined || recordBytes < largeRecordBytes || (expect ?? sink) === undefined) continue;
+      const rows = Math.min(limit - taken, view.body.estimateCount(rest));
+      // A few large records say little about the others.
+      expect?.(Math.min(recordBytes, this.recordBytes) * rows);
+      if (sink === undefined || pool === undefined || !isLong(rows)) continue;
+      const wanted = { limit: limit - taken, expectedRows: rows, recordBytes, sink, needsValues };
+      const scan: PieceScan = new PieceScan({ view, pace, pool, revision: this.#revision }, rest, wanted);
+      taken += yield* scan.run();
+      ({ rest, recordBytes } = scan);
     }
     return taken;
   }
@@ -145,6 +162,8 @@ export class RevisionSource implements RangeSource {
     return batch;
   }
 }
+
+const always = (): boolean => true;
 
 /** What a count costs, in keys that are looked at. */
 const rowsOfCount = 16;

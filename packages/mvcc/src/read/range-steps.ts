@@ -45,7 +45,7 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
   if (isInKeyOrder(query) && !hasFilters(query)) {
     const taken = yield* source.scan(
       span,
-      { keysOnly: query.keysOnly === true, limit, needsValues: query.needsValues, expect: query.expect },
+      { keysOnly: query.keysOnly === true, limit, needsValues: query.needsValues, expect: query.expect, pieces: query.pieces },
       (records) => {
         emit(records);
         return true;

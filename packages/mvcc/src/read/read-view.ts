@@ -1,5 +1,6 @@
 import { ByteSlab, free, type LeaseId, type Revision, type Steps } from "@quorate/common";
 import type { BodyView, Walked, WalkOptions } from "./body-view.js";
+import { type Located, mergeByKey } from "./located.js";
 import type { Head } from "../head/head.js";
 import type { HeadVersion } from "../head/head-layer.js";
 import type { KeyVolume } from "../mvcc.js";
@@ -111,6 +112,17 @@ export class ReadView {
     const isCut = rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax;
     const rest = isCut && last !== undefined ? spanAfter(span, keyOfWalked(last)) : undefined;
     return { records, rest, rows, bytes };
+  }
+
+  /** The keys of a span in order, as of a revision, with where their records are. About `rows` are wanted. */
+  locate(span: TextSpan, revision: Revision | undefined, rows: number): Iterable<Located> {
+    return mergeByKey(this.#locateInHead(span, revision), this.body.locate(span, revision, rows));
+  }
+
+  *#locateInHead(span: TextSpan, revision: Revision | undefined): Generator<Located> {
+    for (const version of this.#head.walk(span, revision)) {
+      yield { key: version.keyLatin1, record: version.kind === "put" ? version.record : undefined };
+    }
   }
 
   /** The keys that exist in a span now, in order. */

@@ -1,5 +1,5 @@
 import { assert, type Revision, type SpanContext, type Steps } from "@quorate/common";
-import type { KeyMeta, KeyPut, RangeQuery, RangeTotals, ReadMemory, Snapshot, TakeRecords } from "../mvcc.js";
+import type { KeyMeta, KeyPut, PieceSink, RangeQuery, RangeTotals, ReadMemory, Snapshot, TakeRecords } from "../mvcc.js";
 import { type KeyRange, textSpanOf } from "../record/key-range.js";
 import { metaOf, parseRecord } from "../record/record.js";
 import { DraftSource } from "./draft-source.js";
@@ -7,11 +7,13 @@ import { checkReadable, type ReadBounds } from "./range.js";
 import { type RangeSource, RevisionSource } from "./range-source.js";
 import { readInSteps } from "./range-steps.js";
 import { ReadPace } from "./read-pace.js";
+import type { ReadPool } from "./read-pool.js";
 import type { ReadView } from "./read-view.js";
 
 /** What a snapshot needs of its store. */
 export interface SnapshotHost {
   readonly view: ReadView;
+  readonly readPool: ReadPool;
   /** @see CurrentRevision. */
   readAt(revision: Revision): Revision | undefined;
   /** Puts a span around a range. */
@@ -79,7 +81,7 @@ export class StoreSnapshot implements Snapshot {
   range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals> {
     if (parent !== undefined) {
       const read: TracedRange["read"] = (note) =>
-        this.range(query, (records) => {
+        this.range({ ...query, pieces: query.pieces && counting(query.pieces, note) }, (records) => {
           note(records.length);
           emit(records);
         });
@@ -120,6 +122,16 @@ export class StoreSnapshot implements Snapshot {
   }
 
   #sourceAt(revision: Revision): RangeSource {
-    return new RevisionSource(this.#host.view, () => this.#host.readAt(revision), this.#pace);
+    return new RevisionSource(this.#host.view, () => this.#host.readAt(revision), this.#pace, this.#host.readPool);
   }
+}
+
+function counting(sink: PieceSink, note: (records: number) => void): PieceSink {
+  return {
+    waitFor: (wait) => sink.waitFor(wait),
+    take: (piece) => {
+      note(piece.count);
+      sink.take(piece);
+    },
+  };
 }

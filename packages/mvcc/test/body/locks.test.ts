@@ -46,12 +46,12 @@ describe("the lock on the database file", () => {
     const path = `${scratchDirectory()}/db`;
     const open = (at: string): Mvcc =>
       openMvcc(
-        { path: at, storeThread, compactionSleepMs: 0 },
+        { path: at, storeThread, compactionSleepMs: 0, preloadBytes: 1e9 },
         buildPorts({ clock: realClock, pacing: new Pacing({ clock: realClock }) }),
       );
     const takeOver = startOther();
     const before = open(path);
-    put(before, "a", "1");
+    for (let i = 0; i < 600; i++) put(before, `a${i}`, "1".repeat(1000)); // enough to be preloaded
     await before.close();
     const store = open(path); // an existing file takes another way than a new one
     const other = open(`${path}2`);

@@ -18,6 +18,7 @@ export type Path =
   | "count from the history"
   | "large write"
   | "compaction by rewrite"
+  | "piece"
   | "install"
   | "format upgrade"
   | "mirror read"
@@ -27,6 +28,7 @@ export type Path =
 export class ReachedPaths extends Set<Path> {
   readonly #splice = vi.spyOn(Fences.prototype, "splice").mock;
   readonly #largeRead = vi.spyOn(LentRecords.prototype, "note").mock;
+  readonly #piece = vi.spyOn(BodyView.prototype, "verifyLocated").mock;
   readonly #renewal = vi.spyOn(Block.prototype, "with").mock;
   readonly #rewrite = vi.spyOn(CompactionRewrite.prototype, "advance").mock;
   readonly #load = vi.spyOn(BlockFile.prototype, "load").mock;
@@ -48,6 +50,7 @@ export class ReachedPaths extends Set<Path> {
   collect(): void {
     for (const [{ remove }] of this.#splice.calls) this.add(remove === 1 ? "fence split" : "fence join");
     if (this.#largeRead.calls.length > 0) this.add("large record");
+    if (this.#piece.calls.length > 0) this.add("piece");
     if (this.#renewal.calls.length > 0) this.add("block renewal");
     if (this.#load.results.some(({ value }) => value)) this.add("range in a queued block");
     if (this.#find.results.some(({ value }) => value)) this.add("lookup in a queued block");

@@ -12,6 +12,7 @@ import {
 } from "../../src/index.js";
 import { at, changeLine, leaseOf, modelChange, modelLine, queryOf, rangeOf, recordLine } from "../support/compare.js";
 import { buildPorts, bytes, text } from "../support/open.js";
+import { PieceRead } from "../support/piece-read.js";
 import type { Model, ModelQuery, ModelResult, ModelSpan } from "./model.js";
 
 /** News that a mirror takes at most before it can be read: the file is opened, then followed. */
@@ -74,6 +75,7 @@ export class ReadChecks {
     query: ModelQuery,
     { stepBytes, sortBytes }: { stepBytes: number; sortBytes: number },
     meanwhile: () => Promise<void>,
+    tick: () => void = () => {},
   ): Promise<void> {
     const oldest = query.revision === undefined ? undefined : at(query.revision);
     const refusal = oldest === undefined ? undefined : this.#model.refusal(oldest);
@@ -98,7 +100,18 @@ export class ReadChecks {
       const records: Uint8Array[] = [];
       const steps = snapshot.range(queryOf(query), (found) => records.push(...found.map((one) => Buffer.from(one))));
       const step = steps.next();
+      // Whatever the query, its span is also read in pieces, with a part of them requested before the change.
+      const plain = { span: query.span, revision: query.revision, limit: query.limit };
+      const expectedPlain = query.countOnly === true ? undefined : this.#model.range(plain);
+      const fetched = new PieceRead(snapshot, queryOf(plain));
+      for (let i = 0; i < 5 && expectedPlain !== undefined; i++) await fetched.step(tick);
       await meanwhile();
+      if (expectedPlain !== undefined) {
+        expectResult({ ...(await fetched.finish(tick)), records: fetched.records }, expectedPlain);
+        const measured = new PieceRead(snapshot, { ...queryOf(plain), needsValues: () => false });
+        await measured.finish(tick);
+        expect(measured.length).toBe(fetched.length);
+      }
       expectResult({ ...(step.done === true ? step.value : runSteps(steps)), records }, expected);
       const record = snapshot.get(bytes(query.span.start));
       expect(record && recordLine(record)).toBe(first && modelLine(first));

@@ -23,7 +23,17 @@ export function* writeRange(
   query: RangeQuery,
   trace: SpanContext | undefined,
 ): Steps<undefined> {
-  const demanding = { ...query, needsValues: () => out.isKeeping, expect: (bytes: number) => out.expect(bytes) };
+  const demanding: RangeQuery = {
+    ...query,
+    needsValues: () => out.isKeeping,
+    expect: (bytes) => out.expect(bytes),
+    pieces: {
+      take: (piece) => out.piece(piece),
+      waitFor: (wait) => {
+        out.wait = wait;
+      },
+    },
+  };
   writeTotals(out, yield* snapshot.range(demanding, (records) => out.records(field.kvs, records), trace));
 }
 

@@ -1,5 +1,5 @@
-import { assert, free, giveAway, type SpanContext, type Steps, varintLength } from "@quorate/common";
-import type { Snapshot } from "@quorate/mvcc";
+import { assert, free, giveAway, type SpanContext, type Steps, varintLength, type Wait } from "@quorate/common";
+import type { RangePiece, Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
 
@@ -37,6 +37,8 @@ type Opened = Readonly<{ field: number; number: number; start: number; at: numbe
 export class ResponseWriter {
   /** Bytes that have been written since the last `take`. */
   length = 0;
+  /** Set by a step that has ended because a reader thread is at work. */
+  wait: Wait | undefined;
   /** Undefined while it only measures. */
   #parts: Uint8Array[] | undefined = [];
   /** Of the nested messages, in the order in which they begin. */
@@ -93,6 +95,15 @@ export class ResponseWriter {
         this.#parts.push(record);
       }
     }
+  }
+
+  /** Records that the store has encoded as fields. They are not copied. */
+  piece({ bytes, length }: RangePiece): void {
+    this.length += length;
+    if (this.#parts === undefined) return;
+    assert(bytes !== undefined, "a response that is kept gets its values");
+    this.endStep();
+    this.#parts.push(giveAway(bytes));
   }
 
   /** The tag and the length of a nested message whose length the caller knows. */

@@ -1,5 +1,5 @@
-import type { Revision, SpanContext, Steps } from "@quorate/common";
-import type { RangeQuery, RangeTotals, Snapshot } from "@quorate/mvcc";
+import type { Revision, SpanContext, Steps, Wait } from "@quorate/common";
+import type { PieceSink, RangeQuery, RangeTotals, Snapshot } from "@quorate/mvcc";
 import { encodeRangeReply, type Fault, lengthOf, MessageBuilder } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
 import type { PacedJob } from "../respond/pacer.js";
@@ -42,6 +42,8 @@ export class RangeStream implements PacedJob, RequestOwner {
   /** Records that have been read and not sent. */
   readonly #ahead: Uint8Array[] = [];
   #aheadBytes = 0;
+  /** Set by a step that has ended because a reader thread is at work. */
+  #wait: Wait | undefined;
   #chunkKeys = firstChunkKeys;
 
   constructor(parts: ResponseParts, call: StreamedRange) {
@@ -67,6 +69,11 @@ export class RangeStream implements PacedJob, RequestOwner {
   }
 
   step(): void {
+    const wait = this.#wait;
+    if (wait !== undefined && !this.#hasChunk()) {
+      this.#wait = undefined;
+      return this.#parts.pacer.scheduleAfter(wait, this, { sends: true });
+    }
     if (!this.#hasChunk()) this.#totals = this.#steps.next().value;
     if (this.#hasChunk()) this.#sendChunk();
     else this.#parts.pacer.schedule(this, { sends: true });
@@ -104,7 +111,13 @@ export class RangeStream implements PacedJob, RequestOwner {
       this.#ahead.push(...records);
       this.#hold(lengthOf(records));
     };
-    return yield* snapshot.range({ ...query, sort }, take, trace);
+    const pieces: PieceSink = {
+      take: ({ records }) => take(records),
+      waitFor: (wait) => {
+        this.#wait = wait;
+      },
+    };
+    return yield* snapshot.range({ ...query, sort, pieces }, take, trace);
   }
 
   get #chunkBytesMax(): number {

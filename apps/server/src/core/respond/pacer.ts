@@ -1,4 +1,4 @@
-import type { Clock, Revision, Timer } from "@quorate/common";
+import type { Clock, Revision, Timer, Wait } from "@quorate/common";
 import { MvccError, isDamage } from "@quorate/mvcc";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
@@ -59,6 +59,8 @@ export class Pacer {
   /** Those whose next step is with the scheduler, and those whose next step waits for memory for a piece. */
   readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
   readonly #sending = new Set<PacedJob>();
+  /** Those that wait for a reader thread. */
+  readonly #fetching = new Set<PacedJob>();
   /** Those that wait for their clients, and since when. */
   readonly #stalled = new Map<PacedJob, number>();
   readonly #costly = new CostlyPlaces<PacedJob>(costlyMax, () => 1);
@@ -107,6 +109,14 @@ export class Pacer {
     this.#enqueue(job, sends);
   }
 
+  /** As `schedule`, once a reader thread has delivered. */
+  scheduleAfter(wait: Wait, job: PacedJob, next: { sends: boolean }): void {
+    this.#fetching.add(job);
+    wait(() => {
+      if (this.#fetching.delete(job)) this.schedule(job, next);
+    });
+  }
+
   /** False for a job that has to wait for a place. It should hold nothing meanwhile. */
   mayGoOn(job: PacedJob): boolean {
     if (job.isCostly !== true) return !job.operations || this.#transactions.take(job);
@@ -131,13 +141,14 @@ export class Pacer {
     const ticket = this.#scheduled.size === 0 ? undefined : this.#scheduled.get(job);
     if (ticket !== undefined) this.#scheduler.cancel(ticket);
     this.#scheduled.delete(job);
+    this.#fetching.delete(job);
     this.#sending.delete(job);
     this.#stalled.delete(job);
     this.leavePlace(job);
   }
 
   stop(): void {
-    const waiting = [...this.#costly.waiting, ...this.#transactions.waiting];
+    const waiting = [...this.#costly.waiting, ...this.#transactions.waiting, ...this.#fetching];
     for (const job of [...waiting, ...this.#scheduled.keys(), ...this.#sending, ...this.#stalled.keys()]) {
       job.abort({ code: "server/stopped" });
     }

@@ -22,6 +22,9 @@ export type Response = Readonly<{
 
 export type ResponseParts = Readonly<{ requests: Requests; memory: ResponseMemory; pacer: Pacer }>;
 
+/** Reader threads measure a range without its values. One with more pieces arrives sooner if it is sent while it is read. */
+const keptPiecesMax = 64;
+
 /**
  * Sends a response of any size. It is read in steps, and kept while there is memory for it. One that
  * could not be kept has been measured, and is read again from its snapshot as its client takes it.
@@ -70,7 +73,10 @@ class ResponseJob implements PacedJob, RequestOwner {
   }
 
   step(): void {
-    if (this.#restBytes === undefined) this.#measure();
+    const { wait } = this.#writer;
+    this.#writer.wait = undefined;
+    if (wait !== undefined) this.#parts.pacer.scheduleAfter(wait, this, { sends: this.#restBytes !== undefined });
+    else if (this.#restBytes === undefined) this.#measure();
     else if (this.#body === undefined) this.#sendKept();
     else this.#sendNext();
   }
@@ -122,11 +128,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     }
     this.operations = this.#body?.operations ?? 0;
     if (step.done !== true && !pacer.mayGoOn(this)) return this.#startLater();
-    if (
-      writer.isKeeping &&
-      !memory.mayKeep(step.done === true ? writer.length : writer.expectedLength, this.#heldBytes)
-    )
-      writer.stopKeeping();
+    if (writer.isKeeping && !this.#mayKeep(step.done === true)) writer.stopKeeping();
     this.#hold(writer.isKeeping ? writer.length : 0);
     requests.enter(serial, this);
     if (step.done !== true) return pacer.schedule(this, { sends: false });
@@ -139,6 +141,15 @@ class ResponseJob implements PacedJob, RequestOwner {
       pacer.leavePlace(this);
     }
     this.#send([]); // The front asks for the first piece when the connection can take it.
+  }
+
+  #mayKeep(isComplete: boolean): boolean {
+    const { memory } = this.#parts;
+    const { length, expectedLength, wait } = this.#writer;
+    if (isComplete) return memory.mayKeep(length, this.#heldBytes);
+    const isPlainFetch = wait !== undefined && this.operations === 0 && !this.#response.isApplied;
+    if (isPlainFetch && expectedLength - length > keptPiecesMax * memory.bounds.pieceBytes) return false;
+    return memory.mayKeep(expectedLength, this.#heldBytes);
   }
 
   /** Gives up what it has done, to begin again when it has a place. */

@@ -1,0 +1,75 @@
+import { close, openSync, read } from "node:fs";
+import { promisify } from "node:util";
+
+const readAside = promisify(read);
+
+/** One such read is in flight, so the WAL's syncs queue behind little. */
+const preloadedPieceBytes = 256 * 1024;
+
+export type Preloading = Readonly<{ restBytes: number; ended: Promise<void> }>;
+
+/**
+ * Reads the bytes of a database that SQLite has open. Closing any descriptor of a file drops all POSIX
+ * locks of the process on it, so this one stays open until the store has closed or replaced the file.
+ */
+export class DatabaseFile {
+  readonly #path: string;
+  readonly #reads = new Set<Promise<unknown>>();
+  #descriptor: number | undefined;
+  #isClosed = false;
+  #preloading: { restBytes: number; readonly ended: Promise<void> } | undefined;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Valid in every thread, until `close`. */
+  get descriptor(): number {
+    if (this.#isClosed) throw new Error("the database file is closed");
+    this.#descriptor ??= openSync(this.#path, "r");
+    return this.#descriptor;
+  }
+
+  /** Defined while the whole file is being preloaded. */
+  get preloading(): Preloading | undefined {
+    return this.#preloading;
+  }
+
+  /** Reads the file in order, up to `bytesMax`, so that later reads in key order find it in the page cache. Never rejects. */
+  async preload({ fileBytes, bytesMax }: Readonly<{ fileBytes: number; bytesMax: number }>): Promise<void> {
+    const bytes = Math.min(fileBytes, bytesMax);
+    if (bytes < preloadedPieceBytes) return;
+    const piece = Buffer.allocUnsafeSlow(preloadedPieceBytes);
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    const progress = { restBytes: bytes, ended };
+    if (bytes === fileBytes) this.#preloading = progress;
+    try {
+      for (; progress.restBytes > 0; progress.restBytes -= piece.length) await this.read(piece, bytes - progress.restBytes);
+    } catch {
+      // The file has been closed, or has an unreadable sector, which the read that needs it reports.
+    }
+    this.#preloading = undefined;
+    end();
+  }
+
+  /** Reads without blocking this thread. @returns the number of bytes. */
+  async read(into: Uint8Array, position: number): Promise<number> {
+    const reading = readAside(this.descriptor, into, 0, into.length, position);
+    this.#reads.add(reading);
+    try {
+      return (await reading).bytesRead;
+    } finally {
+      this.#reads.delete(reading);
+    }
+  }
+
+  /** Call it after SQLite's connections have been closed, or the file has lost its name. */
+  async close(): Promise<void> {
+    const descriptor = this.#descriptor;
+    this.#isClosed = true;
+    this.#descriptor = undefined;
+    if (descriptor === undefined) return;
+    await Promise.allSettled(this.#reads);
+    await new Promise((closed) => close(descriptor, closed));
+  }
+}

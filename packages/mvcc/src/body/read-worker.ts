@@ -1,0 +1,44 @@
+import { parentPort, workerData } from "node:worker_threads";
+import { assert } from "@quorate/common";
+import { FileGuard } from "./file-guard.js";
+import { PieceReader } from "./piece-reader.js";
+import type { FromReader, ReaderStart, ToReader } from "./read-thread.js";
+import { type Connection, openForReading } from "./schema.js";
+import { lowerThreadPriority } from "./thread-priority.js";
+
+/** Each record is read once, so only the upper pages of the tables are worth keeping. */
+const cacheBytes = 1024 * 1024;
+
+// A reader thread. Each statement is a transaction of its own, so it does not delay checkpoints.
+assert(parentPort !== null, "a reader thread is started as a worker");
+const port = parentPort;
+const db = open(workerData as ReaderStart);
+const reader = new PieceReader(db);
+lowerThreadPriority();
+
+port.on("message", (message: ToReader) => {
+  if (message === "close") {
+    db.close();
+    return port.close();
+  }
+  let answer: FromReader;
+  try {
+    const startMs = performance.now();
+    answer = { piece: reader.read(message.request, message), workMs: performance.now() - startMs };
+  } catch {
+    // The store repeats the read on its own connection, and reports the error from there.
+  }
+  port.postMessage(answer, answer?.piece.bytes === undefined ? [] : [answer.piece.bytes.buffer]);
+});
+
+function open({ path, guard: memory }: ReaderStart): Connection {
+  const guard = new FileGuard(memory);
+  guard.hold();
+  try {
+    const opened = openForReading({ path, cacheBytes });
+    opened.pragma("user_version"); // The first read opens SQLite's log.
+    return opened;
+  } finally {
+    guard.release();
+  }
+}

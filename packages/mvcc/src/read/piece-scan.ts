@@ -1,0 +1,155 @@
+import type { Revision, Steps } from "@quorate/common";
+import { framedLength, type Piece } from "../body/piece-reader.js";
+import type { PieceSink } from "../mvcc.js";
+import { spanAfter, type TextSpan } from "../record/key-range.js";
+import type { StoredKey } from "./located.js";
+import type { ReadPace } from "./read-pace.js";
+import type { PendingPiece, ReadPool } from "./read-pool.js";
+import type { ReadView } from "./read-view.js";
+
+/** Keys that are located at a time, and measured in one piece. */
+const locatedKeysMax = 128;
+/** A thread reads the key index ahead of the scan, each time after so many keys. */
+const indexKeys = 1024;
+const piecesAheadMax = 8;
+/** The memory of a request that returns no records. */
+const requestBytes = 4096;
+/** Smaller records are faster to read in blocks. */
+const recordBytesMin = 1024;
+
+type Parts = Readonly<{ view: ReadView; pool: ReadPool; pace: ReadPace; revision(): Revision | undefined }>;
+type Options = Readonly<{ limit: number; expectedRows: number; recordBytes: number; sink: PieceSink; needsValues(): boolean }>;
+
+/** A record of the result: in the file, or from the write buffer. */
+type Row = StoredKey | Uint8Array;
+type Requested = Readonly<{ rows: readonly Row[]; pending: PendingPiece }>;
+
+/**
+ * Reads a long range of large records. This thread only finds out which rows belong to the revision.
+ * Reader threads fetch them, several pieces ahead. The caller's pin keeps the rows in the file.
+ */
+export class PieceScan {
+  /** The part of the span that has not been located. */
+  rest: TextSpan | undefined;
+  /** The average in the last piece. */
+  recordBytes: number;
+  readonly #parts: Parts;
+  readonly #options: Options;
+  readonly #located: Row[] = [];
+  readonly #requested: Requested[] = [];
+  #count = 0;
+  #index: PendingPiece | undefined;
+  #keysSinceIndex = indexKeys;
+
+  constructor(parts: Parts, span: TextSpan, options: Options) {
+    this.#parts = parts;
+    this.#options = options;
+    this.rest = span;
+    this.recordBytes = options.recordBytes;
+  }
+
+  /** Ends early, with a `rest`, where the records become small. @returns how many it has handed over. */
+  *run(): Steps<number> {
+    const { pace, pool } = this.#parts;
+    const [located, requested] = [this.#located, this.#requested];
+    yield* this.#await({ wait: pool.waitForPreload(this.#options.expectedRows) });
+    try {
+      for (;;) {
+        if (pace.isStepOver()) yield;
+        const mayRequest = requested.length === 0 || (requested.length < piecesAheadMax && pool.mayReadAhead);
+        if (mayRequest && located.length > 0) requested.push(this.#request(located.splice(0, this.#pieceRows())));
+        else if (mayRequest && this.rest !== undefined && this.recordBytes >= recordBytesMin) {
+          if (this.#keysSinceIndex >= indexKeys) yield* this.#readIndexAhead(this.rest);
+          this.#locate(this.rest);
+        } else if (requested[0] !== undefined) {
+          yield* this.#await(requested[0].pending);
+          this.#handOver(requested.shift() as Requested);
+        } else return this.#count;
+      }
+    } finally {
+      this.#index?.drop();
+      for (const { pending } of requested) pending.drop();
+    }
+  }
+
+  *#await({ wait }: Pick<PendingPiece, "wait">): Steps<void> {
+    if (wait !== undefined) {
+      this.#options.sink.waitFor(wait);
+      yield;
+    }
+    this.#parts.revision(); // It throws if the store has been replaced meanwhile.
+  }
+
+  /** Each request covers two stretches, so the scan waits only for the one before. */
+  *#readIndexAhead({ start }: TextSpan): Steps<void> {
+    const keys = Math.min(2 * indexKeys, this.#options.limit - this.#count);
+    const isFirst = this.#index === undefined;
+    if (this.#index !== undefined) yield* this.#await(this.#index);
+    this.#index?.drop();
+    this.#index = this.#parts.pool.read({ kind: "index", start, keys }, requestBytes);
+    this.#keysSinceIndex = 0;
+    if (isFirst) yield* this.#await(this.#index);
+  }
+
+  #locate(span: TextSpan): void {
+    const { view, pace, revision } = this.#parts;
+    const bytesMax = pace.memory.stepBytes();
+    let [keys, bytes] = [0, 0];
+    this.rest = undefined;
+    for (const found of view.locate(span, revision(), locatedKeysMax)) {
+      const row = found.seq === undefined ? found.record : found;
+      keys++;
+      bytes += row instanceof Uint8Array ? row.length : found.key.length;
+      if (row !== undefined) {
+        this.#located.push(row);
+        if (++this.#count >= this.#options.limit) break;
+      }
+      if (keys < locatedKeysMax && bytes < bytesMax) continue;
+      this.rest = spanAfter(span, found.key);
+      break;
+    }
+    this.#keysSinceIndex += keys;
+    pace.spend(keys, bytes);
+  }
+
+  #pieceRows(): number {
+    if (!this.#options.needsValues()) return locatedKeysMax;
+    return Math.ceil(this.#parts.pace.memory.stepBytes() / this.recordBytes);
+  }
+
+  #request(rows: readonly Row[]): Requested {
+    const { pool, pace } = this.#parts;
+    const numbers = rows.map((row) => (row instanceof Uint8Array ? -row.length : row.seq));
+    const bytesMax = 1.5 * pace.memory.stepBytes();
+    const pending = this.#options.needsValues()
+      ? pool.read({ kind: "records", rows: numbers, bytesMax }, Math.max(bytesMax, this.recordBytes))
+      : pool.read({ kind: "lengths", rows: numbers }, requestBytes);
+    return { rows, pending };
+  }
+
+  #handOver({ rows, pending }: Requested): void {
+    const { sink, needsValues } = this.#options;
+    const piece = pending.take();
+    const { lengths, bytes } = piece;
+    const count = bytes === undefined && needsValues() ? 0 : lengths.length;
+    if (count < rows.length) this.#requested.unshift(this.#request(rows.slice(count)));
+    if (count === 0) return;
+    const length = lengths.reduce((sum, one) => sum + framedLength(one), 0);
+    this.recordBytes = length / count;
+    this.#parts.pace.spend(count, bytes?.length ?? 0);
+    sink.take({ count, length, bytes, records: this.#complete(piece, rows) });
+  }
+
+  /** Fills the gaps of a piece, and checks that its other records are the ones that the index has named. */
+  #complete({ lengths, bytes }: Piece, rows: readonly Row[]): Uint8Array[] {
+    if (bytes === undefined) return [];
+    let end = 0;
+    return lengths.map((length, i) => {
+      end += framedLength(length);
+      const [record, row] = [bytes.subarray(end - length, end), rows[i] as Row];
+      if (row instanceof Uint8Array) record.set(row);
+      else this.#parts.view.body.verifyLocated(record, row);
+      return record;
+    });
+  }
+}

@@ -1,0 +1,168 @@
+import type { Clock, Timer, Wait } from "@quorate/common";
+import type { Preloading } from "../body/database-file.js";
+import type { Piece, PieceRequest } from "../body/piece-reader.js";
+import type { FromReader, ReadThread } from "../body/read-thread.js";
+import type { BodyReader } from "../body/reader.js";
+
+/** A read that may be running in a thread. */
+export interface PendingPiece {
+  /** Undefined once there is nothing to wait for. */
+  readonly wait: Wait | undefined;
+  /** The thread's result. Without one it reads in the calling thread. @throws as `PieceReader.read`. */
+  take(): Piece;
+  drop(): void;
+}
+
+type Parts = Readonly<{ reader: BodyReader; startThread(): ReadThread; clock: Clock }>;
+
+/** Memory that is set aside for a read. `piece` is its result, from `readAtMs` on. */
+type Slot = { bytes: number; piece: Piece | undefined; readAtMs: number | undefined };
+
+/** A result that has not been taken for this long belongs to a paused client, and gives way to other reads. */
+const staleMs = 500;
+/** Threads end after one to two such intervals without a request. */
+const idleMs = 15_000;
+/** More threads than this only help to overlap reads from the disk. */
+const cachedThreadsMax = 2;
+/** A thread that takes longer for each record, several times in a row, is waiting for the disk. */
+const slowRecordMs = 0.15;
+const slowPiecesMin = 8;
+/** A disk reads about this much in order while it would fetch one large record. */
+const recordCostBytes = 256 * 1024;
+
+/**
+ * The reader threads of a store, and the memory for what they have read ahead. Their results are only a
+ * cache: a read that has no memory, has failed or was evicted runs on the store's own connection.
+ */
+export class ReadPool {
+  readonly #parts: Parts;
+  readonly #limits: Readonly<{ bytes: number; threads: number }>;
+  readonly #threads: ReadThread[] = [];
+  readonly #slots = new Set<Slot>();
+  #bytes = 0;
+  #preloading: Preloading | undefined;
+  #slowPieces = 0;
+  #idleTimer: Timer | undefined;
+  #wasUsed = false;
+  #isClosed = false;
+  #ended: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: Parts, limits: Readonly<{ bytes: number; threads: number }>) {
+    this.#parts = parts;
+    this.#limits = limits;
+  }
+
+  /** Reading ahead may use half of the memory. The rest is for pieces that are needed now. */
+  get mayReadAhead(): boolean {
+    return this.#makeRoom(this.#limits.bytes / 2);
+  }
+
+  notePreload(preloading: Preloading | undefined): void {
+    this.#preloading = preloading;
+    void preloading?.ended.then(() => this.notePreload(undefined));
+  }
+
+  /** Defined if the preload ends sooner than so many single reads would. They would also split its large reads. */
+  waitForPreload(records: number): Wait | undefined {
+    const preloading = this.#preloading;
+    if (preloading === undefined || preloading.restBytes > records * recordCostBytes) return undefined;
+    return (resume) => void preloading.ended.then(resume);
+  }
+
+  /** @param bytes an estimate of the result's size. */
+  read(request: PieceRequest, bytes: number): PendingPiece {
+    const slot: Slot = { bytes, piece: undefined, readAtMs: undefined };
+    const thread = this.#makeRoom(this.#limits.bytes) ? this.#chooseThread() : undefined;
+    let isRunning = thread !== undefined;
+    let isDropped = false;
+    let resume: (() => void) | undefined;
+    if (thread !== undefined) {
+      this.#slots.add(slot);
+      this.#bytes += bytes;
+      thread.read(request, (answer) => {
+        isRunning = false;
+        if (isDropped) return this.#free(slot);
+        this.#keep(slot, answer);
+        resume?.();
+      });
+    }
+    const wait: Wait = (run) => {
+      resume = run;
+      if (!isRunning) void Promise.resolve().then(() => isDropped || run());
+    };
+    const drop = (): void => {
+      isDropped = true;
+      if (!isRunning) this.#free(slot);
+    };
+    return {
+      get wait() {
+        return isRunning ? wait : undefined;
+      },
+      take: () => {
+        const { piece } = slot;
+        drop();
+        return piece ?? this.#parts.reader.piece(request);
+      },
+      drop,
+    };
+  }
+
+  /** Ends the threads after their pending reads. Later reads start new ones, on the file that has the name then. */
+  endThreads(): void {
+    this.#idleTimer?.cancel();
+    this.#idleTimer = undefined;
+    this.#ended = Promise.all([this.#ended, ...this.#threads.splice(0).map((thread) => thread.close())]).then(() => {});
+  }
+
+  /** Resolves when no thread has the file open. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.endThreads();
+    await this.#ended;
+  }
+
+  #keep(slot: Slot, answer: FromReader): void {
+    if (answer === undefined) return this.#free(slot);
+    const { piece, workMs } = answer;
+    const bytes = piece.bytes?.length ?? slot.bytes;
+    this.#bytes += bytes - slot.bytes;
+    Object.assign(slot, { bytes, piece, readAtMs: this.#parts.clock.monotonicMs() });
+    this.#slowPieces = workMs > slowRecordMs * piece.lengths.length ? this.#slowPieces + 1 : 0;
+  }
+
+  #free(slot: Slot): void {
+    if (this.#slots.delete(slot)) this.#bytes -= slot.bytes;
+    slot.piece = undefined;
+  }
+
+  #makeRoom(bytesMax: number): boolean {
+    if (this.#bytes < bytesMax) return true;
+    const nowMs = this.#parts.clock.monotonicMs();
+    for (const slot of this.#slots) if (nowMs - (slot.readAtMs ?? nowMs) >= staleMs) this.#free(slot);
+    return this.#bytes < bytesMax;
+  }
+
+  #chooseThread(): ReadThread | undefined {
+    if (this.#isClosed) return undefined;
+    this.#wasUsed = true;
+    this.#idleTimer ??= this.#endWhenIdle();
+    const threads = this.#threads;
+    const [best] = threads.toSorted((a, b) => a.pending - b.pending);
+    const isUseful = threads.length < cachedThreadsMax || this.#slowPieces >= slowPiecesMin;
+    if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
+    try {
+      threads.push(this.#parts.startThread());
+    } catch {
+      // The system has refused a thread. The read does not depend on it.
+    }
+    return threads.at(-1);
+  }
+
+  #endWhenIdle(): Timer {
+    return this.#parts.clock.after(idleMs, () => {
+      if (!this.#wasUsed) return this.endThreads();
+      this.#wasUsed = false;
+      this.#idleTimer = this.#endWhenIdle();
+    });
+  }
+}

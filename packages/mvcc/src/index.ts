@@ -54,6 +54,7 @@ export type {
   PutResult,
   RangeChunk,
   RangeCursor,
+  LiveBackup,
   PieceSink,
   RangePiece,
   RangeQuery,

@@ -427,6 +427,16 @@ export interface Backup extends StoreCopy {
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
 }
 
+/**
+ * The database file itself, which is verified while it is read. `chunks` withholds the last piece until
+ * all bytes have passed, and throws if they fail or the store needs its file back.
+ */
+export interface LiveBackup extends Backup {
+  readonly verified: Promise<void>;
+  /** How far any reader has come. */
+  readonly readBytes: number;
+}
+
 /** Bytes of the database file, and an estimate of those that it would have after `defragment`. */
 export type StoreSize = Readonly<{ totalBytes: number; inUseBytes: number }>;
 
@@ -552,6 +562,12 @@ export interface Mvcc {
    * @throws MvccError "mvcc/corrupt" when the store fails verification.
    */
   backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup>;
+  /**
+   * A backup without a temporary file. Checkpoints and physical compaction wait until it is closed. It fails if that
+   * takes longer than 30 s plus 1 s for each 10 MB, if SQLite's log grows too much, or if a write fails.
+   * @returns undefined when `backup` should be used: another reader holds the file, or most of it is unused.
+   */
+  liveBackup(): Promise<LiveBackup | undefined>;
   /** As `backup` with `mayWait`, in a form that the caller knows how to write: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
   /**

@@ -149,6 +149,7 @@ function openStore(
     reader,
     readPool: new ReadPool({ reader, startThread, clock }, readLimits),
     connect,
+    usesThread: !isAlone,
     blockFile,
     settings,
     ports,

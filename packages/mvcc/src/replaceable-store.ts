@@ -15,6 +15,7 @@ import { FileGuard } from "./body/file-guard.js";
 import type {
   Attachment,
   Backup,
+  LiveBackup,
   CopyProgram,
   DataFormat,
   EntryId,
@@ -221,6 +222,10 @@ export class ReplaceableStore implements Mvcc {
 
   backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup> {
     return this.#store.backup(signal, options);
+  }
+
+  liveBackup(): Promise<LiveBackup | undefined> {
+    return this.#store.liveBackup();
   }
 
   copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {

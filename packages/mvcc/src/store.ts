@@ -45,6 +45,7 @@ import type {
   HistoryLimits,
   HistorySearch,
   HistorySearchLimits,
+  LiveBackup,
   MirrorState,
   Mvcc,
   MvccPorts,
@@ -65,6 +66,7 @@ import type {
   Written,
 } from "./mvcc.js";
 import { isPassing, MvccError } from "./mvcc-error.js";
+import { LiveBackups } from "./jobs/live-backups.js";
 import { Pins } from "./jobs/pins.js";
 import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
 import { PinnedRevision } from "./read/pinned-revision.js";
@@ -96,6 +98,7 @@ export type StoreParts = Readonly<{
   /** Opens another connection for the reader. */
   connect: () => Connection;
   guard: FileGuard;
+  usesThread: boolean;
   telemetry: MvccTelemetry;
   backups: Backups;
   /** Where blocks go that have no room in memory. */
@@ -141,6 +144,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #transactionSpan: TransactionSpan | undefined;
   readonly #largeWrites: LargeWrites;
   readonly #pins: Pins;
+  readonly #live: LiveBackups;
   readonly #turns: RewriteTurns;
   readonly #compactions: Compactions;
   readonly #surveys: SizeSurveys;
@@ -166,7 +170,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   constructor(parts: StoreParts) {
     this.#parts = parts;
     this.readPool = parts.readPool;
-    this.#file = new DatabaseFile(parts.path);
+    this.#file = new DatabaseFile(parts);
     const { state, fences, buckets, size } = parts.body.opened;
     this.#fences = new Fences(fences);
     this.#revision = state.revision as Revision;
@@ -216,7 +220,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
         listener,
         telemetry: this.#telemetry,
         wake: () => this.#scheduler.pump(),
-        isCopying: () => parts.backups.isCopying,
+        isCopying: () => parts.backups.isCopying || this.#live.isHolding,
+        isFileHeld: () => this.#live.isHolding,
       },
       state,
       parts.isSynced,
@@ -234,6 +239,16 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
     this.#largeWrites = new LargeWrites(writing, settings, ports);
     this.#pins = new Pins(() => this.#scheduler.pump());
+    this.#live = new LiveBackups({
+      path: parts.path,
+      usesThread: parts.usesThread,
+      file: () => this.#file,
+      clock: ports.clock,
+      pacing: ports.pacing,
+      scheduler: this.#scheduler,
+      pins: this.#pins,
+      checkpointBytes: settings.checkpointBytes,
+    });
     this.#turns = new RewriteTurns(ports);
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
@@ -536,6 +551,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#parts.backups.make(options?.mayWait === true ? this.#freezeInTurn : this.#freeze, signal);
   }
 
+  async liveBackup(): Promise<LiveBackup | undefined> {
+    await this.flush();
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#isClosed ? undefined : this.#live.open(this.#size);
+  }
+
   async copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
@@ -619,6 +640,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#failure = error;
     this.#scheduler.fail(error);
     void this.readPool.close();
+    void this.#live.stop(error);
     this.#largeWrites.fail(error);
     this.#flusher.fail(error);
   }
@@ -633,7 +655,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
     await this.#parts.backups.stop(error);
-    await Promise.all([isIdle, this.readPool.close()]);
+    await Promise.all([isIdle, this.readPool.close(), this.#live.stop(error)]);
     await this.#parts.body.close();
   }
 
@@ -650,6 +672,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#largeWrites.fail(new MvccError({ code: "mvcc/closed" }));
+    const isReleased = this.#live.stop(new MvccError({ code: "mvcc/closed" }));
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
@@ -660,7 +683,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#flusher.stop();
     const isIdle = this.#scheduler.stop();
     this.#scheduler.failTasks(this.#failure);
-    await Promise.all([isIdle, this.readPool.close(), this.#parts.backups.stop(this.#failure)]);
+    await Promise.all([isIdle, isReleased, this.readPool.close(), this.#parts.backups.stop(this.#failure)]);
     this.#blocks.close();
     this.#parts.reader.close();
     await this.#parts.body.close();
@@ -738,6 +761,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       ports.logger.warn("the database cannot be written; trying again", { path, job: kind, error: cause.message });
     }
     this.#failing.set(kind, error);
+    void this.#live.stop(error);
     if (kind === "compact" && error.fault.code === "mvcc/no-space") this.#flusher.noteLogFull();
     if (error.fault.code === "mvcc/no-space") this.#defragmentations.noteDiskFull();
     this.#flusher.refuse(error);
@@ -751,6 +775,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     }
     this.#setSize(result.size);
     this.#telemetry.countJob(result, kind);
+    this.#live.noteSize(result.size);
     this.#flusher.noteSize(result.size, kind);
     if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
     if (result.rewrite?.kind === "complete") this.#reconnect();
@@ -760,7 +785,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #reconnect(): void {
     this.readPool.endThreads();
     void this.#file.close();
-    this.#file = new DatabaseFile(this.#parts.path);
+    this.#file = new DatabaseFile(this.#parts);
     try {
       this.#parts.reader.reconnect(this.#parts.connect());
     } catch (error) {

@@ -31,6 +31,7 @@ const variants: Variant[] = [
       "install",
       "compaction by rewrite",
       "piece",
+      "live backup",
       "format upgrade",
       "mirror read",
       "snapshot read across a compaction",

@@ -222,6 +222,7 @@ export class MemberCore implements CoreLink {
     await this.handOver();
     this.#kernel.leaseExpiry.checkpointAll();
     await this.#whenAllApplied();
+    this.#kernel.copies.releaseFile();
     await this.#features.drain();
     await this.#logParts.installSnapshot.settled();
     await this.#logParts.logCompaction.drain();

@@ -1,4 +1,4 @@
-import { HeldTxn } from "@quorate/state-machine";
+import { HeldTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import type { MemoryOptions } from "../../src/core/contract/core-options.js";
 import type { MemoryPressure } from "../../src/ports/memory-guard.js";
@@ -75,6 +75,27 @@ describe("a response that is larger than its memory", () => {
     const prevKvs = Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i), value }));
     expect(answerOf("KV/DeleteRange", deleting)).toMatchObject({ ok: { deleted: 200n, prevKvs } });
     expect([heldBytes(), harness.member.front.pending]).toEqual([0, 0]);
+  });
+
+  it("is fetched in pieces at its revision, also inside a transaction, while its keys change", async () => {
+    const { harness, paused, heldBytes } = await begin({ responseBytes: 4_000_000 });
+    await harness.advance(5000);
+    await harness.must("KV/Put", { key: keyOf(100), value: "unflushed" });
+    const pieces = vi.spyOn(ResponseWriter.prototype, "piece");
+    const range = paused("KV/Range", everything);
+    const txn = paused("KV/Txn", { success: [{ request: { kind: "requestRange", value: everything } }] });
+    await harness.advance(100);
+    await harness.must("KV/DeleteRange", { key: keyOf(50), rangeEnd: keyOf(150) });
+    for (let i = 0; i < 1000 && !(range.isOver && txn.isOver); i++) {
+      for (const call of [range, txn]) call.drain();
+      await harness.advance(10);
+    }
+    const kvs = Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i), value: i === 100 ? "unflushed" : value }));
+    expect(answerOf("KV/Range", range)).toMatchObject({ ok: { kvs } });
+    expect(answerOf("KV/Txn", txn)).toMatchObject({ ok: { responses: [{ response: { value: { kvs } } }] } });
+    expect(new Set(pieces.mock.calls.map(([{ bytes }]) => bytes === undefined))).toEqual(new Set([true, false]));
+    expect([heldBytes(), harness.member.front.pending]).toEqual([0, 0]);
+    pieces.mockRestore();
   });
 
   it("says that its write was applied when it has to give way to a compaction", async () => {

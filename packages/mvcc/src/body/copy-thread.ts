@@ -1,6 +1,7 @@
 import type { CopyProgram, CopyRequest } from "../mvcc.js";
 import { Worker } from "node:worker_threads";
 import { copyDatabase } from "./copy.js";
+import type { LiveCheckRequest } from "./live-check.js";
 import type { ScrubRequest } from "./scrub.js";
 
 const workerUrl = new URL(
@@ -15,7 +16,7 @@ export const ownCopy: CopyProgram = { thread: workerUrl, write: copyDatabase };
 export class CopyThread {
   readonly #worker: Worker;
 
-  constructor(thread: URL, request: CopyRequest | ScrubRequest, receive?: (message: never) => void) {
+  constructor(thread: URL, request: CopyRequest | ScrubRequest | LiveCheckRequest, receive?: (message: never) => void) {
     this.#worker = new Worker(thread, {
       workerData: request,
       name: "mvcc-copy",

@@ -1,4 +1,4 @@
-import { close, openSync, read } from "node:fs";
+import { close, closeSync, openSync, read, readSync } from "node:fs";
 import { promisify } from "node:util";
 
 const readAside = promisify(read);
@@ -14,12 +14,15 @@ export type Preloading = Readonly<{ restBytes: number; ended: Promise<void> }>;
  */
 export class DatabaseFile {
   readonly #path: string;
+  readonly #usesThread: boolean;
   readonly #reads = new Set<Promise<unknown>>();
   #descriptor: number | undefined;
   #isClosed = false;
   #preloading: { restBytes: number; readonly ended: Promise<void> } | undefined;
 
-  constructor(path: string) {
+  /** @param options without `usesThread` every call is complete when it returns, as a simulation needs it. */
+  constructor({ path, usesThread }: Readonly<{ path: string; usesThread: boolean }>) {
+    this.#usesThread = usesThread;
     this.#path = path;
   }
 
@@ -52,8 +55,9 @@ export class DatabaseFile {
     end();
   }
 
-  /** Reads without blocking this thread. @returns the number of bytes. */
+  /** @returns the number of bytes. */
   async read(into: Uint8Array, position: number): Promise<number> {
+    if (!this.#usesThread) return readPiece(this.descriptor, into, position);
     const reading = readAside(this.descriptor, into, 0, into.length, position);
     this.#reads.add(reading);
     try {
@@ -69,7 +73,13 @@ export class DatabaseFile {
     this.#isClosed = true;
     this.#descriptor = undefined;
     if (descriptor === undefined) return;
+    if (!this.#usesThread) return closeSync(descriptor);
     await Promise.allSettled(this.#reads);
     await new Promise((closed) => close(descriptor, closed));
   }
+}
+
+/** As `DatabaseFile.read`, in a thread that may block. */
+export function readPiece(descriptor: number, into: Uint8Array, position: number): number {
+  return readSync(descriptor, into, 0, into.length, position);
 }

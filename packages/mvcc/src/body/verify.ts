@@ -60,7 +60,7 @@ export function* verifyAll(db: Connection, options: Omit<VerifyOptions, "decodes
 }
 
 /** Verifies SQLite's pages, and the tables against each other. It reads the whole file in one transaction. @throws as `verifyRows`. */
-function verifyStructure(db: Connection): void {
+export function verifyStructure(db: Connection): void {
   db.transaction(() => {
     const found = String(db.pragma("integrity_check(1)", { simple: true }));
     if (found !== "ok") throw inconsistency(db.name, found.replace(/\s*\n\s*/g, ": "));

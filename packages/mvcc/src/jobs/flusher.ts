@@ -47,6 +47,7 @@ export class Flusher {
   readonly #listener: FlushListener;
   readonly #telemetry: MvccTelemetry;
   readonly #wake: () => void;
+  readonly #isFileHeld: () => boolean;
   readonly #periodic: PeriodicCheckpoint;
   #state: { flushed: EntryId; durable: EntryId; lastSeq: number };
   #timer: Timer | undefined;
@@ -76,6 +77,8 @@ export class Flusher {
       telemetry: MvccTelemetry;
       wake: () => void;
       isCopying: () => boolean;
+      /** Whether a checkpoint could write nothing now. */
+      isFileHeld: () => boolean;
     },
     state: BodyState,
     isSynced: boolean,
@@ -86,6 +89,7 @@ export class Flusher {
     this.#listener = parts.listener;
     this.#telemetry = parts.telemetry;
     this.#wake = parts.wake;
+    this.#isFileHeld = parts.isFileHeld;
     this.#periodic = new PeriodicCheckpoint(parts.settings.checkpointIntervalMs, parts);
     const flushed = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
     // What was found in the file may sit in its log, unsynced. The first checkpoint makes it durable.
@@ -179,7 +183,7 @@ export class Flusher {
   /** The next flush or checkpoint, if there is a reason for one. */
   nextWork(): Work | undefined {
     const isAsked = this.#wantsCheckpoint || (this.#durableWaiters.length > 0 && !this.#needsFlush());
-    if (isAsked && !this.#isPausing) return this.#checkpoint({ isRequired: true });
+    if (isAsked && !this.#isPausing && !this.#isFileHeld()) return this.#checkpoint({ isRequired: true });
     if (this.#periodic.next === "flush" && this.#head.isEmpty) this.#periodic.flushed();
     if (this.#periodic.next === "checkpoint") return this.#checkpoint({ isRequired: false });
     if (this.#settings.writesBack && this.#logBytes - this.#writtenBack.log >= logWriteBackBytes) {

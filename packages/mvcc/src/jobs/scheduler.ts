@@ -69,6 +69,7 @@ export class Scheduler {
   /** Work that comes before all other. While the body is reserved, there is no other. */
   #submitted: Work[] = [];
   #isReserved = false;
+  #isPaused = false;
   readonly #pacing: Pacing | undefined;
   /** No slice starts during a rest; urgent work does. */
   #isSliceResting = false;
@@ -107,6 +108,15 @@ export class Scheduler {
     this.#isReserved = false;
     this.#submitted = [];
     this.submit(last);
+  }
+
+  /** No job starts until the returned function is called. */
+  pause(): () => void {
+    this.#isPaused = true;
+    return () => {
+      this.#isPaused = false;
+      this.pump();
+    };
   }
 
   /** Runs something after a pause, and looks for work then. */
@@ -163,7 +173,7 @@ export class Scheduler {
   }
 
   #startOne(): boolean {
-    if (this.#isResting) return false;
+    if (this.#isResting || this.#isPaused) return false;
     const submitted = this.#submitted.shift();
     if (submitted !== undefined) this.#run(submitted.job, submitted.done, submitted.failed);
     if (submitted !== undefined || this.#isReserved) return submitted !== undefined;

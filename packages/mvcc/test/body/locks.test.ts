@@ -69,6 +69,7 @@ describe("the lock on the database file", () => {
       ],
       ["a write-back", () => store.checkpoint()],
       ["a backup", () => readSome(store)],
+      ["a live backup", () => store.liveBackup().then((live) => live?.verified.then(() => live.close()))],
       ["a hash", () => store.hash()],
       ["a compaction", () => compactFully(store, store.revision)],
       ["a defragmentation", () => store.defragment()],

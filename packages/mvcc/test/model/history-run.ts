@@ -181,7 +181,9 @@ export class HistoryRun {
   }
 
   async #takeBackup(): Promise<void> {
-    const backup = await this.store.backup();
+    const live = this.model.revision % 2 === 0 ? await this.store.liveBackup() : undefined;
+    if (live !== undefined) this.#reached.add("live backup");
+    const backup = live ?? (await this.store.backup());
     const path = `${this.#options.path}.saved`;
     expect([backup.revision, backup.applied]).toEqual([this.model.revision, this.store.applied]);
     await pipeline(backup.chunks(65_536), createWriteStream(path));

@@ -19,6 +19,7 @@ export type Path =
   | "large write"
   | "compaction by rewrite"
   | "piece"
+  | "live backup"
   | "install"
   | "format upgrade"
   | "mirror read"

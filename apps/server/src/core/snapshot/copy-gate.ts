@@ -1,12 +1,12 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-import { type Backup, type CopyProgram, type Mvcc, MvccError, type StoreCopy } from "@quorate/mvcc";
+import { type Backup, type CopyProgram, type LiveBackup, type Mvcc, MvccError, type StoreCopy } from "@quorate/mvcc";
 import { checkSpaceForCopy, freeBytesMin, type MeasureFreeBytes, spaceForCopy } from "./copy-space.js";
 
 /** Who gets a copy. A quorum may depend on a copy for a peer, so it takes precedence. */
 export type CopyPurpose = "peer" | "backup" | "client";
 
 type Parts = Readonly<{
-  state: { readonly mvcc: Pick<Mvcc, "backup" | "copy" | "size" | "headBytes" | "uncompressedBytes"> };
+  state: { readonly mvcc: Pick<Mvcc, "backup" | "liveBackup" | "copy" | "size" | "headBytes" | "uncompressedBytes"> };
 }>;
 type Ports = Readonly<{ clock: Clock; logger: Logger; measureFreeBytes?: MeasureFreeBytes | undefined }>;
 
@@ -31,6 +31,7 @@ const etcdFormatGrowth = 1.25;
  * Admits every copy of the database that is written to this member's disk: snapshots and repairs
  * for peers, backup bases, and clients' snapshots.
  *
+ * - A peer gets the database file itself where that is possible, which takes no copy.
  * - A copy begins only if it fits, and is given up before the disk is full.
  * - Copies are written one at a time, except that one for a peer waits only for other peers' copies.
  * - A copy for a peer takes the space of the others if it needs that.
@@ -42,6 +43,10 @@ export class CopyGate {
   /** In the order of the requests. */
   readonly #copies = new Set<Copy>();
   #timer: Timer | undefined;
+  /** The last live backup. If it was not read to its end, the next peer gets a copy. */
+  #live: LiveBackup | undefined;
+  #hasFallenBack = false;
+  #mayHoldFile = true;
 
   constructor(parts: Parts, options: Readonly<{ databasePath: string }>, ports: Ports) {
     this.#parts = parts;
@@ -60,6 +65,29 @@ export class CopyGate {
     return this.#make(purpose, signal, { estimate: () => this.#databaseBytes(), write });
   }
 
+  /**
+   * A live backup, or else a copy. A copy is slower, but it survives any write rate and link speed,
+   * and its failure reports a corrupt database.
+   * @param options `isVerifiedFirst`: no byte may leave before the verification has ended.
+   * @throws as `backup`.
+   */
+  async forPeer(signal: AbortSignal, { isVerifiedFirst }: { isVerifiedFirst: boolean }): Promise<Backup | LiveBackup> {
+    const live = await this.#openLive();
+    try {
+      if (isVerifiedFirst) await live?.verified;
+      if (live !== undefined) return live;
+    } catch (error) {
+      this.#ports.logger.warn("cannot send the database file itself; making a copy", { error: String(error) });
+    }
+    return this.backup("peer", signal);
+  }
+
+  /** The member is about to stop, and its last checkpoint must not wait for a transfer. */
+  releaseFile(): void {
+    this.#mayHoldFile = false;
+    this.#live?.close();
+  }
+
   /** A client's copy in etcd's format. @throws as `backup`. */
   convert(program: CopyProgram, signal: AbortSignal): Promise<StoreCopy> {
     const { state } = this.#parts;
@@ -72,6 +100,19 @@ export class CopyGate {
     const copies = this.#onDisk();
     const freeBytes = (await this.#freeBytes()) + bytesOf(copies, "writing") + bytesOf(copies, "written");
     checkSpaceForCopy(this.#path, { sizeBytes: this.#databaseBytes(), freeBytes });
+  }
+
+  async #openLive(): Promise<LiveBackup | undefined> {
+    const last = this.#live;
+    if (last !== undefined && last.readBytes < last.sizeBytes && !this.#hasFallenBack) {
+      this.#hasFallenBack = true;
+      return undefined;
+    }
+    const live = this.#mayHoldFile ? await this.#parts.state.mvcc.liveBackup() : undefined;
+    if (live === undefined || !this.#mayHoldFile) return void live?.close();
+    this.#live = live;
+    this.#hasFallenBack = false;
+    return live;
   }
 
   async #make<Made extends StoreCopy>(

@@ -4,7 +4,6 @@ import {
   type Logger,
   type LogIndex,
   type MemberId,
-  type PeerNetwork,
   type Random,
   type Term,
   type Timer,
@@ -15,6 +14,7 @@ import { type Backup, isDamage, type Mvcc } from "@quorate/mvcc";
 import { type ConfState, type Envelope, isMember } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
 import type { Inbox } from "../contract/inbox.js";
+import type { RoutedNetwork } from "../peers/direct-route.js";
 import type { CopyGate } from "./copy-gate.js";
 import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js";
 
@@ -37,7 +37,7 @@ const failedDelayMs = 5000;
 
 type SenderParts = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied"> };
-  copies: Pick<CopyGate, "backup">;
+  copies: Pick<CopyGate, "backup" | "forPeer">;
   /** The first entry that can still be sent, from memory or from the WAL. */
   log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
@@ -53,6 +53,8 @@ type Copy = {
   /** The members of the cluster when the copy was made. */
   readonly confState: ConfState;
   users: number;
+  /** It delays checkpoints, so it is closed with its last user. The log is kept as for any copy. */
+  live?: Backup;
   /** The copy could not be made. */
   hasFailed?: boolean;
   /** Removes the copy when it has not been used for a while. */
@@ -70,7 +72,7 @@ export class SnapshotSender {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #logger: Logger;
-  readonly #network: Pick<PeerNetwork, "sendSnapshot"> | undefined;
+  readonly #network: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
   readonly #damaged: ((error: Error) => void) | undefined;
   readonly #stopping = new AbortController();
   /** Copies that are being sent, or were a moment ago. */
@@ -84,7 +86,7 @@ export class SnapshotSender {
       clock: Clock;
       random: Random;
       logger: Logger;
-      network?: Pick<PeerNetwork, "sendSnapshot"> | undefined;
+      network?: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
       damaged?: ((error: Error) => void) | undefined;
     },
   ) {
@@ -147,7 +149,9 @@ export class SnapshotSender {
       return newest;
     }
     const token = this.#random.integer(0, 2 ** 47);
-    const making = copies.backup("peer", this.#stopping.signal);
+    const { signal } = this.#stopping;
+    // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
+    const making = this.#network?.direct !== undefined ? copies.backup("peer", signal) : copies.forPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
     const copy: Copy = { token, making, index: mvcc.applied.index, confState, users: 0, release: undefined };
     this.#newest = copy;
@@ -160,6 +164,7 @@ export class SnapshotSender {
     assert(this.#network !== undefined, "a member without a network has no peer to send to");
     const { index, term } = backup.applied;
     copy.index = index;
+    if ("verified" in backup) copy.live = backup;
     // Another member leads by now, and will send a snapshot of its own if one is needed.
     if (this.#stopping.signal.aborted || raft.term !== asked.term) {
       return this.#end(to, copy, { isMade: true, isDelivered: false });
@@ -206,6 +211,8 @@ export class SnapshotSender {
     copy.users -= 1;
     if (!isMade) copy.hasFailed = true;
     if (copy.users === 0) {
+      copy.live?.close();
+      if (copy.live !== undefined && this.#newest === copy) this.#newest = undefined;
       copy.release ??= this.#clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
     }
     this.#report(to, isDelivered ? copy.index : undefined);

@@ -77,7 +77,8 @@ export class CopySource {
     const { copies, raft, ports } = this.#kernel;
     const { network, random, logger } = ports;
     assert(network !== undefined, "a member that is asked has a network");
-    const copy = await copies.backup("peer", this.#stopping.signal);
+    // The receiver may delete its own database to make room, as soon as the transfer begins.
+    const copy = await copies.forPeer(this.#stopping.signal, { isVerifiedFirst: true });
     const { applied, sizeBytes } = copy;
     const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: empty };
     const token = random.integer(0, 2 ** 47);

@@ -1,7 +1,7 @@
 import { silentLogger } from "@quorate/common";
-import type { Backup, CopyProgram } from "@quorate/mvcc";
+import type { Backup, CopyProgram, LiveBackup } from "@quorate/mvcc";
 import { SimulatedClock } from "@quorate/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { CopyGate, type CopyPurpose } from "../../../src/core/snapshot/copy-gate.js";
 
 const mebibyte = 2 ** 20;
@@ -25,7 +25,9 @@ function open(freeMiB: number | undefined) {
         reject(signal.reason);
       });
     });
+  const live = { sizeBytes, readBytes: 0, verified: Promise.resolve(), close: vi.fn() };
   const mvcc = {
+    liveBackup: async () => live as unknown as LiveBackup,
     backup: write,
     copy: (_: CopyProgram, signal?: AbortSignal) => write(signal),
     size: () => ({ totalBytes: 2 * sizeBytes, inUseBytes: sizeBytes }),
@@ -47,7 +49,7 @@ function open(freeMiB: number | undefined) {
     begun[at]?.finish();
     await clock.advance(1);
   };
-  return { gate, clock, disk, ask, finish, onDisk };
+  return { gate, clock, disk, ask, finish, onDisk, live };
 }
 
 describe("the gate for copies of the database", () => {
@@ -55,6 +57,28 @@ describe("the gate for copies of the database", () => {
     const { ask, onDisk } = open(105);
     expect(await (await ask(purpose)).outcome).toMatchObject(noSpace);
     expect(onDisk()).toEqual([]);
+  });
+
+  it("gives a peer the file itself, and tries a copy after an unfinished transfer or a failed verification", async () => {
+    const { gate, live } = open(50);
+    const ask = (isVerifiedFirst = false) => gate.forPeer(new AbortController().signal, { isVerifiedFirst });
+    expect(await ask()).toBe(live);
+    await expect(ask()).rejects.toMatchObject(noSpace);
+    expect(await ask()).toBe(live);
+    live.readBytes = sizeBytes;
+    expect(await ask(true)).toBe(live);
+    live.verified = Promise.reject(new Error("corrupt"));
+    await expect(ask(true)).rejects.toMatchObject(noSpace);
+  });
+
+  it("lets go of the file before its member stops", async () => {
+    const { gate, live } = open(50);
+    const ask = () => gate.forPeer(new AbortController().signal, { isVerifiedFirst: false });
+    live.readBytes = sizeBytes;
+    await ask();
+    gate.releaseFile();
+    expect(live.close).toHaveBeenCalled();
+    await expect(ask()).rejects.toMatchObject(noSpace);
   });
 
   it("counts a copy in etcd's format by its uncompressed size", async () => {

@@ -23,7 +23,7 @@ const envelope = (to: MemberId, term = 7): Envelope => ({
 });
 
 /** A sender over a store whose copies are of `copyBytes`, or cannot be made. */
-function buildSender(options: { copyBytes?: number; isBroken?: boolean } = {}) {
+function buildSender(options: { copyBytes?: number; isBroken?: boolean; isLive?: boolean } = {}) {
   const clock = new SimulatedClock();
   const log = new MemoryLog();
   const made: { index: number; isClosed: boolean }[] = [];
@@ -49,10 +49,11 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean } = {}) {
       },
     };
   };
+  const liveBackup = async () => ({ ...(await backup()), verified: Promise.resolve(), readBytes: 0 });
   const sender = new SnapshotSender(
     {
       state: { member: one, mvcc: store },
-      copies: { backup },
+      copies: { backup, forPeer: options.isLive === true ? liveBackup : backup },
       log,
       raft: { term: 7 as Term, confState },
       inbox: { push: (input) => void pushed.push(input) },
@@ -79,6 +80,18 @@ describe("sending a snapshot", () => {
     expect(made).toEqual([{ index: 10, isClosed: false }]);
     await clock.advance(31_000);
     expect(made[0]?.isClosed).toBe(true);
+  });
+
+  it("closes a live backup with its last receiver, and still holds the log", async () => {
+    const { sender, clock, sent, made } = buildSender({ isLive: true });
+    for (const to of [two, three]) sender.send(envelope(to));
+    await clock.advance(1);
+    sent[0]?.done(true);
+    expect(made).toEqual([{ index: 10, isClosed: false }]);
+    sent[1]?.done(false);
+    expect([made[0]?.isClosed, sender.pinnedIndex]).toEqual([true, 10]);
+    sender.send(envelope(three));
+    expect(made).toHaveLength(2);
   });
 
   it("shares a copy while the log goes on from it, and holds the log there", async () => {

@@ -1,0 +1,113 @@
+import { crc32c } from "@node-rs/crc32";
+import { assert, type Clock, giveAway, type Pacing, type Revision } from "@quorate/common";
+import { CopyThread, ownCopy } from "../body/copy-thread.js";
+import type { DatabaseFile } from "../body/database-file.js";
+import { checkedPieceBytes } from "../body/files.js";
+import { checkLiveFile, holdState, type LiveCheckRequest } from "../body/live-check.js";
+import type { EntryId, LiveBackup } from "../mvcc.js";
+import { factsOf } from "../offline/inspect-database.js";
+
+export type LiveFileParts = Readonly<{
+  path: string;
+  usesThread: boolean;
+  file: () => DatabaseFile;
+  clock: Clock;
+  pacing: Pacing | undefined;
+}>;
+
+/** Two bytes of SQLite's header: 2 for a file with a log, and 1 for one that is complete by itself. */
+const journalModeAt = 18;
+
+/** The database file itself, held at one state by a read transaction. */
+export class LiveFile implements LiveBackup {
+  readonly applied: EntryId;
+  readonly revision: Revision;
+  readonly sizeBytes: number;
+  readonly bucket: LiveBackup["bucket"];
+  readonly verified: Promise<void>;
+  /** Resolves when it has been closed, and nothing holds the file any more. */
+  readonly released: Promise<void>;
+  readBytes = 0;
+  readonly #parts: LiveFileParts;
+  readonly #stopping: AbortController;
+  readonly #verifiedChecksums: Promise<readonly number[]>;
+  readonly #readChecksums: number[] = [];
+
+  /**
+   * SQLite's log must be empty, and stay so until `begun` is called.
+   * @param stopping closes it. Readers get its reason.
+   */
+  constructor(parts: LiveFileParts, stopping: AbortController, begun: () => void) {
+    this.#parts = parts;
+    this.#stopping = stopping;
+    const { descriptor } = parts.file();
+    const db = holdState(parts.path);
+    try {
+      ({ applied: this.applied, revision: this.revision, bucket: this.bucket } = factsOf(db));
+      this.sizeBytes = Number(db.pragma("page_count", { simple: true })) * Number(db.pragma("page_size", { simple: true }));
+    } catch (error) {
+      db.close();
+      throw error;
+    }
+    const closed = Promise.withResolvers<void>();
+    stopping.signal.addEventListener("abort", () => {
+      db.close();
+      closed.resolve();
+    });
+    const request = { checked: parts.path, descriptor, sizeBytes: this.sizeBytes, pacing: parts.pacing?.memory };
+    this.#verifiedChecksums = this.#check(request, begun).finally(begun);
+    this.verified = this.#verifiedChecksums.then(() => {});
+    this.released = this.verified.catch((error: unknown) => stopping.abort(error)).then(() => closed.promise);
+  }
+
+  async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
+    for (let at = fromByte - (fromByte % checkedPieceBytes); at < this.sizeBytes; at += checkedPieceBytes) {
+      const piece = await this.#read(at);
+      const end = at + piece.length;
+      if (end === this.sizeBytes) {
+        const expected = await this.#verifiedChecksums;
+        if (this.#readChecksums.some((checksum, number) => checksum !== expected[number])) throw changed();
+      }
+      if (at === 0) piece.fill(1, journalModeAt, journalModeAt + 2);
+      this.readBytes = Math.max(this.readBytes, end);
+      for (let from = Math.max(0, fromByte - at); from < piece.length; from += bytes) {
+        yield from === 0 && bytes >= piece.length ? giveAway(piece) : piece.subarray(from, from + bytes);
+}
+    }
+  }
+
+  close(): void {
+    this.#stopping.abort(new Error("the copy was closed while it was read"));
+  }
+
+  async #read(at: number): Promise<Uint8Array> {
+    const { file, clock, pacing } = this.#parts;
+    const { signal } = this.#stopping;
+    signal.throwIfAborted();
+    const startMs = clock.monotonicMs();
+    const piece = Buffer.allocUnsafeSlow(Math.min(checkedPieceBytes, this.sizeBytes - at));
+    const found = await file().read(piece, at);
+    signal.throwIfAborted(); // The file may have been written since.
+    const [number, checksum] = [at / checkedPieceBytes, crc32c(piece)];
+    this.#readChecksums[number] ??= checksum;
+    if (found < piece.length || this.#readChecksums[number] !== checksum) throw changed();
+    await pacing?.rest(clock.monotonicMs() - startMs);
+    return piece;
+  }
+
+  async #check(request: LiveCheckRequest, begun: () => void): Promise<readonly number[]> {
+    if (!this.#parts.usesThread) return checkLiveFile(request, () => {});
+    let checksums: readonly number[] | undefined;
+    const receive = (message: "begun" | readonly number[]): void => {
+      if (message === "begun") begun();
+      else checksums = message;
+    };
+    await new CopyThread(ownCopy.thread, request, receive).finished(this.#stopping.signal);
+    assert(checksums !== undefined, "a verification that ends has a result");
+    return checksums;
+  }
+}
+
+function changed(): Error {
+  return new Error("the database file has changed on disk while it was sent");
+}

@@ -1,0 +1,108 @@
+import { closeSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { dirname } from "node:path";
+import { afterEach, describe, expect, it } from "vitest";
+import { checkDatabase, type LiveBackup, type Mvcc, type MvccOptions } from "../src/index.js";
+import { buildPorts, ManualClock, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
+import { compact, compactFully, everything, put, remove } from "./support/write.js";
+
+const stores: Mvcc[] = [];
+afterEach(async () => {
+  for (const store of stores.splice(0)) await store.close();
+  removeScratch();
+});
+
+function fill(store: Mvcc, keys: number, round: string): Promise<void> {
+  for (let i = 0; i < keys; i++) put(store, `k${i}`, `<${round} ${i}>`.padEnd(1900, `${i},`));
+  return store.flush();
+}
+
+/** A store of a little over two pieces. */
+async function filled(options: Partial<MvccOptions>, ports = buildPorts({ clock: realClock })) {
+  const store = mustOpen({ compactionSleepMs: 0, ...options }, ports);
+  stores.push(store);
+  await fill(store, 1200, "first");
+  return store;
+}
+
+const mustHold = async (store: Mvcc) => (await store.liveBackup()) ?? expect.fail("there is no live backup");
+
+async function readInto(chunks: Uint8Array[], backup: LiveBackup, fromByte = 0): Promise<void> {
+  for await (const chunk of backup.chunks(100_000, fromByte)) chunks.push(chunk);
+}
+
+function alterValue({ mirrorPlace: { path } }: Mvcc): void {
+  const file = openSync(path, "r+");
+  writeSync(file, "?", readFileSync(path).indexOf("<first 300>"));
+  closeSync(file);
+}
+
+describe.each([true, false])("a live backup (with threads: %s)", (storeThread) => {
+  it("keeps its state without a second file while the store goes on, and can be resumed", async () => {
+    const store = await filled({ storeThread });
+    const [hash, { applied }] = [await store.hash(), store];
+    const backup = await mustHold(store);
+    await fill(store, 600, "second");
+    compact(store, store.revision);
+    const delayed = Promise.all([store.checkpoint(), store.whenCompacted(), store.defragment()]);
+    expect(await store.liveBackup()).toBeUndefined();
+    const chunks = [(await backup.chunks(12_345)[Symbol.asyncIterator]().next()).value];
+    await readInto(chunks, backup, 12_345);
+    expect(readdirSync(dirname(store.mirrorPlace.path)).filter((name) => name.includes("backup"))).toEqual([]);
+    backup.close();
+    await delayed;
+
+    const directory = scratchDirectory();
+    writeFileSync(`${directory}/received`, Buffer.concat(chunks));
+    checkDatabase(`${directory}/received`);
+    expect(readdirSync(directory)).toEqual(["received"]);
+    await store.install(`${directory}/received`);
+    expect([await store.hash(), store.applied, backup.applied]).toEqual([hash, applied, applied]);
+  });
+
+  it.each(["before", "after"])("withholds its end when a value is altered %s the verification", async (when) => {
+    const store = await filled({ storeThread });
+    await store.checkpoint();
+    if (when === "before") alterValue(store);
+    const backup = await mustHold(store);
+    if (when === "after") await backup.verified.then(() => alterValue(store));
+    const chunks: Uint8Array[] = [];
+    await expect(readInto(chunks, backup)).rejects.toThrow(when === "before" ? "checksum" : "has changed on disk");
+    expect(Buffer.concat(chunks).length).toBeLessThan(backup.sizeBytes);
+  });
+
+  it("ends when its store closes", async () => {
+    const store = await filled({ storeThread });
+    const backup = await mustHold(store);
+    put(store, "k", "needs a checkpoint");
+    await store.close();
+    await expect(readInto([], backup)).rejects.toThrow("mvcc/closed");
+  });
+});
+
+describe("a live backup", () => {
+  it("gives way when SQLite's log outgrows its bound", async () => {
+    const store = await filled({ checkpointBytes: 200_000 });
+    const backup = await mustHold(store);
+    await fill(store, 200, "second");
+    await store.checkpoint();
+    await expect(readInto([], backup)).rejects.toThrow("too much was written");
+  });
+
+  it("gives way when its reader is too slow", async () => {
+    const clock = new ManualClock();
+    const store = await filled({}, buildPorts({ clock }));
+    const backup = await mustHold(store);
+    put(store, "k", "needs a checkpoint");
+    clock.advance(31_000);
+    await store.checkpoint();
+    await expect(readInto([], backup)).rejects.toThrow("for too long");
+  });
+
+  it("is not offered of a file that is mostly unused", async () => {
+    const store = await filled({});
+    remove(store, everything);
+    await compactFully(store, store.revision);
+    expect(store.size().totalBytes).toBeGreaterThan(2_000_000);
+    expect(await store.liveBackup()).toBeUndefined();
+  });
+});

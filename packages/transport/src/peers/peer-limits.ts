@@ -55,9 +55,9 @@ export const defaultPeerLimits: PeerLimits = {
   probeIntervalMs: 4000,
   clockDifferenceMsMax: 1000,
   questionsMax: 1024,
-  // Below 64 KiB, with all heads: above, each buffer is a mapping of its own for the system.
-  snapshotChunkBytes: 64_000,
-  snapshotWindowBytes: 1024 * 1024,
+  // Large enough for `free`: left to the garbage collector, these buffers cause constant full collections.
+  snapshotChunkBytes: 128 * 1024,
+  snapshotWindowBytes: 2 * 1024 * 1024,
   snapshotBytesPerSecondMax: Number.POSITIVE_INFINITY,
   snapshotStallMs: 60_000,
   snapshotAttemptsMax: 10,

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import { AssertionError, equalBytes, type MemberId, type PeerReceiver, type SnapshotSink } from "@quorate/common";
+import { AssertionError, equalBytes, free, giveAway, type MemberId, type PeerReceiver, type SnapshotSink } from "@quorate/common";
 import { Code } from "../grpc/status.js";
 import { hex } from "./handshake.js";
 import type { IncomingStream } from "./peer-calls.js";
@@ -99,7 +99,7 @@ class SnapshotReceive {
   private take(bytes: Uint8Array): void {
     if (this.isOver || this.isCancelled) return;
     // The view is only there during the call, and a chunk belongs to the sink.
-    const frame = decodeSenderFrame(Uint8Array.prototype.slice.call(bytes));
+    const frame = decodeSenderFrame(giveAway(Buffer.from(bytes)));
     if (typeof frame === "string") {
       this.host.metrics.receiveFailures.add(1, { From: hex(this.from) });
       this.call.fail({ code: Code.DataLoss, message: frame });
@@ -167,13 +167,15 @@ class SnapshotReceive {
     const data = this.withNext(offset, first);
     if (sink === undefined || offset !== this.takenBytes || offset + data.length > this.sizeBytes)
       return this.fail(Code.DataLoss, "chunk out of place");
-    await sink.write(data);
-    this.host.metrics.received.add(data.length, { From: hex(this.from) });
-    this.takenBytes += data.length;
+    // The sink may free the bytes.
+    const { length } = data;
     for (const digest of this.running) {
       digest.hash.update(data);
-      digest.upTo = this.takenBytes;
+      digest.upTo = offset + length;
     }
+    await sink.write(data);
+    this.host.metrics.received.add(length, { From: hex(this.from) });
+    this.takenBytes += length;
     this.call.send(encodeReceiverFrame({ kind: "taken", receivedBytes: this.takenBytes }));
     if (this.waitingBytes > 0 && this.waiting.length === 0) this.resume();
   }
@@ -187,7 +189,10 @@ class SnapshotReceive {
       end += next.data.length;
       this.waiting.shift();
     }
-    return parts.length === 1 ? first : Buffer.concat(parts);
+    if (parts.length === 1) return first;
+    const joined = giveAway(Buffer.concat(parts));
+    parts.forEach(free);
+    return joined;
   }
 
   private async finish(digestFrom: number, digest: Uint8Array): Promise<void> {

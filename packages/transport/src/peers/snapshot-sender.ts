@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import type { Clock, Logger, MemberId, Random, SnapshotSource, Timer } from "@quorate/common";
+import { type Clock, free, giveAway, type Logger, type MemberId, type Random, type SnapshotSource, type Timer } from "@quorate/common";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
 import { hex } from "./handshake.js";
@@ -132,12 +132,13 @@ export class SnapshotSender {
         await pace(offset);
         if (this.outcome !== undefined) return;
         const data = piece.subarray(at, at + snapshotChunkBytes);
-        call.write(encodeSenderFrame({ kind: "chunk", offset, data }));
+        call.write(giveAway(encodeSenderFrame({ kind: "chunk", offset, data })));
         this.ports.metrics.sent.add(data.length, { To: hex(this.member) });
         offset += data.length;
         this.hash.update(data);
         this.digests.set(offset, this.hash.copy());
       }
+      free(piece);
     }
     if (offset !== this.source.sizeBytes) throw new Error(`snapshot of ${offset} bytes, not ${this.source.sizeBytes}`);
     call.write(encodeSenderFrame({ kind: "end", digestFrom: this.digestFrom, digest: this.hash.digest() }));

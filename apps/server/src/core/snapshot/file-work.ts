@@ -16,6 +16,10 @@ import {
 import { readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { collectGarbage } from "@quorate/common";
+
+/** The network's buffers of so many received bytes are collected while they are young. V8 itself would collect the whole heap. */
+const collectEveryBytes = 4_194_304;
 
 /** What receiving a snapshot does to files. Operations take effect in the order of the calls. */
 export interface FileWork {
@@ -59,9 +63,11 @@ export function removeAllNow(directory: string, isUnwanted: (path: string) => bo
   }
 }
 
-/** Operations run in Node's thread pool, one after the other. */
+/** Operations run in Node's thread pool, one after the other. Only `close` waits for a sync. */
 export function backgroundFileWork(): FileWork {
   let last: Promise<unknown> = Promise.resolve();
+  let syncing: Promise<unknown> = last;
+  let garbageBytes = 0;
   const inTurn = <T>(run: () => Promise<T>): Promise<T> => {
     const result = last.then(run);
     last = result.catch(() => {}); // The caller is told.
@@ -74,9 +80,22 @@ export function backgroundFileWork(): FileWork {
         return promisify(open)(path, "wx", 0o600);
       }),
     write: (file, bytes, position) =>
-      inTurn(async () => (await promisify(write)(file, bytes, 0, bytes.length, position)).bytesWritten),
-    sync: (file) => inTurn(() => promisify(fdatasync)(file)),
-    close: (file) => inTurn(() => promisify(close)(file)),
+      inTurn(async () => {
+        const { bytesWritten } = await promisify(write)(file, bytes, 0, bytes.length, position);
+        garbageBytes += bytesWritten;
+        if (garbageBytes >= collectEveryBytes) collectGarbage("young");
+        garbageBytes %= collectEveryBytes;
+        return bytesWritten;
+      }),
+    sync: (file) => {
+      const result = Promise.all([last, syncing]).then(() => promisify(fdatasync)(file));
+      syncing = result.catch(() => {}); // The caller is told.
+      return result;
+    },
+    close: (file) => {
+      const synced = syncing;
+      return inTurn(() => synced.then(() => promisify(close)(file)));
+    },
     rename: (from, to) =>
       inTurn(async () => {
         await rename(from, to);

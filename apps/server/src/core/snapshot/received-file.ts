@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { LogIndex } from "@quorate/common";
+import { free, type LogIndex } from "@quorate/common";
 import { type FileWork, removeAllNow } from "./file-work.js";
 
 /**
@@ -42,6 +42,7 @@ export class ReceivedFile {
   readonly #file: Promise<number>;
   #bytes = 0;
   #syncedBytes = 0;
+  #syncing: Promise<void> | undefined;
   #isClosed = false;
 
   constructor(path: string, work: FileWork) {
@@ -68,7 +69,8 @@ export class ReceivedFile {
       from += written;
       this.#bytes += written;
     }
-    if (this.#bytes - this.#syncedBytes >= syncEveryBytes) await this.#sync();
+    free(chunk);
+    if (this.#bytes - this.#syncedBytes >= syncEveryBytes) await this.#startSync();
   }
 
   /**
@@ -78,7 +80,8 @@ export class ReceivedFile {
    */
   async finish(check: (part: string) => void): Promise<void> {
     try {
-      await this.#sync();
+      await this.#startSync();
+      await this.#syncing;
       if (this.#isClosed) throw discarded();
       check(this.#part);
     } catch (error) {
@@ -98,10 +101,12 @@ export class ReceivedFile {
     await this.#work.close(await this.#file);
   }
 
-  async #sync(): Promise<void> {
-    const bytes = this.#bytes;
-    await this.#do((file) => this.#work.sync(file));
-    this.#syncedBytes = bytes;
+  /** Waits for the sync before. The new one runs while further bytes are written. */
+  async #startSync(): Promise<void> {
+    await this.#syncing;
+    this.#syncedBytes = this.#bytes;
+    this.#syncing = this.#do((file) => this.#work.sync(file));
+    this.#syncing.catch(() => {}); // The next call is told.
   }
 
   async #do<T>(work: (file: number) => Promise<T>): Promise<T> {

@@ -9,7 +9,7 @@ import { decodeCopyRequest, encodeCopyHeader, whyNot } from "./repair-protocol.j
 
 type Kernel = KernelView<"state" | "raft" | "questions" | "copies">;
 
-const pieceBytes = 512_000;
+const pieceBytes = 1_048_576;
 const empty = new Uint8Array(0);
 
 /**

@@ -141,7 +141,7 @@ export interface PieceSink {
 
 /** How the reader of a `Snapshot` wants the values of a large result. */
 export type ValueDemand = Readonly<{
-  /** Asked before each step. While it returns false, values may be zeros of the right length. */
+  /** Asked before each step. While it returns false, `pieces` may get lengths without records. */
   needsValues?: (() => boolean) | undefined;
   /** Called during a range of large records, with an estimate of the bytes that are still to come. */
   expect?: ((bytes: number) => void) | undefined;

@@ -17,7 +17,8 @@ afterEach(async () => {
 });
 
 const keyOf = (i: number): string => `k${String(i).padStart(4, "0")}`;
-const noise = (seed: number, outputLength: number) => createHash("shake128", { outputLength }).update(`${seed}`).digest();
+const noise = (seed: number, outputLength: number) =>
+  createHash("shake128", { outputLength }).update(`${seed}`).digest();
 /** Every other one is compressible. */
 const valueFor = (i: number, bytes = 3000): string =>
   i % 2 === 0 ? noise(i, bytes).toString("latin1") : noise(i, bytes / 2).toString("hex");

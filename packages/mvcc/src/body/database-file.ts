@@ -47,7 +47,8 @@ export class DatabaseFile {
     const progress = { restBytes: bytes, ended };
     if (bytes === fileBytes) this.#preloading = progress;
     try {
-      for (; progress.restBytes > 0; progress.restBytes -= piece.length) await this.read(piece, bytes - progress.restBytes);
+      for (; progress.restBytes > 0; progress.restBytes -= piece.length)
+        await this.read(piece, bytes - progress.restBytes);
     } catch {
       // The file has been closed, or has an unreadable sector, which the read that needs it reports.
     }

@@ -51,7 +51,8 @@ export class PieceReader {
   read(request: PieceRequest, file: Readonly<{ acceptsUnchecked: boolean }>): Piece {
     this.#decoder.acceptsUnchecked = file.acceptsUnchecked;
     if (request.kind === "records") return this.#records(request.rows, request.bytesMax);
-    if (request.kind === "lengths") return { lengths: request.rows.map((row) => (row < 0 ? -row : this.#lengthOf(row))) };
+    if (request.kind === "lengths")
+      return { lengths: request.rows.map((row) => (row < 0 ? -row : this.#lengthOf(row))) };
     this.#index.get(bytesFromLatin1(request.start), request.keys);
     return { lengths: [] };
   }
@@ -74,7 +75,8 @@ export class PieceReader {
       bytes[end] = kvsTag;
       end = writeVarint(bytes, end + 1, length) + length;
       const fetched = found[i];
-      if (fetched !== undefined) this.#decoder.decodeInto(fetched.stored, fetched.end, bytes.subarray(end - length, end));
+      if (fetched !== undefined)
+        this.#decoder.decodeInto(fetched.stored, fetched.end, bytes.subarray(end - length, end));
     }
     return { lengths, bytes };
   }

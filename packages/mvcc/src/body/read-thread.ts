@@ -63,5 +63,9 @@ export function localReadThread(reader: BodyReader, clock: Clock): ReadThread {
       return undefined; // The caller repeats the read, and gets the error.
     }
   };
-  return { pending: 0, read: (request, done) => void clock.after(0, () => done(attempt(request))), close: async () => {} };
+  return {
+    pending: 0,
+    read: (request, done) => void clock.after(0, () => done(attempt(request))),
+    close: async () => {},
+  };
 }

@@ -189,8 +189,8 @@ export class BodyReader {
   }
 
   /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
-  latest(span: TextSpan, limit: number, options?: DecodeOptions): Block {
-    const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null, options);
+  latest(span: TextSpan, limit: number): Block {
+    const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null);
     this.scannedRows += block.length;
     return this.#inSpan(block, span);
   }

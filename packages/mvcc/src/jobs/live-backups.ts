@@ -56,7 +56,8 @@ export class LiveBackups {
   /** SQLite's log may grow to three times its usual size, in step with the transfer: one that will not make it ends early. */
   noteSize({ walBytes }: BodySize): void {
     const file = this.#file;
-    if (file === undefined || walBytes <= this.#parts.checkpointBytes * (1 + (2 * file.readBytes) / file.sizeBytes)) return;
+    if (file === undefined || walBytes <= this.#parts.checkpointBytes * (1 + (2 * file.readBytes) / file.sizeBytes))
+      return;
     void this.stop(new Error("too much was written during the transfer"));
   }
 

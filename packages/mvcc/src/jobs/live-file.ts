@@ -44,7 +44,8 @@ export class LiveFile implements LiveBackup {
     const db = holdState(parts.path);
     try {
       ({ applied: this.applied, revision: this.revision, bucket: this.bucket } = factsOf(db));
-      this.sizeBytes = Number(db.pragma("page_count", { simple: true })) * Number(db.pragma("page_size", { simple: true }));
+      this.sizeBytes =
+        Number(db.pragma("page_count", { simple: true })) * Number(db.pragma("page_size", { simple: true }));
     } catch (error) {
       db.close();
       throw error;
@@ -72,7 +73,7 @@ export class LiveFile implements LiveBackup {
       this.readBytes = Math.max(this.readBytes, end);
       for (let from = Math.max(0, fromByte - at); from < piece.length; from += bytes) {
         yield from === 0 && bytes >= piece.length ? giveAway(piece) : piece.subarray(from, from + bytes);
-}
+      }
     }
   }
 

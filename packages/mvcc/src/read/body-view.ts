@@ -3,7 +3,6 @@ import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/fences.js";
 import type { KeyVolume } from "../mvcc.js";
 import type { BodyKey, BodyReader, BodyRow } from "../body/reader.js";
-import type { DecodeOptions } from "../body/record-decoder.js";
 import { seqOfRevision } from "../body/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
 import { isStandIn, seqOfStandIn } from "../body/large-records.js";
@@ -37,7 +36,7 @@ const rowBytesMax = 1024;
 const siftedRowsMax = 1024;
 
 /** How much of a span is read. */
-export type ReadLimits = DecodeOptions & Readonly<{ limit: number; bytesMax: number }>;
+export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
 
 /**
  * What a walk over a span finds at a key: its record, or the key alone when it does not exist at the
@@ -46,7 +45,7 @@ export type ReadLimits = DecodeOptions & Readonly<{ limit: number; bytesMax: num
 export type Walked = Uint8Array | string;
 
 /** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values and leases. */
-export type WalkOptions = DecodeOptions & Readonly<{ rows: number; keysOnly: boolean }>;
+export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
 
 /** A key that may have been deleted since a revision. `seq` is its first signpost after that, where it is known. */
 type GoneKey = Readonly<{ key: string; seq?: number }>;
@@ -154,7 +153,7 @@ export class BodyView {
   first(records: Uint8Array[], span: TextSpan, limits: ReadLimits): void {
     const { limit, bytesMax } = limits;
     let bytes = 0;
-    for (const piece of this.#pieces(span, limit, limit, limits)) {
+    for (const piece of this.#pieces(span, limit, limit)) {
       for (const record of piece) {
         records.push(record);
         bytes += record.length;
@@ -314,7 +313,7 @@ export class BodyView {
   }
 
   *#latest(span: TextSpan, options: WalkOptions): Generator<Uint8Array> {
-    for (const piece of this.#pieces(span, Number.POSITIVE_INFINITY, options.rows, options)) yield* piece;
+    for (const piece of this.#pieces(span, Number.POSITIVE_INFINITY, options.rows)) yield* piece;
   }
 
   /**
@@ -322,7 +321,7 @@ export class BodyView {
    * cut by the span comes from its block, if it has one, or from SQL; half of it is taken to be wanted. `hint` says how many records will
    * probably be read in all. A piece with large records among them is given out one by one, each read when it is its turn.
    */
-  *#pieces(span: TextSpan, limit: number, hint: number, options: DecodeOptions): Generator<Uint8Array[]> {
+  *#pieces(span: TextSpan, limit: number, hint: number): Generator<Uint8Array[]> {
     const fences = this.#fences;
     let { start } = span;
     let left = limit;
@@ -346,7 +345,7 @@ export class BodyView {
         piece = block.records(from, Math.min(to, from + left));
       } else if (count > 0) {
         const rows = Math.min(left, count, rowsMax, Math.max(hint, Math.ceil(rowsMax * pieceShareMin)));
-        const found = this.#reader.latest({ start, end: isLast ? span.end : fenceEnd }, rows, options);
+        const found = this.#reader.latest({ start, end: isLast ? span.end : fenceEnd }, rows);
         piece = found.records(0, rows);
         hasStandIns = found.hasStandIns;
         isCut = piece.length === rows && rows < Math.min(left, count);
@@ -355,7 +354,7 @@ export class BodyView {
       let last = piece[piece.length - 1];
       if (hasStandIns) {
         for (const record of piece) {
-          const whole = this.#whole(record, options);
+          const whole = this.#whole(record);
           this.#reader.verifyInSpan(whole, span);
           if (isCut && record === last) last = Uint8Array.from(whole.subarray(0, keyEndOf(whole))); // Its taker may free it.
           yield [whole];
@@ -372,15 +371,15 @@ export class BodyView {
   }
 
   /** The record itself, when a stand-in was read for it, to be given to one answer. */
-  #whole(record: Uint8Array, options: DecodeOptions): Uint8Array {
+  #whole(record: Uint8Array): Uint8Array {
     if (!isStandIn(record)) return record;
     const seq = seqOfStandIn(record);
     const kept = this.#blocks.keptLarge(seq);
     if (kept !== undefined) return kept;
     const lent = this.#lent.find(seq);
     if (lent !== undefined) return giveAway(lent);
-    const read = giveAway(this.#reader.record(seq, options));
-    if (options.lengthsOnly !== true) this.#lent.note(seq, read);
+    const read = giveAway(this.#reader.record(seq));
+    this.#lent.note(seq, read);
     return read;
   }
 

@@ -18,7 +18,13 @@ const requestBytes = 4096;
 const recordBytesMin = 1024;
 
 type Parts = Readonly<{ view: ReadView; pool: ReadPool; pace: ReadPace; revision(): Revision | undefined }>;
-type Options = Readonly<{ limit: number; expectedRows: number; recordBytes: number; sink: PieceSink; needsValues(): boolean }>;
+type Options = Readonly<{
+  limit: number;
+  expectedRows: number;
+  recordBytes: number;
+  sink: PieceSink;
+  needsValues(): boolean;
+}>;
 
 /** A record of the result: in the file, or from the write buffer. */
 type Row = StoredKey | Uint8Array;
@@ -95,6 +101,8 @@ export class PieceScan {
     const { view, pace, revision } = this.#parts;
     const bytesMax = pace.memory.stepBytes();
     let [keys, bytes] = [0, 0];
+    const { effort } = view.body;
+    const { lookups, scannedRows } = effort;
     this.rest = undefined;
     for (const found of view.locate(span, revision(), locatedKeysMax)) {
       const row = found.seq === undefined ? found.record : found;
@@ -110,6 +118,7 @@ export class PieceScan {
     }
     this.#keysSinceIndex += keys;
     pace.spend(keys, bytes);
+    pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
   }
 
   #pieceRows(): number {

@@ -85,7 +85,7 @@ export class RevisionSource implements RangeSource {
       // Reading beyond the limit is only worth it behind keys that do not exist at the revision.
       const wanted = limit - taken;
       const rows = Math.min(wanted + skippedRows, rowsMax);
-      const batch = this.#batch(from, { rows, recordBytes, keysOnly, lengthsOnly: !needsValues() });
+      const batch = this.#batch(from, { rows, recordBytes, keysOnly });
       const records = batch.records.length > wanted ? batch.records.slice(0, wanted) : batch.records;
       skippedRows += batch.rows - batch.records.length;
       recordBytes = batch.bytes / batch.rows;
@@ -146,13 +146,13 @@ export class RevisionSource implements RangeSource {
   }
 
   #batch(span: TextSpan, wanted: WalkOptions & { recordBytes: number }): Batch {
-    const { recordBytes, keysOnly, lengthsOnly } = wanted;
+    const { recordBytes, keysOnly } = wanted;
     const bytes = this.pace.memory.stepBytes();
     const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
     const rows = Math.min(wanted.rows, this.#rowsMax, Math.ceil((bytes * overshoot) / recordBytes));
     const { effort } = this.#view.body;
     const { lookups, scannedRows } = effort;
-    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly, lengthsOnly });
+    const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly });
     this.pace.spend(batch.rows, batch.bytes);
     this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
     this.#rowsMax = Math.min(

@@ -45,7 +45,13 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
   if (isInKeyOrder(query) && !hasFilters(query)) {
     const taken = yield* source.scan(
       span,
-      { keysOnly: query.keysOnly === true, limit, needsValues: query.needsValues, expect: query.expect, pieces: query.pieces },
+      {
+        keysOnly: query.keysOnly === true,
+        limit,
+        needsValues: query.needsValues,
+        expect: query.expect,
+        pieces: query.pieces,
+      },
       (records) => {
         emit(records);
         return true;

@@ -94,7 +94,7 @@ export class ReadView {
     let last: Walked | undefined;
     if (isPlain && this.#head.isEmptyIn(span)) {
       // The common case goes without a generator for each record.
-      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes, lengthsOnly: bounds.lengthsOnly });
+      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
       for (; rows < records.length && bytes < bounds.bytes * overshootMax; rows++) {
         last = records[rows] as Uint8Array;
         bytes += last.length;

@@ -1,5 +1,14 @@
 import { assert, type Revision, type SpanContext, type Steps } from "@quorate/common";
-import type { KeyMeta, KeyPut, PieceSink, RangeQuery, RangeTotals, ReadMemory, Snapshot, TakeRecords } from "../mvcc.js";
+import type {
+  KeyMeta,
+  KeyPut,
+  PieceSink,
+  RangeQuery,
+  RangeTotals,
+  ReadMemory,
+  Snapshot,
+  TakeRecords,
+} from "../mvcc.js";
 import { type KeyRange, textSpanOf } from "../record/key-range.js";
 import { metaOf, parseRecord } from "../record/record.js";
 import { DraftSource } from "./draft-source.js";

@@ -59,10 +59,15 @@ export class HistoryRun {
       case "snapshot": {
         const query = this.query(operation.query);
         const revision = query.revision ?? this.model.revision;
-        return reads.snapshot(query, operation, async () => {
-          for (const other of operation.meanwhile) await this.run(other);
-          if (this.model.compacted > revision) this.#reached.add("snapshot read across a compaction");
-        }, () => this.#clock.advance(0));
+        return reads.snapshot(
+          query,
+          operation,
+          async () => {
+            for (const other of operation.meanwhile) await this.run(other);
+            if (this.model.compacted > revision) this.#reached.add("snapshot read across a compaction");
+          },
+          () => this.#clock.advance(0),
+        );
       }
       case "count-after-reopen": {
         // A store that was opened after a revision must count its keys from the history on disk.
@@ -126,7 +131,12 @@ export class HistoryRun {
     )) {
       this.#reads.range({ span: all, revision });
       const memory = { stepBytes: 2000, sortBytes: 0 };
-      await this.#reads.snapshot({ span: all, revision }, memory, async () => {}, () => this.#clock.advance(0));
+      await this.#reads.snapshot(
+        { span: all, revision },
+        memory,
+        async () => {},
+        () => this.#clock.advance(0),
+      );
       for (const key of isSmall ? data.keys : data.hotKeys) {
         this.#reads.range({ span: { start: key, end: `${key}\0` }, revision });
       }

@@ -1,5 +1,13 @@
 import { createHash, type Hash } from "node:crypto";
-import { AssertionError, equalBytes, free, giveAway, type MemberId, type PeerReceiver, type SnapshotSink } from "@quorate/common";
+import {
+  AssertionError,
+  equalBytes,
+  free,
+  giveAway,
+  type MemberId,
+  type PeerReceiver,
+  type SnapshotSink,
+} from "@quorate/common";
 import { Code } from "../grpc/status.js";
 import { hex } from "./handshake.js";
 import type { IncomingStream } from "./peer-calls.js";

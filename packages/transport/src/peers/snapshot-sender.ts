@@ -1,5 +1,14 @@
 import { createHash, type Hash } from "node:crypto";
-import { type Clock, free, giveAway, type Logger, type MemberId, type Random, type SnapshotSource, type Timer } from "@quorate/common";
+import {
+  type Clock,
+  free,
+  giveAway,
+  type Logger,
+  type MemberId,
+  type Random,
+  type SnapshotSource,
+  type Timer,
+} from "@quorate/common";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
 import { hex } from "./handshake.js";

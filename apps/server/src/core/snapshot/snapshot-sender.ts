@@ -151,7 +151,10 @@ export class SnapshotSender {
     const token = this.#random.integer(0, 2 ** 47);
     const { signal } = this.#stopping;
     // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
-    const making = this.#network?.direct !== undefined ? copies.backup("peer", signal) : copies.forPeer(signal, { isVerifiedFirst: false });
+    const making =
+      this.#network?.direct !== undefined
+        ? copies.backup("peer", signal)
+        : copies.forPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
     const copy: Copy = { token, making, index: mvcc.applied.index, confState, users: 0, release: undefined };
     this.#newest = copy;

@@ -143,7 +143,7 @@ export interface PieceSink {
 export type ValueDemand = Readonly<{
   /** Asked before each step. While it returns false, `pieces` may get lengths without records. */
   needsValues?: (() => boolean) | undefined;
-  /** Called during a range of large records, with an estimate of the bytes that are still to come. */
+  /** Called once, at the first large records of a range, with an estimate of the bytes that are still to come. */
   expect?: ((bytes: number) => void) | undefined;
   /** With this, long ranges of large records in key order are read by threads. */
   pieces?: PieceSink | undefined;

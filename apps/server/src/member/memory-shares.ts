@@ -21,7 +21,7 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     threadYoungBytes: memory.workerYoungBytes,
     // A container's limit includes its page cache.
     preloadBytes: Math.floor(limitBytes / 2),
-    readThreads: Math.min(Math.max(Math.floor(limitBytes / (256 * mebibyte)), 1), 4),
+    readThreads: Math.min(Math.max(Math.floor(limitBytes / (128 * mebibyte)) - 1, 1), 4),
     readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };
 }

@@ -2,7 +2,6 @@ import type { Statement } from "better-sqlite3";
 import { varintLength, writeVarint } from "@quorate/common";
 import { bytesFromLatin1 } from "../record/key-range.js";
 import { corruption } from "./corruption.js";
-import { noteGarbage } from "./garbage.js";
 import { isCompressedAt, originalAt, RecordDecoder } from "./record-decoder.js";
 import { trailer } from "./record-encoder.js";
 import { rowSqlOf } from "./row-checksums.js";
@@ -75,8 +74,9 @@ export class PieceReader {
       bytes[end] = kvsTag;
       end = writeVarint(bytes, end + 1, length) + length;
       const fetched = found[i];
-      if (fetched !== undefined)
-        this.#decoder.decodeInto(fetched.stored, fetched.end, bytes.subarray(end - length, end));
+      if (fetched === undefined) continue;
+      this.#decoder.decodeInto(fetched.stored, fetched.end, bytes.subarray(end - length, end));
+      release(fetched);
     }
     return { lengths, bytes };
   }
@@ -84,24 +84,33 @@ export class PieceReader {
   #fetch(seq: number): Fetched {
     const stored = this.#record.get(seq);
     if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, "an index names a record that is missing");
-    noteGarbage(stored.length);
     const end = this.#decoder.verify(stored);
     return { stored, end, length: isCompressedAt(stored, end) ? originalAt(stored, end).bytes : end };
   }
 
-  /** A row with a valid checksum gives the length without its value. If the record itself is corrupt, reading it fails later. */
+  /**
+   * Reads no value. `typeof` and `octet_length` need only the row's first page, while `size` lies behind the
+   * record. If the record itself is corrupt, reading it fails later.
+   */
   #lengthOf(seq: number): number {
-    if (this.#decoder.acceptsUnchecked) return this.#fetch(seq).length;
+    if (this.#decoder.acceptsUnchecked) return release(this.#fetch(seq));
     this.#length ??= this.#db
       .prepare(
-        `SELECT ifnull(size, octet_length(record) - ${trailer.plainBytes}) FROM history h
-         WHERE seq = ? AND checksum IS NOT NULL AND ${rowSqlOf(2).isSound}`,
+        `SELECT CASE WHEN typeof(size) = 'null' THEN octet_length(record) - ${trailer.plainBytes}
+                     WHEN ${rowSqlOf(2).isSound} THEN size END
+         FROM history h WHERE seq = ? AND typeof(checksum) = 'integer'`,
       )
       .pluck();
     const length = this.#length.get(seq);
-    return typeof length === "number" && length > 0 ? length : this.#fetch(seq).length;
+    return typeof length === "number" && length > 0 ? length : release(this.#fetch(seq));
   }
 }
 
 /** A verified record as it is stored, where its trailer begins, and its original length. */
 type Fetched = Readonly<{ stored: Uint8Array; end: number; length: number }>;
+
+/** Frees the stored bytes at once, which is cheaper than collecting them. @returns the record's length. */
+function release({ stored, length }: Fetched): number {
+  if (stored.buffer instanceof ArrayBuffer && stored.buffer.byteLength === stored.length) stored.buffer.transfer(0);
+  return length;
+}

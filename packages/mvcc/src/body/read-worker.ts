@@ -9,11 +9,12 @@ import { lowerThreadPriority } from "./thread-priority.js";
 /** Each record is read once, so only the upper pages of the tables are worth keeping. */
 const cacheBytes = 1024 * 1024;
 
-// A reader thread. Each statement is a transaction of its own, so it does not delay checkpoints.
+// A reader thread. Each request is a short transaction, so it hardly delays checkpoints.
 assert(parentPort !== null, "a reader thread is started as a worker");
 const port = parentPort;
 const db = open(workerData as ReaderStart);
 const reader = new PieceReader(db);
+const read = db.transaction(reader.read.bind(reader));
 lowerThreadPriority();
 
 port.on("message", (message: ToReader) => {
@@ -24,7 +25,7 @@ port.on("message", (message: ToReader) => {
   let answer: FromReader;
   try {
     const startMs = performance.now();
-    answer = { piece: reader.read(message.request, message), workMs: performance.now() - startMs };
+    answer = { piece: read(message.request, message), workMs: performance.now() - startMs };
   } catch {
     // The store repeats the read on its own connection, and reports the error from there.
   }

@@ -72,7 +72,8 @@ export class RevisionSource implements RangeSource {
   }
 
   *scan(span: TextSpan, options: ScanOptions, take: TakeRecords): Steps<number> {
-    const { keysOnly, limit, needsValues = always, expect, pieces: sink } = options;
+    const { keysOnly, limit, needsValues = always, pieces: sink } = options;
+    let { expect } = options;
     const [view, pace, pool] = [this.#view, this.pace, keysOnly ? undefined : this.#pool];
     let rest = isEmptySpan(span) ? undefined : span;
     const preparation = this.#view.preparation();
@@ -101,6 +102,7 @@ export class RevisionSource implements RangeSource {
       const rows = Math.min(limit - taken, view.body.estimateCount(rest));
       // A few large records say little about the others.
       expect?.(Math.min(recordBytes, this.recordBytes) * rows);
+      expect = undefined;
       if (sink === undefined || pool === undefined || !isLong(rows)) continue;
       const wanted = { limit: limit - taken, expectedRows: rows, recordBytes, sink, needsValues };
       const scan: PieceScan = new PieceScan({ view, pace, pool, revision: this.#revision }, rest, wanted);

@@ -15,3 +15,8 @@ export {
   UsageTally,
   type UsageOptions,
 } from "@quorate/mvcc";
+export type {
+  LiveBackup,
+  PieceSink,
+  RangePiece,
+} from "@quorate/mvcc";

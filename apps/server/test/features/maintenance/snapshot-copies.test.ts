@@ -13,7 +13,7 @@ function open(limitMiB: number) {
     begun.push({ kind, finish: () => resolve({ sizeBytes: 1, close() {} } as never), fail: reject });
     return promise;
   };
-  const mvcc = { stream: make("stream"), copy: make("copy"), backup: make("backup") };
+  const mvcc = { stream: make("stream"), copy: make("copy"), backup: make("backup"), liveBackup: make("live") };
   const sizes = { size: () => ({ totalBytes: 1, inUseBytes: 1 }), headBytes: () => 0, uncompressedBytes: () => 1 };
   const state = { mvcc: { ...mvcc, ...sizes } };
   const gate = new CopyGate({ state }, { databasePath: "db" }, { clock: new SimulatedClock(), logger: silentLogger });

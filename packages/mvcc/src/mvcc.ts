@@ -44,7 +44,7 @@ export type MvccOptions = Readonly<{
   blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
   /** So much of the file is read into the page cache after opening, in the background. 0. */
   preloadBytes?: number;
-  /** Threads for a `PieceSink`, at most. They start when they are needed. 2. */
+  /** Threads for a `PieceSink`, at most. They start when they are needed; from 2 on, `prefetch` may add one. 2. */
   readThreads?: number;
   /** Memory for what those threads have read ahead. 8 MiB. */
   readAheadBytes?: number;
@@ -486,6 +486,8 @@ export interface Mvcc {
    * @throws MvccError "mvcc/key-not-found"; nothing has changed then.
    */
   write(entry: EntryId, writes: readonly Write[], options?: WriteOptions): WaitingSteps<Written>;
+  /** A hint that these keys will soon be written. Only while the file is known to be uncached, a thread reads the first of them ahead. */
+  prefetch(keys: Iterable<Uint8Array>): void;
   /** An entry without effect on the store. */
   markApplied(entry: EntryId): void;
   /**

@@ -104,6 +104,10 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.write(entry, writes, options);
   }
 
+  prefetch(keys: Iterable<Uint8Array>): void {
+    this.#store.prefetch(keys);
+  }
+
   markApplied(entry: EntryId): void {
     this.#store.markApplied(entry);
   }

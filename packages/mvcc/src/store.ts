@@ -361,6 +361,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#setApplied(entry);
   }
 
+  prefetch(keys: Iterable<Uint8Array>): void {
+    this.readPool.prefetch(keys);
+  }
+
   markApplied(entry: EntryId): void {
     this.#checkNext(entry);
     this.#setApplied(entry);

@@ -272,7 +272,10 @@ export class Driver {
       log.applySnapshot(snapshot);
       installSnapshot.begin(snapshot);
     }
-    if (entries.length > 0) log.append(entries);
+    if (entries.length > 0) {
+      log.append(entries);
+      this.#parts.applier.prefetch(entries);
+    }
     const records = new Array<WalEntry>(entries.length);
     for (let i = 0; i < entries.length; i++) records[i] = this.#recordOf(entries[i] as Entry);
     const isWriting = entries.length > 0 || request.hardState !== undefined;

@@ -5,7 +5,7 @@ import { corruption } from "./corruption.js";
 import { isCompressedAt, originalAt, RecordDecoder } from "./record-decoder.js";
 import { trailer } from "./record-encoder.js";
 import { rowSqlOf } from "./row-checksums.js";
-import { type Connection, givenLimit } from "./schema.js";
+import { type Connection, givenLimit, givenValue } from "./schema.js";
 
 /**
  * A read whose result is the same on any connection, as long as a pin keeps its rows. Each of `rows` is
@@ -17,6 +17,8 @@ export type PieceRequest = Readonly<
   | { kind: "lengths"; rows: readonly number[] }
   /** Only brings a part of the key index into the page cache. */
   | { kind: "index"; start: string; keys: number }
+  /** The same for the latest records of some keys. */
+  | { kind: "latest"; keys: readonly string[] }
 >;
 
 /** The lengths of the first records of a request. `bytes` has them framed, with gaps for the caller's own. */
@@ -36,6 +38,7 @@ export class PieceReader {
   readonly #decoder: RecordDecoder;
   readonly #record: Statement;
   readonly #index: Statement;
+  readonly #latest: Statement;
   /** Prepared once the file has format 2. */
   #length: Statement | undefined;
 
@@ -43,7 +46,12 @@ export class PieceReader {
     this.#db = db;
     this.#decoder = new RecordDecoder(db.name, { acceptsUnchecked: false });
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
-    this.#index = db.prepare(`SELECT count(*) FROM (SELECT 1 FROM latest WHERE key >= +? ORDER BY key ${givenLimit})`);
+    this.#latest = db.prepare(
+      `SELECT substr(record, -1) FROM latest l JOIN history h ON h.seq = l.seq WHERE key = ${givenValue}`,
+    );
+    this.#index = db.prepare(
+      `SELECT count(*) FROM (SELECT 1 FROM latest WHERE key >= ${givenValue} ORDER BY key ${givenLimit})`,
+    );
   }
 
   /** @throws MvccError "mvcc/corrupt", or SQLite's error. */
@@ -52,7 +60,8 @@ export class PieceReader {
     if (request.kind === "records") return this.#records(request.rows, request.bytesMax);
     if (request.kind === "lengths")
       return { lengths: request.rows.map((row) => (row < 0 ? -row : this.#lengthOf(row))) };
-    this.#index.get(bytesFromLatin1(request.start), request.keys);
+    if (request.kind === "latest") for (const key of request.keys) this.#latest.get(bytesFromLatin1(key));
+    else this.#index.get(bytesFromLatin1(request.start), request.keys);
     return { lengths: [] };
   }
 

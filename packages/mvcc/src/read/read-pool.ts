@@ -3,6 +3,7 @@ import type { Preloading } from "../body/database-file.js";
 import type { Piece, PieceRequest } from "../body/piece-reader.js";
 import type { FromReader, ReadThread } from "../body/read-thread.js";
 import type { BodyReader } from "../body/reader.js";
+import { latin1FromBytes } from "../record/key-range.js";
 
 /** A read that may be running in a thread. */
 export interface PendingPiece {
@@ -27,6 +28,11 @@ const cachedThreadsMax = 2;
 /** A thread that takes longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.15;
 const slowPiecesMin = 8;
+/** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
+const slowMs = 1000;
+const slowPreloadBytes = 16 * 1024 * 1024;
+/** Bounds the keys in one prefetch, and the prefetches that wait. Further ones would come too late. */
+const prefetchesMax = 16;
 /** A disk reads about this much in order while it would fetch one large record. */
 const recordCostBytes = 256 * 1024;
 
@@ -42,6 +48,9 @@ export class ReadPool {
   #bytes = 0;
   #preloading: Preloading | undefined;
   #slowPieces = 0;
+  #slowUntilMs = Number.NEGATIVE_INFINITY;
+  /** A thread of its own, because a prefetch is useless behind the pieces of a list. */
+  #prefetcher: ReadThread | undefined;
   #idleTimer: Timer | undefined;
   #wasUsed = false;
   #isClosed = false;
@@ -107,10 +116,26 @@ export class ReadPool {
     };
   }
 
+  /** @see Mvcc.prefetch */
+  prefetch(keys: Iterable<Uint8Array>): void {
+    if (this.#preloading === undefined && this.#idleTimer === undefined) return;
+    const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#isDiskSlow;
+    if (!isCold || this.#isClosed || this.#limits.threads < 2 || (this.#prefetcher?.pending ?? 0) >= prefetchesMax)
+      return;
+    const first: string[] = [];
+    for (const key of keys) if (first.push(latin1FromBytes(key)) === prefetchesMax) break;
+    if (first.length === 0) return;
+    this.#noteUse();
+    this.#prefetcher ??= this.#tryStartThread();
+    this.#prefetcher?.read({ kind: "latest", keys: first }, () => {});
+  }
+
   /** Ends the threads after their pending reads. Later reads start new ones, on the file that has the name then. */
   endThreads(): void {
     this.#idleTimer?.cancel();
     this.#idleTimer = undefined;
+    if (this.#prefetcher !== undefined) this.#threads.push(this.#prefetcher);
+    this.#prefetcher = undefined;
     this.#ended = Promise.all([this.#ended, ...this.#threads.splice(0).map((thread) => thread.close())]).then(() => {});
   }
 
@@ -127,7 +152,13 @@ export class ReadPool {
     const bytes = piece.bytes?.length ?? slot.bytes;
     this.#bytes += bytes - slot.bytes;
     Object.assign(slot, { bytes, piece, readAtMs: this.#parts.clock.monotonicMs() });
+    if (piece.lengths.length === 0) return;
     this.#slowPieces = workMs > slowRecordMs * piece.lengths.length ? this.#slowPieces + 1 : 0;
+    if (this.#slowPieces >= slowPiecesMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
+  }
+
+  get #isDiskSlow(): boolean {
+    return this.#parts.clock.monotonicMs() < this.#slowUntilMs;
   }
 
   #free(slot: Slot): void {
@@ -144,18 +175,27 @@ export class ReadPool {
 
   #chooseThread(): ReadThread | undefined {
     if (this.#isClosed) return undefined;
-    this.#wasUsed = true;
-    this.#idleTimer ??= this.#endWhenIdle();
+    this.#noteUse();
     const threads = this.#threads;
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
-    const isUseful = threads.length < cachedThreadsMax || this.#slowPieces >= slowPiecesMin;
+    const isUseful = threads.length < cachedThreadsMax || this.#isDiskSlow;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
+    const started = this.#tryStartThread();
+    if (started !== undefined) threads.push(started);
+    return started ?? best;
+  }
+
+  #tryStartThread(): ReadThread | undefined {
     try {
-      threads.push(this.#parts.startThread());
+      return this.#parts.startThread();
     } catch {
-      // The system has refused a thread. The read does not depend on it.
+      return undefined; // The system has refused a thread. No read depends on one.
     }
-    return threads.at(-1);
+  }
+
+  #noteUse(): void {
+    this.#wasUsed = true;
+    this.#idleTimer ??= this.#endWhenIdle();
   }
 
   #endWhenIdle(): Timer {

@@ -44,6 +44,7 @@ import { whenCompacted } from "./answer-compaction.js";
 import { AlarmLog } from "./alarm-log.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { logAuthChange } from "./log-auth-change.js";
+import { touchedKeys } from "./touched-keys.js";
 import { traceField } from "../tracing/sampled.js";
 
 /** A request whose entry is being applied, and what was found out before that. */
@@ -141,6 +142,11 @@ export class Applier {
       parts.scheduler,
       ports,
     );
+  }
+
+  /** These entries are being written to the WAL. What they will read can be fetched meanwhile. */
+  prefetch(entries: readonly Entry[]): void {
+    this.#parts.state.mvcc.prefetch(touchedKeys(entries));
   }
 
   /** Takes a run of committed entries. */

@@ -1,0 +1,70 @@
+import { afterEach, describe, expect, it } from "vitest";
+import { type PieceRequest, PieceReader } from "../src/body/piece-reader.js";
+import type { FromReader } from "../src/body/read-thread.js";
+import type { BodyReader } from "../src/body/reader.js";
+import { openWhole } from "../src/body/schema.js";
+import { ReadPool } from "../src/read/read-pool.js";
+import { bytes, ManualClock, mustOpen, removeScratch } from "./support/open.js";
+import { put } from "./support/write.js";
+
+afterEach(removeScratch);
+
+class FakeThread {
+  readonly queue: { request: PieceRequest; done(answer: FromReader): void }[] = [];
+  isClosed = false;
+
+  get pending(): number {
+    return this.queue.length;
+  }
+
+  read(request: PieceRequest, done: (answer: FromReader) => void): void {
+    this.queue.push({ request, done });
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+  }
+}
+
+function open() {
+  const clock = new ManualClock();
+  const threads: FakeThread[] = [];
+  const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
+  const pool = new ReadPool({ reader: {} as BodyReader, startThread, clock }, { bytes: 1000, threads: 4 });
+  const readSome = (workMs: number) => {
+    for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
+    for (const { done } of threads.flatMap(({ queue }) => queue.splice(0))) done({ piece: { lengths: [1] }, workMs });
+  };
+  return { pool, clock, threads, readSome };
+}
+
+describe("the pool of reader threads", () => {
+  it.each([
+    [0.01, 2],
+    [1, 5],
+  ])("has, at %d ms a record, %d threads, and ends them when they are idle", (workMs, count) => {
+    const { pool, clock, threads, readSome } = open();
+    readSome(workMs);
+    readSome(workMs);
+    pool.prefetch([bytes("a")]);
+    clock.advance(30_000);
+    pool.prefetch([bytes("a")]);
+    expect(threads.map(({ isClosed }) => isClosed)).toEqual(Array(count).fill(true));
+  });
+
+  it("prefetches a bounded number of keys during a preload", async () => {
+    const { pool, threads } = open();
+    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    for (let i = 0; i < 20; i++) pool.prefetch(Array(20).fill(bytes("a")));
+    const request = { kind: "latest", keys: Array(16).fill("a") } as const;
+    expect(threads.flatMap(({ queue }) => queue.map((read) => read.request))).toEqual(Array(16).fill(request));
+
+    const store = mustOpen();
+    put(store, "a", "1");
+    await store.close();
+    const piece = openWhole(store.mirrorPlace.path, (db) =>
+      new PieceReader(db).read(request, { acceptsUnchecked: false }),
+    );
+    expect(piece).toEqual({ lengths: [] });
+  });
+});

@@ -129,7 +129,8 @@ export function openKernel(
   const waits = new QueueWaits(stages, ports);
   const scheduler = new Scheduler(schedulingOf(options), { ...ports, waited: waits.record });
 
-  const gate = new ReadGate({ raft, inbox, progress, spans: readSpans }, ports);
+  const asTask = (run: () => void): void => scheduler.runNow({ flow: flows.internal, request: undefined, run });
+  const gate = new ReadGate({ raft, inbox, progress, spans: readSpans, asTask }, ports);
   const transferring = (): void => leaseExpiry.transferring();
   const leadership = new Leadership({ member, raft, inbox, transferring }, options, ports);
   const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);

@@ -1,8 +1,9 @@
-import type { SpanContext, Steps } from "@quorate/common";
+import { ByteSlab, type SpanContext, type Steps, varintLength, writeVarint } from "@quorate/common";
 import type { RangeQuery, RangeResult, RangeTotals, Snapshot } from "@quorate/mvcc";
-import { ResponseWriter } from "./response-writer.js";
+import { joinedRecordBytesMax, ResponseWriter } from "./response-writer.js";
 
 const field = { kvs: 2, more: 3, count: 4 } as const;
+const slab = new ByteSlab();
 
 /**
  * Encodes a `RangeResponse`, in parts that make the message in a row. The store's records are
@@ -10,10 +11,24 @@ const field = { kvs: 2, more: 3, count: 4 } as const;
  * @param header field 1 of the message, encoded.
  */
 export function encodeRangeReply(header: Uint8Array, result: Omit<RangeResult, "revision">): Uint8Array[] {
+  const record = result.records[0];
+  if (record !== undefined && result.count === 1 && !result.more && record.length <= joinedRecordBytesMax)
+    return [encodeOneKey(header, record)];
   whole.raw(header).records(field.kvs, result.records);
   writeTotals(whole, result);
   whole.endStep();
   return whole.take();
+}
+
+/** The most frequent response. Its size is known, so the record is copied only once. */
+function encodeOneKey(header: Uint8Array, record: Uint8Array): Uint8Array {
+  const out = slab.take(header.length + 1 + varintLength(record.length) + record.length + 2);
+  for (let i = 0; i < header.length; i++) out[i] = header[i] as number;
+  out[header.length] = field.kvs * 8 + 2;
+  out.set(record, writeVarint(out, header.length + 1, record.length));
+  out[out.length - 2] = field.count * 8;
+  out[out.length - 1] = 1;
+  return out;
 }
 
 /** Reads a range in steps and writes its `RangeResponse` without the header. */

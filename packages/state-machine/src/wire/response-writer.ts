@@ -17,7 +17,7 @@ export type ResponseBody = Readonly<{
 }>;
 
 /** A larger record is a part of the response by itself: joining it with others would copy it twice. */
-const joinedRecordBytesMax = 16_384;
+export const joinedRecordBytesMax = 16_384;
 
 /** Empty between two steps of a response, so one is enough for all. */
 const builder = new MessageBuilder();

@@ -124,7 +124,7 @@ export class Applier {
     this.#lastOfStart = parts.log.lastIndex;
     this.#queue = new ApplyQueue(
       {
-        apply: (entry) => this.#apply(entry),
+        apply: (entry, nowMs) => this.#apply(entry, nowMs),
         finished: (ms, nowMs) => {
           if (this.#finishedWrite !== undefined) parts.writes.applied(this.#finishedWrite, ms, nowMs);
           this.#finishedWrite = undefined;
@@ -173,20 +173,20 @@ export class Applier {
     else this.#ports.damaged(error, { halts: true });
   }
 
-  #apply(entry: Entry): WaitingSteps<void> | undefined {
+  #apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined {
     const delay = this.#parts.progress.halt === undefined ? this.#parts.logGuard.delayOf(entry) : () => {};
-    return delay === undefined ? this.#applyNow(entry) : this.#applyAfter(delay, entry);
+    return delay === undefined ? this.#applyNow(entry, nowMs) : this.#applyAfter(delay, entry);
   }
 
   *#applyAfter(delay: Wait, entry: Entry): WaitingSteps<void> {
     yield delay;
-    yield* this.#applyNow(entry) ?? [];
+    yield* this.#applyNow(entry, this.#ports.clock.monotonicMs()) ?? [];
   }
 
-  #applyNow(entry: Entry): WaitingSteps<void> | undefined {
+  #applyNow(entry: Entry, nowMs: number): WaitingSteps<void> | undefined {
     const ruling = this.#parts.logGuard.examine(entry);
     if (entry.kind === "normal" && entry.data.length > 0) {
-      return this.#applyRequest(ruling?.data === undefined ? entry : { ...entry, data: ruling.data }, ruling);
+      return this.#applyRequest(ruling?.data === undefined ? entry : { ...entry, data: ruling.data }, ruling, nowMs);
     }
     const applied = { index: entry.index, term: entry.term };
     this.#parts.progress.applied = applied;
@@ -211,10 +211,9 @@ export class Applier {
     leaveCluster.membersChanged();
   }
 
-  #applyRequest(entry: Entry, ruling: EtcdRuling | undefined): WaitingSteps<void> | undefined {
+  #applyRequest(entry: Entry, ruling: EtcdRuling | undefined, nowMs: number): WaitingSteps<void> | undefined {
     const { state, ids, spans, responses } = this.#parts;
     const { index, term } = entry;
-    const nowMs = this.#ports.clock.monotonicMs();
     const view = viewEntry(entry.data);
     const isAwaited = ids.mayBeAwaited(view);
     const isOverQuota = costly.has(view.field) && this.#isOverQuota(view.end - view.start);

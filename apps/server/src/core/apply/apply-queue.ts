@@ -11,7 +11,7 @@ type Budget = Pick<Scheduler, "mayApply" | "applied" | "continueApply">;
 /** Applies the entries that the queue hands out, one after the other. */
 export interface ApplyTarget {
   /** @returns the steps that are left of an entry which takes more than one. */
-  apply(entry: Entry): WaitingSteps<void> | undefined;
+  apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined;
   /** An entry has been applied, and has had the thread for `ms` in all its steps. */
   finished(ms: number, nowMs: number): void;
   /** False while the store's head is full: apply has to wait for the disk. */
@@ -102,7 +102,7 @@ export class ApplyQueue {
     let last: Entry | undefined;
     while (this.backlog > 0 && !this.#isWaiting && this.#budget.mayApply && this.#hasRoom) {
       const entry = this.#queue[this.#next] as Entry;
-      this.#steps ??= this.#target.apply(entry);
+      this.#steps ??= this.#target.apply(entry, nowMs);
       const isDone = this.#steps === undefined || this.#step(this.#steps);
       const startMs = nowMs;
       nowMs = this.#clock.monotonicMs();

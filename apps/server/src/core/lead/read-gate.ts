@@ -43,6 +43,7 @@ export class ReadGate {
   readonly #inbox: Pick<Inbox, "stepNow">;
   readonly #progress: Pick<Progress, "applied">;
   readonly #spans: ReadSpans | undefined;
+  readonly #asTask: (run: () => void) => void;
   readonly #clock: Clock;
   readonly #turn: Turn;
   readonly #logger: Logger | undefined;
@@ -66,6 +67,8 @@ export class ReadGate {
       inbox: Pick<Inbox, "stepNow">;
       progress: Pick<Progress, "applied">;
       spans?: ReadSpans;
+      /** Serves a batch as one task of the scheduler, which its gets can join. */
+      asTask?: (run: () => void) => void;
     },
     ports: {
       clock: Clock;
@@ -79,6 +82,7 @@ export class ReadGate {
     this.#inbox = parts.inbox;
     this.#progress = parts.progress;
     this.#spans = parts.spans;
+    this.#asTask = parts.asTask ?? ((run) => run());
     this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#logger = ports.logger;
@@ -148,7 +152,9 @@ export class ReadGate {
       const batch = this.#waiting[0] as Batch;
       if (batch.index === undefined || batch.index > index) return;
       this.#waiting.shift();
-      for (const read of batch.reads) read.serve();
+      this.#asTask(() => {
+        for (const read of batch.reads) read.serve();
+      });
     }
   }
 

@@ -62,7 +62,6 @@ export class WriteQueue implements RequestOwner {
   readonly #clock: Clock;
   readonly #queue: FairQueue<Write>;
   readonly #tickets = new IdMap<Ticket<Write>>();
-  readonly #inFlight = new IdMap<Write>();
   readonly #window: WriteWindow;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
@@ -97,7 +96,7 @@ export class WriteQueue implements RequestOwner {
 
   /** @param propose replaces the usual checks, for a part that stays the owner of its request and bounds their number itself. */
   add(flow: Flow, request: WriteRequest, propose?: () => boolean): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#parts.scheduler.recentMs;
     const write: Write = {
       flow,
       request,
@@ -117,9 +116,11 @@ export class WriteQueue implements RequestOwner {
     this.#tickets.set(request.serial, this.#queue.push(flow, 0, write));
   }
 
-  /** The write with this serial, while it is in flight. */
+  /** The write with this serial, while it is in flight. That is the oldest one, unless some were lost. */
   find(serial: number): Write | undefined {
-    return this.#inFlight.get(serial);
+    let write = this.#oldest;
+    while (write !== undefined && write.request.serial !== serial) write = write.next;
+    return write;
   }
 
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
@@ -130,7 +131,8 @@ export class WriteQueue implements RequestOwner {
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
     // The last write of a batch has waited longest, as one behind it would.
     if (write.next?.proposedMs !== write.proposedMs) this.#window.sample(write, nowMs, this.#queue.size > 0);
-    while (this.#inFlight.has(request.serial)) this.#releaseOldest();
+    while (this.#oldest !== undefined && this.#oldest !== write) this.#releaseOldest();
+    if (this.#oldest === write) this.#releaseOldest();
   }
 
   /** A run of entries has been applied. Each batch costs a sync and messages, so the window is refilled by halves. */
@@ -209,7 +211,6 @@ export class WriteQueue implements RequestOwner {
     write.proposedMs = nowMs;
     this.#inFlightMs += write.costMs;
     this.#inFlightBytes += request.entry.length;
-    this.#inFlight.set(request.serial, write);
     if (this.#newest === undefined) this.#oldest = write;
     else this.#newest.next = write;
     this.#newest = write;
@@ -238,7 +239,6 @@ export class WriteQueue implements RequestOwner {
 
   #releaseOldest(): void {
     const write = this.#oldest as Write;
-    this.#inFlight.delete(write.request.serial);
     this.#oldest = write.next;
     write.next = undefined;
     this.#inFlightMs -= write.costMs;

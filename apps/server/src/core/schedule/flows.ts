@@ -42,6 +42,9 @@ export class Flows {
   observer: FlowObserver | undefined = undefined;
   readonly #state: Pick<MemberState, "auth">;
   readonly #flows = new Map<string, Flow>();
+  /** Requests come in runs from one connection. */
+  #lastConnection = "";
+  #lastFlow = this.internal;
 
   constructor(state: Pick<MemberState, "auth">) {
     this.#state = state;
@@ -56,17 +59,21 @@ export class Flows {
     if (user === undefined) return latest;
     const flow = user === latest.name ? { ...latest, token } : createFlow(latest.connection, user, token);
     this.#flows.set(connection, flow);
+    this.#lastFlow = flow;
     return flow;
   }
 
   /** The flow of a connection's last authenticated request. Work without credentials counts toward it. */
   latestOf(connection: string): Flow {
+    if (connection === this.#lastConnection) return this.#lastFlow;
     let flow = this.#flows.get(connection);
     if (flow === undefined) {
       if (this.#flows.size >= flowsMax) this.#flows.clear();
       flow = createFlow(decodeConnection(connection));
       this.#flows.set(connection, flow);
     }
+    this.#lastConnection = connection;
+    this.#lastFlow = flow;
     return flow;
   }
 }

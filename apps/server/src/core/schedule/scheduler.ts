@@ -54,6 +54,8 @@ export class Scheduler {
   /** Whose work is running, and since when that has not been counted. */
   #current: Account | undefined;
   #sinceMs = 0;
+  /** The flow whose queued task is running. */
+  #dueFlow: Flow | undefined;
   #isDue = false;
 
   /** @param ports `waited` is told when a task leaves the queue. */
@@ -95,6 +97,25 @@ export class Scheduler {
     }
   }
 
+  /**
+   * True when a small piece of work may run inside the current task, and be counted with `countJoined`.
+   * A task of its own would make a get a tenth more expensive.
+   */
+  mayJoin(flow: Flow): boolean {
+    return this.#current !== undefined && (this.#queue.size === 0 || this.#dueFlow === flow) && this.#hasClientBudget;
+  }
+
+  /** Counts the current task's time up to `untilMs` for another account. */
+  countJoined(account: Account, untilMs: number): void {
+    this.#count(account, Math.max(untilMs - this.#sinceMs, taskMsMin));
+    if (untilMs > this.#sinceMs) this.#sinceMs = untilMs;
+  }
+
+  /** The time, to within the current task. Cheaper than the clock. */
+  get recentMs(): number {
+    return this.#current === undefined ? this.#clock.monotonicMs() : this.#sinceMs;
+  }
+
   /** Runs a task when its flow is due, and never before this call returns. */
   enqueue(lane: Lane, task: Task): Ticket<Queued> {
     this.#wake();
@@ -118,7 +139,7 @@ export class Scheduler {
   /** Counts time that apply has spent. */
   applied(ms: number): void {
     this.#applyMs += ms;
-    this.#sinceMs += ms;
+    if (this.#current !== undefined) this.#sinceMs = Math.min(this.#sinceMs + ms, this.#clock.monotonicMs());
     this.#renewSoon();
   }
 
@@ -135,14 +156,15 @@ export class Scheduler {
 
   #switchTo(next: Account | undefined, msMin: number): void {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#current !== undefined) {
-      const ms = Math.max(nowMs - this.#sinceMs, msMin);
-      this.#clientMs += ms;
-      this.onWork?.(this.#current, ms);
-      this.#renewSoon();
-    }
+    if (this.#current !== undefined) this.#count(this.#current, Math.max(nowMs - this.#sinceMs, msMin));
     this.#current = next;
     this.#sinceMs = nowMs;
+  }
+
+  #count(account: Account, ms: number): void {
+    this.#clientMs += ms;
+    this.onWork?.(account, ms);
+    this.#renewSoon();
   }
 
   /** A callback in every iteration would slow a single client, so small amounts add up over several. */
@@ -167,6 +189,7 @@ export class Scheduler {
     } finally {
       this.#clientMs = 0;
       this.#applyMs = 0;
+      this.#dueFlow = undefined;
       this.#isDue = false;
       if (this.#blockedInput.length > 0) for (const task of this.#blockedInput.splice(0)) this.enqueueInput(task);
       if (this.#queue.size > 0 || this.#resumeApply !== undefined) this.#wake();
@@ -182,6 +205,7 @@ export class Scheduler {
       const beforeMs = this.#clientMs;
       this.#queue.remove(ticket);
       this.#waited(task, sinceMs, this.#clock.monotonicMs());
+      this.#dueFlow = task.flow;
       this.runNow(task);
       this.#queue.charge(ticket, this.#clientMs - beforeMs);
     }

@@ -1,7 +1,7 @@
 import { IdMap } from "@quorate/common";
 import type { KeyRange } from "@quorate/mvcc";
 import { lengthOf } from "@quorate/state-machine";
-import type { FromCore, ToCore } from "../../core/contract/core-link.js";
+import type { Caller, FromCore, ToCore } from "../../core/contract/core-link.js";
 import type { Flow, FlowObserver, Flows, WatcherObserver } from "../../core/schedule/flows.js";
 import type { Account } from "../../core/schedule/scheduler.js";
 import { prefixOf, startOf } from "./key-prefix.js";
@@ -15,6 +15,7 @@ import { countsAt, LoadTable, type Row } from "./load-table.js";
  */
 const stepMsMax = 80;
 
+type Call = ToCore & Readonly<{ caller: Caller }>;
 type OpenWatchers = { readonly clients: LoadTable; readonly prefixes: LoadTable; count: number };
 
 /** Turns the kernel's messages and work into counts. */
@@ -22,7 +23,7 @@ export class LoadMeter implements FlowObserver {
   readonly #flows: Flows;
   readonly #counter = new LoadCounter();
   /** The calls and watch streams that the API layer has open. */
-  readonly #calls = new IdMap<Account>();
+  readonly #calls = new IdMap<Call>();
   readonly #streams = new Map<number, Flow>();
   readonly #watchers: OpenWatchers = { clients: new LoadTable(rowsMax), prefixes: new LoadTable(rowsMax), count: 0 };
 
@@ -43,7 +44,7 @@ export class LoadMeter implements FlowObserver {
     }
     if (!("caller" in request) || request.caller?.connection === undefined) return;
     const flow = this.#flows.of(request.caller);
-    this.#calls.set(request.serial, { flow, request });
+    this.#calls.set(request.serial, request as Call);
     this.#countRequest(flow, request);
   }
 
@@ -55,7 +56,7 @@ export class LoadMeter implements FlowObserver {
     const call = this.#calls.get(serial);
     if (call === undefined) return;
     if (kind === "reply" || (kind === "chunk" ? response.last : response.restBytes === 0)) this.#calls.delete(serial);
-    this.#counter.add(call.flow, call.request, 0, 0, lengthOf(response.parts), 0);
+    this.#counter.add(this.#flows.of(call.caller), call, 0, 0, lengthOf(response.parts), 0);
   }
 
   readonly worked = ({ flow, request }: Account, ms: number): void => {

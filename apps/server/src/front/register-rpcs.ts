@@ -4,7 +4,10 @@ import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
 
-/** Serves the RPCs of features: each call is decoded here and handled in the core's thread. */
+/**
+ * Serves the RPCs of features: each call is decoded here and handled in the core's thread.
+ * The message is copied, because the transport reuses its memory while the request is queued.
+ */
 export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonly Rpc[]): void {
   for (const { path, request: codec, duration, metadataKey } of rpcs) {
     const send = (call: CallInfo, serial: number, request: unknown): void => {
@@ -14,12 +17,12 @@ export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonl
     };
     if (duration === "stream") {
       services.serverStream(path, (call, message) => {
-        const request = decodeRequest(call, codec, message);
+        const request = decodeRequest(call, codec, new Uint8Array(message));
         if (request !== undefined) streamChunks.open(front, call, (serial) => send(call, serial, request));
       });
     } else {
       services.unary(path, (call, message) => {
-        const request = decodeRequest(call, codec, message);
+        const request = decodeRequest(call, codec, new Uint8Array(message));
         if (request !== undefined)
           send(call, duration === "long" ? front.expectLong(call) : front.expect(call), request);
       });

@@ -1,3 +1,4 @@
+import { DiskUsageRequest } from "@quorate/proto";
 import { Metadata, type PeerInfo } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import { memoryWith } from "../support/drawn-limits.js";
@@ -129,6 +130,15 @@ describe("a busy member", () => {
     expect(ended(logins)).toBeLessThan(50);
     await until(harness, () => ended(logins) === logins.length);
     expect(new Set([call, ...logins].map(({ status }) => status?.code))).toEqual(new Set([0]));
+  });
+
+  it("keeps the bytes of a queued request", async () => {
+    const harness = await start();
+    for (let i = 0; i < 100; i++) harness.begin("KV/Range", all, noisy);
+    const request = DiskUsageRequest.encode({ prefix: Buffer.from("k042"), largestKeys: 1 });
+    const call = harness.stream("/quoratepb.Insight/DiskUsage", request);
+    await until(harness, () => call.isOver);
+    expect(Buffer.concat(call.take()).toString()).toContain("k042");
   });
 
   it("drops the queued work of a client that has given up", async () => {

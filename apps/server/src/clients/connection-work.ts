@@ -8,6 +8,8 @@ export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;
 
 /** So little input is parsed at once, so that lease renewals, probes and pings do not queue. */
 const urgentBytesMax = 1024;
+/** One read can hold 2,000 requests. With so many tasks queued, connections add theirs a few at a time. */
+const longQueueTasks = 4096;
 
 /**
  * Puts the work on client connections under the core's scheduler: TLS handshakes, parsing, JSON and pages.
@@ -19,6 +21,10 @@ export class ConnectionWork implements ListenerScheduler {
 
   constructor(ports: { turn: Turn }) {
     this.#turn = ports.turn;
+  }
+
+  get stepBytes(): number {
+    return (this.scheduling?.scheduler.size ?? 0) < longQueueTasks ? Number.POSITIVE_INFINITY : urgentBytesMax;
   }
 
   mayRead(peer: PeerInfo, bytes: number): boolean {

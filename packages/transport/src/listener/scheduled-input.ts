@@ -4,6 +4,8 @@ import type { PeerInfo } from "../http2/engine.js";
 export interface ListenerScheduler {
   /** Whether so many received bytes may be parsed at once. */
   mayRead(peer: PeerInfo, bytes: number): boolean;
+  /** The deferred bytes of a connection that one piece of work parses at most, above 0. Default: all. */
+  readonly stepBytes?: number;
   /** Runs work at once. */
   run(peer: PeerInfo, work: () => void): void;
   /** Runs work later, exactly once. @param costMsMin an estimate for work that continues after `work` has returned. */
@@ -33,7 +35,7 @@ export class ScheduledInput {
     const { peer, parse, hold } = this.#input;
     if (this.#chunks.length === 0) {
       if (this.#scheduler.mayRead(peer, chunk.length)) return this.#scheduler.run(peer, () => parse(chunk));
-      this.#scheduler.defer(peer, this.flush);
+      this.#scheduler.defer(peer, this.#step);
     }
     this.#chunks.push(Buffer.from(chunk));
     this.heldBytes += chunk.length;
@@ -41,11 +43,26 @@ export class ScheduledInput {
   }
 
   /** Parses all that waits. */
-  readonly flush = (): void => {
-    // A chunk leaves the list only after it has been parsed, so that nothing that arrives meanwhile can pass it.
-    for (const chunk of this.#chunks) this.#input.parse(chunk);
-    this.#chunks.length = 0;
-    this.heldBytes = 0;
-    this.#input.hold(false);
+  flush(): void {
+    this.#parse(Number.POSITIVE_INFINITY);
+  }
+
+  readonly #step = (): void => {
+    this.#parse(this.#scheduler.stepBytes ?? Number.POSITIVE_INFINITY);
+    if (this.#chunks.length > 0) this.#scheduler.defer(this.#input.peer, this.#step);
+    if (this.heldBytes < pauseBytes) this.#input.hold(false);
   };
+
+  #parse(bytesMax: number): void {
+    for (let left = bytesMax; left > 0 && this.#chunks.length > 0; ) {
+      const chunk = this.#chunks[0] as Buffer;
+      const part = chunk.subarray(0, left);
+      // A chunk leaves the list only after it has been parsed, so that nothing that arrives meanwhile can pass it.
+      this.#input.parse(part);
+      if (part.length < chunk.length) this.#chunks[0] = chunk.subarray(part.length);
+      else this.#chunks.shift();
+      this.heldBytes -= part.length;
+      left -= part.length;
+    }
+  }
 }

@@ -40,7 +40,8 @@ export class SocketWire implements Wire {
 
   /** A second reason not to read, independent of `pause`. */
   hold(isHeld: boolean): void {
-    if (isHeld === this.isHeld) return;
+    // Every hold pauses again: Node resumes a new socket by itself, one tick after its protocol was detected.
+    if (!isHeld && !this.isHeld) return;
     this.isHeld = isHeld;
     if (isHeld) this.socket.pause();
     else if (!this.isPaused) this.socket.resume();

@@ -1,7 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials } from "@grpc/grpc-js";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { clientPreface } from "../../src/http2/protocol.js";
 import { createListener, GrpcServices, type ListenerScheduler } from "../../src/index.js";
 import { realPorts } from "../support/ports.js";
 
@@ -13,6 +16,7 @@ it.each([false, true])("keeps deferred input in order and bounded (TLS: %s)", as
   const seen = { reads: 0, handshakes: 0, heldBytesMax: 0 };
   const scheduler: ListenerScheduler = {
     mayRead: () => seen.reads++ % 3 === 0,
+    stepBytes: 50_001,
     run: (_, work) => work(),
     defer: (_, work, costMsMin) => {
       if (costMsMin !== undefined) seen.handshakes++;
@@ -48,4 +52,29 @@ it.each([false, true])("keeps deferred input in order and bounded (TLS: %s)", as
   expect(seen.handshakes).toBe(Number(isTls));
   expect(seen.heldBytesMax).toBeGreaterThan(16_384);
   expect(seen.heldBytesMax).toBeLessThan(256 * 1024);
+});
+
+it("holds back a burst that arrives with the preface, and parses it in steps", async () => {
+  const deferred: (() => void)[] = [];
+  const scheduler: ListenerScheduler = {
+    stepBytes: 1024,
+    mayRead: () => false,
+    run: (_, work) => work(),
+    defer: (_, work) => deferred.push(work),
+  };
+  const listener = createListener({ services: new GrpcServices(), scheduler }, realPorts());
+  const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });
+  const socket = connect(port, "127.0.0.1").on("error", () => {});
+  onTestFinished(() => {
+    socket.destroy();
+    return listener.stop({ graceMs: 0 });
+  });
+  const settings = Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
+  const unknownFrame = Buffer.concat([Buffer.of(0, 32, 0, 99, 0, 0, 0, 0, 0), randomBytes(8192)]);
+  socket.write(Buffer.concat([clientPreface, settings, ...Array(200).fill(unknownFrame)]));
+  await vi.waitUntil(() => deferred.length > 0, 5000);
+  await sleep(50);
+  expect(listener.stats().inputBytes).toBeLessThan(256 * 1024);
+  deferred.pop()?.();
+  expect(deferred).toHaveLength(1);
 });

@@ -139,7 +139,7 @@ export class Gateway implements HttpCalls {
     );
     http.onGone(() => local.cancel());
     http.onDrain(resume);
-    http.readBody(new ManyMessages(route, http, local, this.#budget));
+    http.readBody(new ManyMessages(route, http, local, this.#budget, (run) => this.#turn(run, origin.peer)));
   }
 }
 

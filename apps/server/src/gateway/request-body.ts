@@ -174,25 +174,48 @@ export class ManyMessages implements BodyReader {
   #held = 0;
   #isOver = false;
   #hasEnded = false;
+  readonly #turn: (run: () => void) => void;
+  /** Bytes received since the last turn. */
+  #turnBytes = 0;
+  #isWanted = true;
 
-  constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget) {
+  /** @param turn a long body repeatedly waits for it, so it is read no faster than its messages are handled. */
+  constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget, turn: (run: () => void) => void) {
+    this.#turn = turn;
     this.#route = route;
     this.#http = http;
     this.#call = call;
     this.#budget = budget;
     this.#messages = new JsonMessages(budget);
     call.onReading(() => {
-      if (this.#waiting.length > 0 && this.#handOver()) this.#http.resumeBody();
-      else if (this.#waiting.length === 0) this.#http.resumeBody();
+      if (this.#waiting.length > 0) this.#handOver();
+      this.#isWanted = this.#waiting.length === 0;
+      this.#resume();
     });
   }
 
   chunk(bytes: Uint8Array): boolean {
     if (this.#isOver) return true;
     this.#waiting.push(...this.#messages.push(bytes));
-    const wants = this.#handOver();
+    this.#isWanted = this.#handOver();
     if (this.#messages.isBroken && this.#waiting.length === 0) this.#finish();
-    return wants;
+    const hadTurn = this.#hasTurn;
+    this.#turnBytes += bytes.length;
+    if (hadTurn && !this.#hasTurn) {
+      this.#turn(() => {
+        this.#turnBytes = 0;
+        this.#resume();
+      });
+    }
+    return this.#isWanted && this.#hasTurn;
+  }
+
+  get #hasTurn(): boolean {
+    return this.#turnBytes <= smallBodyBytes;
+  }
+
+  #resume(): void {
+    if (this.#isWanted && this.#hasTurn) this.#http.resumeBody();
   }
 
   /** @returns whether the method wants more. */

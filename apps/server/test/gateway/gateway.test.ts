@@ -242,3 +242,14 @@ it("answers a range with its list", () => {
   );
   expect(ask(new FakeHttpCall("/v3/kv/range")).body).toBe('{"count":"1"}');
 });
+
+it("reads a long stream of requests only in its client's turns", async () => {
+  const call = new FakeHttpCall("/v3/lease/keepalive");
+  build().gateway.handle(call);
+  for (let round = 0; round < 2; round++) {
+    expect(call.send('{"ID":1}').wantsMore).toBe(true);
+    expect(call.send('{"ID":1}'.repeat(2100)).wantsMore).toBe(false);
+    await new Promise(setImmediate);
+    expect(call.wantsMore).toBe(true);
+  }
+});

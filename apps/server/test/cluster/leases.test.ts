@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { PeerQuestions } from "../../src/core/peers/peer-questions.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";
@@ -63,6 +64,30 @@ describe("leases at a follower", () => {
     for (const ID of ids) call.receive(encodeRequest("Lease/LeaseKeepAlive", { ID }));
     await harness.cluster.advance(2000); // one round trip each would take five seconds at least
     expect(call.take().map((message) => decodeResponse("Lease/LeaseKeepAlive", message).ID)).toEqual(ids);
+  });
+
+  it("are listed without a leader, although requests for their keys wait for one", async () => {
+    const harness = await mustStart();
+    const [follower] = others(harness, await harness.led()) as [MemberId];
+    await harness.must(follower, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
+    harness.cluster.network.partition([[follower]]);
+    await harness.cluster.advance(3000);
+    const waiting = harness.begin(follower, "Lease/LeaseTimeToLive", { ID: 7n, keys: true });
+    expect(await harness.must(follower, "Lease/LeaseLeases", {})).toMatchObject({ leases: [{ ID: 7n }] });
+    expect(waiting.isOver).toBe(false);
+  });
+
+  it("are renewed beside more lookups than the link to the leader takes", async () => {
+    const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
+    const [follower] = others(harness, await harness.led()) as [MemberId];
+    await harness.must(follower, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
+    const questions = vi.spyOn(PeerQuestions.prototype, "answer");
+    onTestFinished(() => questions.mockRestore());
+    const flood = Array.from({ length: 2000 }, () => harness.begin(follower, "Lease/LeaseTimeToLive", { ID: 7n }));
+    expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
+    expect(questions.mock.calls.length).toBeLessThan(1024);
+    await harness.cluster.until(() => flood.every(({ isOver }) => isOver));
+    expect(new Set(flood.map(({ status }) => status?.code))).toEqual(new Set([0]));
   });
 
   it("are over at the leader, too, once a follower has told its client so", async () => {

@@ -32,6 +32,8 @@ import type { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /** Delay before a question is asked again, in milliseconds. */
 const retryMs = 50;
+/** A link to a peer takes 1,024 open questions. Those for a time to live leave the rest to renewals. */
+const timeToLiveAskedMax = 768;
 /**
  * How long a question waits for entries that may grant or revoke a lease, in milliseconds.
  */
@@ -85,6 +87,7 @@ export class LeaseForwarding {
   readonly #onRenewed: () => void;
   readonly #errands = new Set<Errand>();
   #retry: Timer | undefined;
+  #timeToLiveAsked = 0;
 
   constructor(
     parts: ForwardingParts,
@@ -193,9 +196,16 @@ export class LeaseForwarding {
     if (leader === member) {
       errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
     } else if (network !== undefined) {
+      const isTimeToLive = errand.question[0] === PeerQuestion.leaseTimeToLive;
+      if (isTimeToLive && this.#timeToLiveAsked >= timeToLiveAskedMax) return again();
       const hop = errand.span?.forward(leader);
       const question = hop === undefined ? errand.question : Buffer.concat([errand.question, encodeTrace(hop.context)]);
       const asked = network.ask(leader, question, { timeoutMs: leftMs });
+      if (isTimeToLive) {
+        this.#timeToLiveAsked++;
+        const ended = (): number => this.#timeToLiveAsked--;
+        asked.then(ended, ended);
+      }
       if (hop !== undefined)
         asked.then(
           () => hop.end(),

@@ -34,6 +34,8 @@ export class LeaseRequests {
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
   readonly #keyLists: KeyListQueue;
+  /** These need no leader, so they must not queue behind lists that wait for one. */
+  readonly #leaseLists: KeyListQueue;
   readonly #pacer: Pacer;
   readonly #flows: Flows;
   readonly #clock: Clock;
@@ -53,6 +55,7 @@ export class LeaseRequests {
   ) {
     this.#clock = ports.clock;
     this.#keyLists = new KeyListQueue(parts.responses, ports.clock);
+    this.#leaseLists = new KeyListQueue(parts.responses, ports.clock);
     this.#pacer = parts.responses.pacer;
     this.#flows = parts.flows;
     this.#state = parts.state;
@@ -137,13 +140,14 @@ export class LeaseRequests {
   /** Builds a list when there is memory for it, and sends it. */
   #queue(request: LeaseRequest, build: (account: Account, done: (listed: Listed) => void) => void): void {
     const { serial, caller } = request;
+    const lists = request.kind === "lease-list" ? this.#leaseLists : this.#keyLists;
     const account = { flow: this.#flows.of(caller), request };
-    this.#requests.enter(serial, { cancel: () => this.#keyLists.remove(serial), giveUp: () => {} });
-    this.#keyLists.add(serial, account.flow, (done) => {
+    this.#requests.enter(serial, { cancel: () => lists.remove(serial), giveUp: () => {} });
+    lists.add(serial, account.flow, (done) => {
       build(account, (listed) => {
         done("fault" in listed ? 0 : lengthOf(listed.result));
         if ("fault" in listed) this.#requests.fail(serial, listed.fault);
-        else this.#keyLists.send(serial, account, listed.result);
+        else lists.send(serial, account, listed.result);
       });
     });
   }

@@ -3,11 +3,12 @@ import type { UsageReport } from "@quorate/mvcc";
 import { AlarmType, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { finding, isNearQuota } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
+import { prefixOf } from "./key-prefix.js";
 
 type Kernel = KernelView<"state">;
 
-/** At most one prefix of each level can dominate, and those are the largest of all. */
-const query = { prefix: new Uint8Array(0), depth: 4, limit: 4, largestKeys: 0 } as const;
+/** At most one prefix of each level can dominate, and those are the largest of all. The others are a sample of the flat keys. */
+const query = { prefix: new Uint8Array(0), depth: 4, limit: 1000, largestKeys: 0 } as const;
 /** A prefix is named if it has these shares of the data and of the quota. */
 const dataShareMin = 0.6;
 const quotaShareMin = 1 / 3;
@@ -74,7 +75,7 @@ export class QuotaFindings {
     const { signal } = this.#stopped;
     const startMs = ports.clock.monotonicMs();
     const dataBytes = state.mvcc.uncompressedBytes();
-    const report = await state.mvcc.usage(query, { signal }).catch((error: Error) => {
+    const report = await this.#measure(signal).catch((error: Error) => {
       // The rest of the diagnosis matters most when the store is failing.
       if (!signal.aborted) ports.logger.warn("failed to measure disk usage", { error: error.message });
       return undefined;
@@ -83,6 +84,27 @@ export class QuotaFindings {
     this.#last = { report, dataBytes, reusedUntilMs: endMs + reuseFactor * (endMs - startMs) };
     this.#running = undefined;
   }
+
+  /** A scan lists keys without directories one by one, so their prefix, such as `session:`, needs a second one. */
+  async #measure(signal: AbortSignal): Promise<UsageReport> {
+    const { mvcc } = this.#kernel.state;
+    const report = await mvcc.usage(query, { signal });
+    if ((report.prefixes[0]?.storedBytes ?? 0) >= dataShareMin * report.total.storedBytes) return report;
+    const prefix = heaviestFlatPrefix(report);
+    if (prefix.length === 0) return report;
+    const { total } = await mvcc.usage({ ...query, prefix, depth: 1, limit: 1 }, { signal });
+    return { ...report, prefixes: [total] };
+  }
+}
+
+/** Empty if the report lists no key without directories. */
+function heaviestFlatPrefix({ prefixes }: UsageReport): Uint8Array {
+  const sums = new Map<string, number>();
+  for (const { prefix: key, storedBytes } of prefixes) {
+    const word = prefixOf(key);
+    if (!word.endsWith("/")) sums.set(word, (sums.get(word) ?? 0) + storedBytes);
+  }
+  return Buffer.from([...sums].sort(([, one], [, other]) => other - one)[0]?.[0] ?? "", "latin1");
 }
 
 /** Names the deepest prefix that dominates, if any does. */

@@ -98,6 +98,16 @@ describe("a diagnosis", () => {
     expect(scans).toHaveBeenCalledOnce();
   });
 
+  it.each([
+    ["session:", (n: number) => (n % 5 ? `session:${n}` : `/app/${n}`)],
+    ["key", (n: number) => `key${n}`],
+    [undefined, (n: number) => `${n % 2 ? "session" : "user"}:${n}`],
+  ])("names %s among keys without directories", async (prefix, keyOf) => {
+    const { fill, findings } = await started();
+    await fill(keyOf);
+    expect((await findings()).get("prefix-fills-quota")?.sentence.split('"')[1]).toBe(prefix);
+  });
+
   it("blames nobody while there is room, or when the space is shared evenly", async () => {
     const { ask, fill, findings, scans } = await started();
     await ask("KV/Put", { key: "/only/key", value: "value" });

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/common";
-import { type Period, sumOfPeriods, trimmed } from "./load-period.js";
+import { keptRowsMax, type Period, sumOfPeriods, trimmed } from "./load-period.js";
 
 export const historySeconds = 900;
 /** The last minute is kept by the second, and the rest in steps. */
@@ -40,7 +40,10 @@ export class LoadHistory {
   }
 
   /** The load in at least the given window, and the time that this covers. */
-  window({ seconds, agoSeconds }: { seconds: number; agoSeconds: number }): { period: Period; lengthMs: number } {
+  window(
+    { seconds, agoSeconds }: { seconds: number; agoSeconds: number },
+    prefixesMax: number,
+  ): { period: Period; lengthMs: number } {
     const elapsedMs = this.#advance();
     const snapped = (second: number, round: (steps: number) => number): number =>
       Math.max(0, second < this.#mergedUntil ? round(second / stepSeconds) * stepSeconds : second);
@@ -48,7 +51,10 @@ export class LoadHistory {
     const to = snapped(this.#second - agoSeconds + 1, Math.ceil);
     const periods = [...this.#periods].filter(([second]) => second >= from && second < to);
     return {
-      period: sumOfPeriods(periods.map(([, period]) => period)),
+      period: sumOfPeriods(
+        periods.map(([, period]) => period),
+        prefixesMax,
+      ),
       lengthMs: Math.min(elapsedMs, 1000 * to) - 1000 * from,
     };
   }
@@ -96,6 +102,6 @@ export class LoadHistory {
 
   #merge(second: number, period: Period): void {
     const present = this.#periods.get(second);
-    this.#periods.set(second, trimmed(sumOfPeriods(present === undefined ? [period] : [present, period])));
+    this.#periods.set(second, trimmed(sumOfPeriods(present === undefined ? [period] : [present, period], keptRowsMax)));
   }
 }

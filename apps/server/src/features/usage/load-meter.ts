@@ -4,7 +4,7 @@ import { lengthOf } from "@quorate/state-machine";
 import type { Caller, FromCore, ToCore } from "../../core/contract/core-link.js";
 import type { Flow, FlowObserver, Flows, WatcherObserver } from "../../core/schedule/flows.js";
 import type { Account } from "../../core/schedule/scheduler.js";
-import { prefixOf, startOf } from "./key-prefix.js";
+import { parentOfPrefix, prefixOf, startOf } from "./key-prefix.js";
 import { bytesOf, LoadCounter, rowsMax } from "./load-counter.js";
 import type { Period } from "./load-period.js";
 import { countsAt, LoadTable, type Row } from "./load-table.js";
@@ -25,7 +25,11 @@ export class LoadMeter implements FlowObserver {
   /** The calls and watch streams that the API layer has open. */
   readonly #calls = new IdMap<Call>();
   readonly #streams = new Map<number, Flow>();
-  readonly #watchers: OpenWatchers = { clients: new LoadTable(rowsMax), prefixes: new LoadTable(rowsMax), count: 0 };
+  readonly #watchers: OpenWatchers = {
+    clients: new LoadTable(rowsMax),
+    prefixes: new LoadTable(rowsMax, parentOfPrefix),
+    count: 0,
+  };
 
   constructor(flows: Flows) {
     this.#flows = flows;
@@ -108,7 +112,9 @@ class CountedWatcher implements WatcherObserver {
 
   removed(): void {
     if (--this.#client.watchers === 0) this.#open.clients.close(this.#client);
-    if (--this.#prefix.watchers === 0) this.#open.prefixes.close(this.#prefix);
+    let prefix = this.#prefix;
+    while (prefix.mergedInto !== undefined) prefix = prefix.mergedInto;
+    if (--prefix.watchers === 0) this.#open.prefixes.close(prefix);
     this.#open.count--;
   }
 }

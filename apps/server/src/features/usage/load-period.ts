@@ -11,7 +11,7 @@ export type Period = Readonly<{
 }>;
 
 /** Rows that the history keeps of each table. */
-const keptRowsMax = 64;
+export const keptRowsMax = 64;
 /** A client's prefix is named if it has half of its work on keys, and this share of all its time. */
 const prefixShareMin = 0.1;
 
@@ -19,7 +19,8 @@ export function emptyPeriod(): Period {
   return { total: noCounts(), clients: new Map(), prefixes: new Map(), pairs: new Map() };
 }
 
-export function sumOfPeriods(periods: readonly Period[]): Period {
+/** @param prefixesMax lighter prefixes are merged into their parents. */
+export function sumOfPeriods(periods: readonly Period[], prefixesMax = Number.POSITIVE_INFINITY): Period {
   const sum = emptyPeriod();
   for (const period of periods) {
     addOverTime(sum.total, period.total);
@@ -27,7 +28,23 @@ export function sumOfPeriods(periods: readonly Period[]): Period {
       for (const [key, counts] of period[table]) addOverTime(countsAt(sum[table], key), counts);
     }
   }
-  return sum;
+  if (sum.prefixes.size <= prefixesMax) return sum;
+  const prefixes = heaviest(sum.prefixes, prefixesMax, parentOfPrefix);
+  recountWatchers(prefixes, periods);
+  return { ...sum, prefixes };
+}
+
+/** A watcher may be under its own prefix in one period and under the parent in the next, so peaks cannot be added. */
+function recountWatchers(kept: CountsByKey, periods: readonly Period[]): void {
+  for (const counts of kept.values()) counts.watchers = 0;
+  for (const { prefixes } of periods) {
+    const open = new Map<Counts, number>();
+    for (const [prefix, { watchers }] of prefixes) {
+      const row = watchers === 0 ? undefined : (kept.get(prefix) ?? kept.get(parentOfPrefix(prefix)));
+      if (row !== undefined) open.set(row, (open.get(row) ?? 0) + watchers);
+    }
+    for (const [row, watchers] of open) row.watchers = Math.max(row.watchers, watchers);
+  }
 }
 
 /** The watchers of two periods are mostly the same ones. */

@@ -76,6 +76,8 @@ export class Row implements Counts {
   /** How often it has been added to. */
   events = 0;
   isClosed = false;
+  /** The row of its parent that took over its counts when it was dropped. */
+  mergedInto: Row | undefined = undefined;
   readonly key: string;
   /** The weight that this key may have had in rows that were dropped. */
   readonly missedMax: number;
@@ -141,13 +143,19 @@ export class LoadTable {
     const rankOf = (row: Row): number => row.missedMax + weightOf(row);
     const light = [...this.#rows.values()].sort((one, other) => rankOf(other) - rankOf(one)).slice(this.#rowsMax / 2);
     const parents: CountsByKey = new Map();
+    const children = new Map<Row, string>();
     this.#missedMax = rankOf(light[0] as Row);
     for (const row of light) {
       this.close(row);
-      addCounts(this.#parentOf === undefined ? this.#dropped : countsAt(parents, this.#parentOf(row.key)), row);
+      const parent = this.#parentOf?.(row.key) ?? row.key;
+      if (parent !== row.key) children.set(row, parent);
+      addCounts(parent === row.key ? this.#dropped : countsAt(parents, parent), row);
     }
+    const merged = new Map<string, Row>();
     for (const [at, [key, counts]] of ranked(parents).entries()) {
-      addCounts(at < this.#rowsMax / 8 ? this.rowOf(key) : this.#dropped, counts);
+      if (at < this.#rowsMax / 8) merged.set(key, this.rowOf(key));
+      addCounts(merged.get(key) ?? this.#dropped, counts);
     }
+    for (const [row, parent] of children) row.mergedInto = merged.get(parent);
   }
 }

@@ -5,10 +5,9 @@ import type { KernelView } from "../../core/kernel.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import { byOwner, clientKey, findOwners, identityOf } from "./client-identity.js";
-import { parentOfPrefix } from "./key-prefix.js";
 import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";
-import { addCounts, type Counts, heaviest, noCounts, ranked, weightOf } from "./load-table.js";
+import { addCounts, type Counts, noCounts, ranked, weightOf } from "./load-table.js";
 
 type Kernel = KernelView<"state" | "questions" | "others">;
 
@@ -62,12 +61,12 @@ export class TopReports {
   #own({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
     const { state, others, ports } = this.#kernel;
     const memberName = others.nameOf(state.member);
-    const { period, lengthMs } = this.#history.window({ seconds, agoSeconds });
+    const { period, lengthMs } = this.#history.window({ seconds, agoSeconds }, limitMax);
     const loadOf = (counts: Counts): Load =>
       messageOf(counts, { memberName, sharePpm: ppm(counts.timeMs / Math.max(1, lengthMs)) });
     const prefixOfClient = mainPrefixes(period);
     const clients = ranked(byOwner(period.clients, findOwners(period.clients))).slice(0, limitMax);
-    const prefixes = ranked(heaviest(period.prefixes, limitMax, parentOfPrefix));
+    const prefixes = ranked(period.prefixes);
     const timelinePpm = this.#history.timeline().map(ppm);
     return TopResponse.create({
       endUs: microseconds(ports.clock.wallMs() - 1000 * agoSeconds),

@@ -72,6 +72,26 @@ describe("Top", () => {
     expect(loadOf(await top({ windowSeconds: 1 }), "watcher")).toBeUndefined();
   });
 
+  it.each([300, 1500])("counts each of %i watchers once when their prefixes are merged", async (count) => {
+    const { harness, leader, call, top } = await started(1);
+    const watch = harness.stream(leader, "/etcdserverpb.Watch/Watch", undefined, from("watcher"));
+    for (let n = 0; n < count; n++) {
+      const value = WatchCreateRequest.create({ key: Buffer.from(`/service/pg${n}/leader`) });
+      watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    }
+    // Other prefixes are the heaviest in each second.
+    for (let n = 0; n < 300; n++) {
+      if (n % 60 === 0) await harness.cluster.advance(1000);
+      await call("KV/Range", { key: `/service/pg${n}/leader` }, from("app"));
+    }
+    const watchers = prefixesOf(await top())["/service/"]?.watchers;
+    expect(watchers).toBeLessThanOrEqual(count);
+    expect(watchers).toBeGreaterThanOrEqual(count - 100);
+    watch.cancel();
+    await harness.cluster.advance(3000);
+    expect((await top({ windowSeconds: 1 }, from("app"))).prefixes).toEqual([]);
+  });
+
   it("looks back 15 minutes, and no further", async () => {
     const { harness, call, top } = await started(1);
     await harness.cluster.advance(3000);

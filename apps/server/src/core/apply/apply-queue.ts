@@ -100,7 +100,10 @@ export class ApplyQueue {
     if (this.#isStopped) return;
     let nowMs = this.#clock.monotonicMs();
     let last: Entry | undefined;
-    while (this.backlog > 0 && !this.#isWaiting && this.#budget.mayApply && this.#hasRoom) {
+    // An entry that was waiting may have been committed by the store, and nothing may see that before its last step.
+    let mustStep = this.#steps !== undefined;
+    while (this.backlog > 0 && !this.#isWaiting && (mustStep || this.#budget.mayApply) && this.#hasRoom) {
+      mustStep = false;
       const entry = this.#queue[this.#next] as Entry;
       this.#steps ??= this.#target.apply(entry, nowMs);
       const isDone = this.#steps === undefined || this.#step(this.#steps);

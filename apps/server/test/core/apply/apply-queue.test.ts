@@ -1,4 +1,4 @@
-import type { LogIndex, Term } from "@quorate/common";
+import type { LogIndex, Term, WaitingSteps } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { describe, expect, it } from "vitest";
 import { ApplyQueue } from "../../../src/core/apply/apply-queue.js";
@@ -14,7 +14,7 @@ function buildEntries(from: number, count: number): Entry[] {
   }));
 }
 
-function buildQueue(options: { costMs?: number } = {}) {
+function buildQueue(options: { costMs?: number; steps?: WaitingSteps<void> } = {}) {
   let nowMs = 0;
   const turns: (() => void)[] = [];
   const waiting: (() => void)[] = [];
@@ -30,6 +30,7 @@ function buildQueue(options: { costMs?: number } = {}) {
         applied.push(entry.index);
         world.room--;
         nowMs += options.costMs ?? 0;
+        return options.steps;
       },
       hasRoom: () => world.room > 0,
       onRoom: (run) => waiting.push(run),
@@ -60,6 +61,18 @@ describe("ApplyQueue", () => {
     expect(applied).toEqual(buildEntries(1, 210).map((entry) => entry.index));
     expect(runs.at(-1)).toBe(210);
     expect(queue.backlog).toBe(0);
+  });
+
+  it("finishes an entry at once when its wait ends, although the budget is used up", () => {
+    const waits: (() => void)[] = [];
+    function* steps(): WaitingSteps<void> {
+      yield (resume) => waits.push(resume);
+    }
+    const { queue, runs } = buildQueue({ costMs: 100, steps: steps() });
+    queue.push(buildEntries(1, 2));
+    expect(runs).toEqual([]);
+    waits.shift()?.();
+    expect(runs).toEqual([1]);
   });
 
   it("waits while the store's head is full", () => {

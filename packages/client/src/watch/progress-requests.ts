@@ -4,7 +4,7 @@ import { ClientError } from "../client-error.js";
 import { rpcs } from "../rpc.js";
 
 const intervalMs = 2_000;
-/** The interval doubles up to this while there is no response, as behind etcd's gRPC proxy. */
+/** The interval doubles up to this while there is no response, as when a watcher is behind. */
 const intervalMaxMs = 60_000;
 
 /**
@@ -16,9 +16,11 @@ export class ProgressRequests {
   readonly #options: StreamOptions;
   readonly #send: () => void;
   readonly #stopped = new AbortController();
-  /** Whether the responses of a member are reliable, by its ID. A proxy relays several members. */
+  /** Whether the endpoint gets periodic requests. Undefined until it has been probed. */
+  #isSupported: boolean | undefined;
+  /** The members that were probed, by ID, and whether they are reliable. A load balancer leads to several. */
   readonly #reliable = new Map<bigint, boolean>();
-  #isAskingVersion = false;
+  #isProbing = false;
   /** An upper bound: a member ignores a request while a watcher is behind. */
   #outstanding = 0;
   /** How many of the next responses may be for a request of the application. */
@@ -53,7 +55,7 @@ export class ProgressRequests {
 
   /** Whether the member is known to respond only after it has sent all events. Finds out if that is unknown. */
   isReliable(memberId: bigint): boolean {
-    if (!this.#reliable.has(memberId) && !this.#isAskingVersion) void this.#askVersion(memberId);
+    if (!this.#reliable.has(memberId)) void this.#probe(memberId);
     return this.#reliable.get(memberId) === true;
   }
 
@@ -70,25 +72,33 @@ export class ProgressRequests {
   #schedule(delayMs: number): void {
     this.#timer?.cancel();
     this.#timer = this.#caller.ports.clock.after(delayMs, () => {
+      if (this.#isSupported === false) return;
       this.#schedule(Math.min(intervalMaxMs, delayMs * 2));
-      this.#request();
+      if (this.#isSupported) this.#request();
+      else void this.#probe();
     });
   }
 
-  async #askVersion(memberId: bigint): Promise<void> {
-    const { signal } = this.#stopped;
-    this.#isAskingVersion = true;
+  /** @param responder the member whose response could not be used, if there was one. */
+  async #probe(responder?: bigint): Promise<void> {
+    if (this.#isProbing || this.#isSupported === false) return;
+    const options = { ...this.#options, signal: this.#stopped.signal };
+    this.#isProbing = true;
     try {
-      const { header, version } = await this.#caller.call(rpcs.status, {}, { ...this.#options, signal });
-      this.#reliable.set(header?.memberId ?? 0n, hasReliableProgress(version));
-      if (this.#reliable.get(memberId) === true && !signal.aborted) this.#request();
+      const { header, version } = await this.#caller.call(rpcs.status, {}, options);
+      const isReliable = hasReliableProgress(version);
+      // A progress request makes etcd's gRPC proxy log an error, or crash before 3.4.19. A proxy reports
+      // the version of its cluster, but lists proxies as the members, in a response without a header.
+      this.#isSupported ??= isReliable && (await this.#caller.call(rpcs.memberList, {}, options)).header !== undefined;
+      this.#reliable.set(header?.memberId ?? 0n, isReliable);
+      const isUseful = responder === undefined || this.#reliable.get(responder) === true;
+      if (this.#isSupported && isUseful && !options.signal.aborted) this.#request();
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      // After any other failure, the next response leads to another attempt.
-      if (error.code === "etcd/permission-denied" || error.code === "etcd/unimplemented")
-        this.#reliable.set(memberId, false);
+      // After any other failure, the next interval or response leads to another attempt.
+      if (error.code === "etcd/permission-denied" || error.code === "etcd/unimplemented") this.#isSupported = false;
     } finally {
-      this.#isAskingVersion = false;
+      this.#isProbing = false;
     }
   }
 }

@@ -151,8 +151,9 @@ export class WatchHub {
       this.#sendCancel(response.watchId);
       return;
     }
-    const clusterId = response.header?.clusterId ?? 0n;
-    watcher.clusterId ??= clusterId;
+    // etcd's gRPC proxy sends no cluster ID for a watch that joins another.
+    const clusterId = response.header?.clusterId || watcher.clusterId || 0n;
+    watcher.clusterId ||= clusterId;
     if (clusterId !== watcher.clusterId) {
       this.#sendCancel(response.watchId);
       this.#fail(watcher, otherCluster(watcher.clusterId, clusterId));

@@ -1,6 +1,6 @@
-import { WatchRequest, WatchResponse, StatusResponse } from "@quorate/proto";
+import { MemberListResponse, WatchRequest, WatchResponse, StatusResponse } from "@quorate/proto";
 import { setImmediate } from "node:timers/promises";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, type ClientOptions, createClient, text } from "../../src/index.js";
 import { errorOf } from "../build.js";
 import { FakeStore } from "../fake/fake-store.js";
@@ -14,6 +14,21 @@ function simulate(
 ): Promise<void> {
   const simulation = new Simulation(Number(process.env.SEED ?? 1));
   return simulation.run(body(simulation, simulation.client(options)));
+}
+
+const header = { clusterId: 1n, memberId: 1n, revision: 9n, raftTerm: 1n };
+
+function scripted({ version = "3.7.1", isProxy = false } = {}) {
+  const [transport, clock] = [new ScriptedTransport(), new ManualClock()];
+  const answer = (method: string, message: Uint8Array) =>
+    transport.answers.set(`/etcdserverpb.${method}`, () => ({ kind: "answer", message }));
+  answer("Maintenance/Status", StatusResponse.encode({ header, version }));
+  answer("Cluster/MemberList", MemberListResponse.encode(isProxy ? {} : { header }));
+  const client = createClient({ endpoints: "http://a:1" }, { clock, transport: () => transport });
+  onTestFinished(() => client.close());
+  const respond = (response: Partial<WatchResponse>) =>
+    transport.streams.at(-1)?.handlers.onMessage(WatchResponse.encode({ header, ...response }));
+  return { client, transport, clock, respond };
 }
 
 describe("a held lease", () => {
@@ -127,18 +142,11 @@ describe("a watch", () => {
   );
 
   it("does not skip its history because of a progress request from before its creation", async () => {
-    const [transport, clock] = [new ScriptedTransport(), new ManualClock()];
-    const header = { clusterId: 1n, memberId: 1n, revision: 9n, raftTerm: 1n };
-    const message = StatusResponse.encode({ header, version: "3.7.1" });
-    transport.answers.set("/etcdserverpb.Maintenance/Status", () => ({ kind: "answer", message }));
-    await using client = createClient({ endpoints: "http://a:1" }, { clock, transport: () => transport });
-    const respond = (response: Partial<WatchResponse>) =>
-      transport.streams[0]?.handlers.onMessage(WatchResponse.encode({ header, ...response }));
+    const { client, transport, clock, respond } = scripted();
     client.text.watch("a", { startRevision: 2n });
     respond({ created: true, watchId: 0n });
     clock.advance(2_000);
-    respond({ watchId: -1n });
-    await setImmediate(); // The client learns the version, and requests progress again.
+    await setImmediate(); // The client learns the version, and requests progress.
     client.text.watch("b", { startRevision: 2n });
     respond({ created: true, watchId: 1n });
     respond({ watchId: -1n });
@@ -146,6 +154,34 @@ describe("a watch", () => {
     clock.advance(100);
     const requests = transport.streams[1]?.sent.map((bytes) => WatchRequest.decode(bytes).requestUnion?.value);
     expect(requests).toMatchObject([{ startRevision: 10n }, { startRevision: 2n }]);
+  });
+
+  it.each([
+    [{ version: "3.7.1" }, 3],
+    [{ version: "3.4.16" }, 0],
+    [{ version: "3.7.1", isProxy: true }, 0],
+  ])("requests progress by itself only where that is safe and useful: %o", async (endpoint, requests) => {
+    const { client, transport, clock, respond } = scripted(endpoint);
+    client.text.watch("a");
+    respond({ created: true });
+    for (const ms of [2_000, 4_000, 8_000]) {
+      clock.advance(ms);
+      await setImmediate();
+    }
+    const kinds = transport.streams[0]?.sent.map((bytes) => WatchRequest.decode(bytes).requestUnion?.kind);
+    expect(kinds).toEqual(["createRequest", ...Array(requests).fill("progressRequest")]);
+  });
+
+  it("resumes behind a proxy that sometimes sends no cluster ID", async () => {
+    const { client, transport, clock, respond } = scripted();
+    const failure = errorOf(client.text.watch("a", { startRevision: 2n }).batches().next());
+    for (const clusterId of [0n, 1n, 0n, 1n, 2n]) {
+      respond({ created: true, header: { ...header, clusterId } });
+      transport.streams.at(-1)?.handlers.onEnd(undefined);
+      clock.advance(100);
+    }
+    expect(await failure).toMatchObject({ code: "client/other-cluster" });
+    expect(transport.streams.length).toBe(5);
   });
 
   it("fails after a restore only if it began before, and a lock that the snapshot lacks is lost", () =>

@@ -222,6 +222,8 @@ export class Simulation {
       case "LeaseRevoke":
         store.revoke(proto.LeaseRevokeRequest.decode(request).ID);
         return [proto.LeaseRevokeResponse.encode({ header })];
+      case "MemberList":
+        return [proto.MemberListResponse.encode({ header })];
       case "Status":
         return [proto.StatusResponse.encode({ header, version: this.version })];
       case "Snapshot":

@@ -7,8 +7,9 @@ type Commands<Command, Result> = {
   /**
    * Changes the state. It is synchronous and deterministic: no clock, no randomness and no I/O.
    * @param index the command's position in the log. It is the same on all members, and grows with gaps.
+   * The replica always passes exactly one. Other callers, such as a test, may omit it.
    */
-  apply(command: Command, index: number): Result;
+  apply(command: Command, ...index: number[]): Result;
   /** Called after `apply` has returned. Members compare what this returns, instead of the result itself. */
   comparedValue?(result: Result): unknown;
 };

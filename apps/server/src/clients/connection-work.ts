@@ -24,12 +24,13 @@ export class ConnectionWork implements ListenerScheduler {
   }
 
   get stepBytes(): number {
-    return (this.scheduling?.scheduler.size ?? 0) < longQueueTasks ? Number.POSITIVE_INFINITY : urgentBytesMax;
+    return (this.scheduling?.scheduler.backlog ?? 0) < longQueueTasks ? Number.POSITIVE_INFINITY : urgentBytesMax;
   }
 
   mayRead(peer: PeerInfo, bytes: number): boolean {
     const { scheduling } = this;
-    if (scheduling === undefined || scheduling.scheduler.isFree) return true;
+    if (scheduling === undefined) return true;
+    if (scheduling.scheduler.isFree && scheduling.scheduler.backlog < longQueueTasks) return true;
     return bytes <= urgentBytesMax && !scheduling.scheduler.isFlooding(flowOf(scheduling, peer));
   }
 

@@ -1,6 +1,7 @@
 import { DiskUsageRequest } from "@quorate/proto";
 import { Metadata, type PeerInfo } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
+import { ConnectionWork } from "../../src/clients/connection-work.js";
 import { memoryWith } from "../support/drawn-limits.js";
 import type { FakeUnary } from "../support/fake-call.js";
 import type { Harness, HarnessOptions } from "../support/harness.js";
@@ -156,6 +157,28 @@ describe("a busy member", () => {
     await harness.advance(100);
     expect(proposed).toBeLessThan(20);
     expect([harness.member.state.mvcc.revision, harness.member.front.pending]).toEqual([2 + proposed, 0]);
+  });
+
+  it("reads no more from a connection whose writes fill the queue, until they have left it", async () => {
+    const harness = await start({ options: { scheduling: { queuedMax: 100, writeWindowMs: 0.05 } } });
+    const work = new ConnectionWork({ turn: (run) => run() });
+    work.scheduling = harness.member.core.scheduling;
+    for (let i = 0; i < 300; i++) harness.begin("KV/Put", { key: "p" }, noisy);
+    const queuedAtInput: number[] = [];
+    for (const { connection } of [noisy, other])
+      work.defer(connection, () => queuedAtInput.push(harness.member.core.load().queuedWrites));
+    await until(harness, () => queuedAtInput.length === 2);
+    expect(queuedAtInput.map((queued) => queued >= 100)).toEqual([true, false]);
+  });
+
+  it("keeps fewer writes in flight than the backlog at which it refuses, however long they wait", async () => {
+    let syncMs = 0;
+    const harness = await start({ syncMs: () => syncMs, options: { scheduling: {} } });
+    syncMs = 5000;
+    for (let i = 0; i < 3000; i++) harness.begin("KV/Put", { key: "p" });
+    await harness.advance(4000);
+    expect(harness.member.core.load().uncommitted).toBeGreaterThanOrEqual(1600);
+    expect(harness.member.core.load().uncommitted).toBeLessThan(1650);
   });
 
   it("does not time out a read for its wait in the queue", async () => {

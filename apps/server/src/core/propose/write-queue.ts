@@ -21,7 +21,9 @@ export type Write = {
   /** Its estimated cost, and that of the writes that were in flight before it. */
   costMs: number;
   aheadMs: number;
+  /** When it was proposed, and the last entry that had been applied then. */
   proposedMs: number;
+  appliedIndex: number;
   /** The next write in flight. */
   next: Write | undefined;
 };
@@ -30,7 +32,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: Requests;
-  progress: Pick<Progress, "backlog">;
+  progress: Pick<Progress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;
   /** Checks and proposes a write. @returns false when it was refused, or waits for something else. */
   propose(request: WriteRequest): boolean;
@@ -45,6 +47,10 @@ const rangeShare = { first: 2, min: 1 / 4 };
 const weight = { key: 1 / 16, range: 1 / 2 };
 /** The part of the minimum window that a client or a connection gets before the next one is served. */
 const quantumShare = 1 / 2;
+/** One write counts at most this many times the average, since the thread may have been preempted during it. */
+const outlierFactor = 8;
+/** Three members together stay below the apply backlog at which writes are refused. */
+const inFlightMax = 1600;
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -71,6 +77,7 @@ export class WriteQueue implements RequestOwner {
   #newest: Write | undefined;
   #inFlightMs = 0;
   #inFlightBytes = 0;
+  #inFlightCount = 0;
   #queuedBytes = 0;
   #isResuming = false;
 
@@ -83,6 +90,7 @@ export class WriteQueue implements RequestOwner {
     this.#clock = ports.clock;
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
+    parts.scheduler.writes = this.#queue;
     this.#window = new WriteWindow(this.#windowMsMin);
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
     this.#heartbeatMs = options.raft.heartbeatMs;
@@ -105,6 +113,7 @@ export class WriteQueue implements RequestOwner {
       costMs: 0,
       aheadMs: 0,
       proposedMs: 0,
+      appliedIndex: 0,
       next: undefined,
     };
     if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
@@ -126,11 +135,15 @@ export class WriteQueue implements RequestOwner {
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
   applied(write: Write, applyMs: number, nowMs: number): void {
     const { flow, request } = write;
-    if (request.coversRange !== true) flow.keyWriteMs += (applyMs - flow.keyWriteMs) * weight.key;
+    const plausibleMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, entryMs));
+    if (request.coversRange !== true) flow.keyWriteMs += (plausibleMs - flow.keyWriteMs) * weight.key;
     else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
     // The last write of a batch has waited longest, as one behind it would.
-    if (write.next?.proposedMs !== write.proposedMs) this.#window.sample(write, nowMs, this.#queue.size > 0);
+    if (write.next?.proposedMs !== write.proposedMs) {
+      const entries = this.#parts.progress.applied.index - write.appliedIndex;
+      this.#window.sample(write, nowMs, entries, this.#queue.size > 0);
+    }
     while (this.#oldest !== undefined && this.#oldest !== write) this.#releaseOldest();
     if (this.#oldest === write) this.#releaseOldest();
   }
@@ -172,6 +185,7 @@ export class WriteQueue implements RequestOwner {
     this.#tickets.delete(serial);
     this.#queue.remove(ticket);
     this.#queuedBytes -= ticket.item.request.entry.length + callBytes;
+    this.#parts.scheduler.writesLeft();
   }
 
   giveUp(serial: number, waitedMs: number): void {
@@ -196,10 +210,11 @@ export class WriteQueue implements RequestOwner {
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
     const excessMs = this.#inFlightMs - this.#window.sizeMs;
-    if (excessMs < 0) return true;
+    const isBelowMax = this.#inFlightCount < inFlightMax;
+    if (excessMs < 0 && isBelowMax) return true;
     if (this.#parts.progress.backlog > 0) return false;
     if (nowMs - (this.#newest as Write).proposedMs >= this.#heartbeatMs) return true;
-    return excessMs < ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
+    return isBelowMax && excessMs < ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
   }
 
   #propose(write: Write, nowMs: number): boolean {
@@ -209,6 +224,8 @@ export class WriteQueue implements RequestOwner {
     if (!(write.propose ?? this.#parts.propose)(request)) return false;
     write.aheadMs = this.#inFlightMs;
     write.proposedMs = nowMs;
+    write.appliedIndex = this.#parts.progress.applied.index;
+    this.#inFlightCount++;
     this.#inFlightMs += write.costMs;
     this.#inFlightBytes += request.entry.length;
     if (this.#newest === undefined) this.#oldest = write;
@@ -241,6 +258,7 @@ export class WriteQueue implements RequestOwner {
     const write = this.#oldest as Write;
     this.#oldest = write.next;
     write.next = undefined;
+    this.#inFlightCount--;
     this.#inFlightMs -= write.costMs;
     this.#inFlightBytes -= write.request.entry.length;
     if (this.#oldest !== undefined) return;

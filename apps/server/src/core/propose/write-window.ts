@@ -4,6 +4,8 @@ const slack = 40;
 /** The base latency is valid for this many times itself, and at least for the second time. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
+/** The minimum windows of all members hold about so many entries. */
+const baseEntries = 256;
 
 /**
  * How much work a member's writes may have between proposal and apply, in milliseconds of estimated CPU time.
@@ -30,12 +32,20 @@ export class WriteWindow {
   /**
    * A write has been applied.
    * @param write `aheadMs` is the work that was in flight when it was proposed.
+   * @param entries of all members that were applied while it was in flight.
    * @param isLimiting other writes wait for the window. Otherwise its size does not matter, and stays.
    */
-  sample(write: Readonly<{ proposedMs: number; aheadMs: number }>, nowMs: number, isLimiting: boolean): void {
+  sample(
+    write: Readonly<{ proposedMs: number; aheadMs: number }>,
+    nowMs: number,
+    entries: number,
+    isLimiting: boolean,
+  ): void {
     const latencyMs = nowMs - write.proposedMs;
-    if (latencyMs < this.#baseLatencyMs || (nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs)) {
-      this.#baseLatencyMs = latencyMs;
+    const isBase = nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs;
+    if (isBase || latencyMs < this.#baseLatencyMs) {
+      // Flooded members would otherwise take each other's queues for the base, and all windows would grow.
+      this.#baseLatencyMs = isBase ? latencyMs * Math.min(1, baseEntries / entries) : latencyMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);
     }
     // Writes in a window that was narrowed for a measurement say nothing about its usual size.
@@ -45,6 +55,8 @@ export class WriteWindow {
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
     const ratio = (2 * this.#baseLatencyMs + slack * this.#minMs) / latencyMs;
+    // If even the minimum is too slow, a rare fast write has set the base.
+    if (ratio < 1 && this.#sizeMs === this.#minMs) this.#baseLatencyMs += (latencyMs / 2 - this.#baseLatencyMs) / 4;
     const sizeMs = this.#sizeMs * Math.max(0.5, Math.min(ratio, 2));
     this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#minMs));
   }

@@ -40,6 +40,8 @@ const clientShareMin = 0.25;
 export class Scheduler {
   /** Told of all time that is spent for an account. Called several times for each request. */
   onWork: ((account: Account, ms: number) => void) | undefined = undefined;
+  /** Writes that wait elsewhere count toward the bound of the queue. */
+  writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
   readonly #options: SchedulingOptions;
   readonly #clock: Clock;
   readonly #turn: Turn;
@@ -75,6 +77,11 @@ export class Scheduler {
     return this.#queue.size;
   }
 
+  /** Tasks and writes that wait. */
+  get backlog(): number {
+    return this.#queue.size + this.writes.size;
+  }
+
   /** True when new client work need not queue. */
   get isFree(): boolean {
     return this.#queue.size === 0 && this.#hasClientBudget;
@@ -83,7 +90,7 @@ export class Scheduler {
   /** True for a flow that has more than a few tasks in a queue that is full. */
   isFlooding(flow: Flow): boolean {
     const { queuedMax, flowQueuedMin } = this.#options;
-    return this.#queue.size >= queuedMax && this.#queue.sizeOf(flow) > flowQueuedMin;
+    return this.backlog >= queuedMax && this.#queue.sizeOf(flow) + this.writes.sizeOf(flow) > flowQueuedMin;
   }
 
   /** Runs a task whatever the budget, and counts its time. A task that it runs in turn is counted separately. */
@@ -126,6 +133,11 @@ export class Scheduler {
   enqueueInput(task: Task): void {
     if (this.isFlooding(task.flow)) this.#blockedInput.push(task);
     else this.enqueue("input", task);
+  }
+
+  /** Fewer writes wait now. */
+  writesLeft(): void {
+    if (this.#blockedInput.length > 0) this.#wake();
   }
 
   cancel(ticket: Ticket<Queued>): void {

@@ -10,7 +10,7 @@ function build() {
     const latencies = Array.from({ length: 2000 }, () => {
       const write = { proposedMs: nowMs, aheadMs: window.sizeMs };
       nowMs += delayMs + slowness * window.sizeMs;
-      window.sample(write, nowMs, isLimiting);
+      window.sample(write, nowMs, 100 * write.aheadMs, isLimiting);
       return nowMs - write.proposedMs;
     });
     const sorted = latencies.slice(1000).sort((one, other) => one - other);
@@ -31,6 +31,20 @@ describe("WriteWindow", () => {
     flood(1, 1);
     expect(flood(200, 1).median).toBeCloseTo(200 + 64);
     expect(flood(1, 1).max).toBeCloseTo(23, 0);
+  });
+
+  it("keeps the pipeline short when three members are flooded", () => {
+    const windows = [0, 1, 2].map(() => new WriteWindow(0.5));
+    let longestMs = 0;
+    for (let round = 0, nowMs = 0; round < 3000; round++) {
+      const flooded = windows.slice(0, 1 + Math.floor(round / 17));
+      const workMs = flooded.reduce((sum, { sizeMs }) => sum + sizeMs, 0);
+      const proposedMs = nowMs;
+      nowMs += 1 + 2 * workMs;
+      for (const window of flooded) window.sample({ proposedMs, aheadMs: window.sizeMs }, nowMs, 100 * workMs, true);
+      if (round > 1500) longestMs = Math.max(longestMs, nowMs - proposedMs);
+    }
+    expect(longestMs).toBeLessThan(60);
   });
 
   it("does not grow while no write waits", () => {

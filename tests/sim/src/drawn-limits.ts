@@ -38,7 +38,11 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     workerYoungBytes: 4 * mebibyte,
     blockFile: { directory: undefined, bytesMax: 0 },
   };
-  const scheduling = { budgetMs: 0.4 / 400 ** random.fraction(), writeWindowMs: 0.5 / 50 ** random.fraction() };
+  const scheduling = {
+    budgetMs: 0.4 / 400 ** random.fraction(),
+    writeWindowMs: 0.5 / 50 ** random.fraction(),
+    deliveryBytes: draw(),
+  };
   // Half of the processes compact by rewriting the file, however little they remove.
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
   // A watch response is fragmented from 512 KiB above the largest request.

@@ -1,6 +1,7 @@
 import { Access } from "./access/access.js";
 import { Admission } from "./access/admission.js";
 import type { CoreLink } from "./contract/core-link.js";
+import { schedulingOf } from "./contract/core-options.js";
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Kernel } from "./kernel.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
@@ -111,7 +112,7 @@ export function openRequestParts(
   );
   const watches = new WatchStreams(
     { hub, state, headers, access, memory, pacer, scheduler, flows, emit },
-    options.limits,
+    { ...options.limits, ...schedulingOf(options) },
     ports,
   );
   const reads = new Reads(

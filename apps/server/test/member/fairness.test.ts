@@ -117,6 +117,22 @@ describe("a busy member", () => {
     await until(harness, () => many.every(({ sentMessages }) => sentMessages === 2));
   });
 
+  it("delivers an entry to some of very many watchers, and lets the others catch up", async () => {
+    const harness = await start({ options: { scheduling: { budgetMs: 0.01, deliveryBytes: 10_000 } } });
+    const stream = harness.stream(pathOf("Watch/Watch"));
+    for (let i = 0; i < 50; i++)
+      stream.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "createRequest", value: all } }));
+    await until(harness, () => stream.sentMessages === 50);
+    stream.take();
+    const atResponse: number[] = [];
+    harness.begin("KV/Txn", { success: [put("ka"), put("kb")] }).onEnded = () =>
+      atResponse.push(stream.sentMessages - 50);
+    await harness.advance(200);
+    const responses = stream.take().map((message) => decodeResponse("Watch/Watch", message));
+    expect([atResponse, new Set(responses.map(({ watchId }) => watchId)).size]).toEqual([[5], 50]);
+    expect(responses).toMatchObject(new Array(50).fill({ events: [{ kv: { key: "ka" } }, { kv: { key: "kb" } }] }));
+  });
+
   it("lets a write pass a flood of logins", async () => {
     const harness = await start();
     const root = { name: "root", password: "secret" };
@@ -175,10 +191,10 @@ describe("a busy member", () => {
     let syncMs = 0;
     const harness = await start({ syncMs: () => syncMs, options: { scheduling: {} } });
     syncMs = 5000;
-    for (let i = 0; i < 3000; i++) harness.begin("KV/Put", { key: "p" });
+    for (let i = 0; i < 6000; i++) harness.begin("KV/Put", { key: "p" });
     await harness.advance(4000);
-    expect(harness.member.core.load().uncommitted).toBeGreaterThanOrEqual(1600);
-    expect(harness.member.core.load().uncommitted).toBeLessThan(1650);
+    expect(harness.member.core.load().uncommitted).toBeGreaterThanOrEqual(4800);
+    expect(harness.member.core.load().uncommitted).toBeLessThan(5000);
   });
 
   it("does not time out a read for its wait in the queue", async () => {

@@ -1,6 +1,7 @@
 import type { Revision } from "@quorate/common";
 import { isDamage } from "../body/failures.js";
 import type { Change } from "../mvcc.js";
+import { Cohorts } from "./cohorts.js";
 import { EventList, WatchEvent } from "./event-list.js";
 import type { WatcherIndex } from "./watcher-index.js";
 import type { WatcherState } from "./watcher-state.js";
@@ -47,6 +48,18 @@ export function gatherRevisions<Handle>(
   changes: readonly Change[],
   limits: Readonly<{ bytesMax: number; revisionBytesMax: number }>,
 ): Revision | undefined {
+  const cohorts = changes.length > 1 ? new Cohorts<Handle>((changes[0] as Change).revision) : undefined;
+  const leftOut = gatherChanges(gathering, changes, limits, cohorts);
+  cohorts?.share(gathering.touched);
+  return leftOut;
+}
+
+function gatherChanges<Handle>(
+  gathering: Gathering<Handle>,
+  changes: readonly Change[],
+  limits: Readonly<{ bytesMax: number; revisionBytesMax: number }>,
+  cohorts: Cohorts<Handle> | undefined,
+): Revision | undefined {
   let revision: Revision | undefined;
   let bytesBefore = 0;
   for (const change of changes) {
@@ -58,18 +71,18 @@ export function gatherRevisions<Handle>(
       for (const watcher of gathering.touched) watcher.list = watcher.list?.before(revision);
       return revision;
     }
-    gather(gathering, change);
+    gather(gathering, change, cohorts);
   }
   return undefined;
 }
 
 /** Adds a change to the lists of all that want it. */
-function gather<Handle>(gathering: Gathering<Handle>, change: Change): void {
+function gather<Handle>(gathering: Gathering<Handle>, change: Change, cohorts: Cohorts<Handle> | undefined): void {
   const { revision } = change;
   const isPut = change.kind === "put";
   const event = new WatchEvent(change, gathering.onEncode);
   gathering.index.match(change.keyLatin1, (members) => {
-    for (const watcher of members) {
+    for (const watcher of cohorts?.representativesOf(members) ?? members) {
       if (watcher.next > revision || (isPut ? watcher.noPut : watcher.noDelete)) continue;
       let { list } = watcher;
       if (list === undefined) {

@@ -230,7 +230,7 @@ describe("WatchHub", () => {
         compacted += run.expectations.filter(({ isCompacted }) => isCompacted).length;
         refused += run.sinks.reduce((sum, sink) => sum + sink.refused, 0);
       }),
-      { numRuns: 400 },
+      { numRuns: 600 },
     );
     expect(Math.min(delivered, compacted, refused)).toBeGreaterThan(100);
   });

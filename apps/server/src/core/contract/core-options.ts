@@ -210,10 +210,19 @@ export type SchedulingOptions = Readonly<{
   flowQueuedMin: number;
   /** The smallest `WriteWindow`. */
   writeWindowMs: number;
+  /** What apply delivers to watchers for one entry. Further watchers catch up in their clients' shares. */
+  deliveryBytes: number;
 }>;
 
 export function schedulingOf({ scheduling }: Pick<CoreOptions, "scheduling">): SchedulingOptions {
-  return { budgetMs: 4, queuedMax: 20_000, flowQueuedMin: 16, writeWindowMs: 0.5, ...scheduling };
+  return {
+    budgetMs: 4,
+    queuedMax: 20_000,
+    flowQueuedMin: 16,
+    writeWindowMs: 0.5,
+    deliveryBytes: 32 * mebibyte,
+    ...scheduling,
+  };
 }
 
 /** Settings of a core. */

@@ -49,8 +49,8 @@ const weight = { key: 1 / 16, range: 1 / 2 };
 const quantumShare = 1 / 2;
 /** One write counts at most this many times the average, since the thread may have been preempted during it. */
 const outlierFactor = 8;
-/** Three members together stay below the apply backlog at which writes are refused. */
-const inFlightMax = 1600;
+/** Below the apply backlog at which writes are refused: the windows of three members, and one member whose writes wait long. */
+const inFlightMax = { window: 1600, waiting: 4800 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -210,11 +210,12 @@ export class WriteQueue implements RequestOwner {
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
     const excessMs = this.#inFlightMs - this.#window.sizeMs;
-    const isBelowMax = this.#inFlightCount < inFlightMax;
-    if (excessMs < 0 && isBelowMax) return true;
+    if (excessMs < 0 && this.#inFlightCount < inFlightMax.window) return true;
     if (this.#parts.progress.backlog > 0) return false;
     if (nowMs - (this.#newest as Write).proposedMs >= this.#heartbeatMs) return true;
-    return isBelowMax && excessMs < ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
+    const allowedMs = ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
+    if (this.#inFlightCount < inFlightMax.window) return excessMs < allowedMs;
+    return this.#inFlightCount < inFlightMax.waiting && this.#inFlightMs < allowedMs;
   }
 
   #propose(write: Write, nowMs: number): boolean {

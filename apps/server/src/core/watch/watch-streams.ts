@@ -30,6 +30,7 @@ import type { ToCore, FromCore, Caller } from "../contract/core-link.js";
 import {
   grpcOverheadBytes,
   type Limits,
+  type SchedulingOptions,
   type CorePorts,
   messageBytesMax,
   watchStreamBytesMin,
@@ -49,6 +50,8 @@ import { planWatch } from "./watch-request.js";
 const inFlightBytesMax = 4_194_304;
 /** Upper bound of the bytes that a message has besides its events. */
 const headBytes = 64;
+/** What a delivery costs beside its events, and the bytes beyond which those are not copied at once. */
+const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
 /** What a watcher takes in the heap beside its keys. */
 const watcherBytes = 1200;
 /** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
@@ -120,6 +123,9 @@ export class WatchStreams {
   readonly #inFlightTotalMax: number;
   readonly #inFlightBytesMin: number;
   readonly #damaged: CorePorts["damaged"];
+  readonly #deliveryBytes: number;
+  /** Finite only while an entry is published. */
+  #deliveryBytesLeft = Number.POSITIVE_INFINITY;
   #delivered: Delivered | undefined;
   readonly #catchUp: StreamCatchUp<Watch>;
   #progress: Timer | undefined;
@@ -136,7 +142,8 @@ export class WatchStreams {
       flows: Flows;
       emit(message: FromCore): void;
     },
-    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes">,
+    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes"> &
+      Pick<SchedulingOptions, "deliveryBytes">,
     ports: { clock: Clock; random: Random; logger: Logger } & Pick<CorePorts, "memoryGauge" | "damaged" | "tracer">,
   ) {
     this.#damaged = ports.damaged;
@@ -153,6 +160,7 @@ export class WatchStreams {
     this.#replies = new WatchReplies(parts.headers);
     this.#access = new WatchAccess(parts.state.auth, parts.access);
     this.#emit = (message) => parts.emit(message);
+    this.#deliveryBytes = options.deliveryBytes;
     this.#progressMs = options.watchProgressMs;
     this.#fragmentBytes = options.requestBytesMax + grpcOverheadBytes;
     this.#heap = new HeapShare({ countMax: options.watchersMax, shareBytes: options.heapShareBytes }, ports);
@@ -282,7 +290,9 @@ export class WatchStreams {
    */
   publish(committed: Committed | LargeCommit, delivered?: Delivered): void {
     this.#delivered = delivered;
+    this.#deliveryBytesLeft = this.#deliveryBytes;
     this.#hub.publish(committed);
+    this.#deliveryBytesLeft = Number.POSITIVE_INFINITY;
     this.#delivered = undefined;
   }
 
@@ -377,7 +387,8 @@ export class WatchStreams {
   /** @returns false when the stream has no room: the hub offers the same events again later. */
   #deliver(watch: Watch, batch: WatchBatch): boolean {
     const { stream } = watch;
-    if (this.#isFull(stream)) return false;
+    if (this.#isFull(stream) || this.#deliveryBytesLeft <= 0) return false;
+    this.#deliveryBytesLeft -= deliveryCost.baseBytes + Math.min(batch.byteLength, deliveryCost.eventBytesMax);
     watch.isFresh = true;
     watch.observer?.sent(batch.byteLength);
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);

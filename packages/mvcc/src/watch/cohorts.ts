@@ -1,0 +1,48 @@
+import type { Revision } from "@quorate/common";
+import type { WatcherState } from "./watcher-state.js";
+
+/**
+ * Watchers with the same range, options and position get the same events. Only one of them is matched against
+ * the changes, so that the work grows with the sum of changes and watchers instead of their product.
+ */
+export class Cohorts<Handle> {
+  readonly #firstRevision: Revision;
+  readonly #representatives = new Map<readonly WatcherState<Handle>[], WatcherState<Handle>[]>();
+  /** Each begins with its representative. */
+  readonly #cohorts: WatcherState<Handle>[][] = [];
+
+  /** @param firstRevision of the changes. Positions up to it are alike. */
+  constructor(firstRevision: Revision) {
+    this.#firstRevision = firstRevision;
+  }
+
+  /** @param members the watchers of one range; the same array each time. */
+  representativesOf(members: readonly WatcherState<Handle>[]): readonly WatcherState<Handle>[] {
+    if (members.length === 1) return members;
+    let representatives = this.#representatives.get(members);
+    if (representatives !== undefined) return representatives;
+    representatives = [];
+    const byKind = Map.groupBy(members, ({ next, noPut, noDelete, previous }) => {
+      const options = Number(noPut) + 2 * Number(noDelete) + 4 * Number(previous);
+      return 8 * Math.max(next - this.#firstRevision, 0) + options;
+    });
+    for (const cohort of byKind.values()) {
+      this.#cohorts.push(cohort);
+      representatives.push(cohort[0] as WatcherState<Handle>);
+    }
+    this.#representatives.set(members, representatives);
+    return representatives;
+  }
+
+  /** Gives the others what their representatives have gathered, and adds those that get events to `touched`. */
+  share(touched: WatcherState<Handle>[]): void {
+    for (const cohort of this.#cohorts) {
+      const { list, failure } = cohort[0] as WatcherState<Handle>;
+      for (const watcher of cohort.slice(1)) {
+        watcher.list = list;
+        watcher.failure ??= failure;
+        if (list !== undefined) touched.push(watcher);
+      }
+    }
+  }
+}

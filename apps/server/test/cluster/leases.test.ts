@@ -90,6 +90,21 @@ describe("leases at a follower", () => {
     expect(new Set(flood.map(({ status }) => status?.code))).toEqual(new Set([0]));
   });
 
+  it("are renewed ahead of another client's thousands of renewals", async () => {
+    const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
+    const [follower] = others(harness, await harness.led()) as [MemberId];
+    await harness.must(follower, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
+    const flood = Array.from({ length: 50 }, () =>
+      harness.stream(follower, pathOf("Lease/LeaseKeepAlive"), undefined, { certificateName: "noisy" }),
+    );
+    for (const stream of flood)
+      for (let i = 0; i < 64; i++) stream.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+    const answered = (): number => flood.reduce((sum, { sentMessages }) => sum + sentMessages, 0);
+    expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
+    expect(answered()).toBeLessThan(1600);
+    await harness.cluster.until(() => answered() === 3200);
+  });
+
   it("are over at the leader, too, once a follower has told its client so", async () => {
     const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
     const leader = await harness.led();

@@ -10,6 +10,7 @@ import {
 import type { LeaseRequestSpan, LeaseSpans } from "@quorate/lease";
 import type { RaftNode } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
+import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";
@@ -17,6 +18,7 @@ import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import { CostlyPlaces } from "../respond/costly-places.js";
 import type { Flows } from "../schedule/flows.js";
 import type { Account } from "../schedule/scheduler.js";
 import type { LeaseExpiry } from "./lease-expiry.js";
@@ -32,8 +34,8 @@ import type { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /** Delay before a question is asked again, in milliseconds. */
 const retryMs = 50;
-/** A link to a peer takes 1,024 open questions. Those for a time to live leave the rest to renewals. */
-const timeToLiveAskedMax = 768;
+/** Open questions for renewals, and for times to live. A link to a peer takes 1,024 of all kinds. */
+const askedMax = { renewals: 640, lookups: 320 };
 /**
  * How long a question waits for entries that may grant or revoke a lease, in milliseconds.
  */
@@ -50,6 +52,9 @@ type TimeToLiveQuestion = Readonly<{ lease: LeaseId; wantsKeys: boolean; account
 /** A question on its way to the leader. */
 type Errand = {
   readonly question: Uint8Array;
+  readonly account: Account;
+  /** It needs one of these before it goes to another member. */
+  readonly places: CostlyPlaces<Errand>;
   readonly span: LeaseRequestSpan | undefined;
   readonly untilMs: number;
   /** Answers here, at the leader. */
@@ -69,7 +74,7 @@ type ForwardingParts = Readonly<{
   revocations: UnappliedRevocations;
   leaseExpiry: LeaseExpiry;
   leaseKeys: LeaseKeyLists;
-  flows: Pick<Flows, "internal">;
+  flows: Flows;
   questions: PeerQuestions;
   spans?: LeaseSpans | undefined;
 }>;
@@ -87,7 +92,8 @@ export class LeaseForwarding {
   readonly #onRenewed: () => void;
   readonly #errands = new Set<Errand>();
   #retry: Timer | undefined;
-  #timeToLiveAsked = 0;
+  readonly #renewals = new CostlyPlaces<Errand>(askedMax.renewals, () => 1);
+  readonly #lookups = new CostlyPlaces<Errand>(askedMax.lookups, () => 1);
 
   constructor(
     parts: ForwardingParts,
@@ -119,7 +125,11 @@ export class LeaseForwarding {
    * Gives a lease its whole time again.
    * @param tell gets the TTL granted in seconds, 0 for a lease that is unknown or over.
    */
-  renew(lease: LeaseId, trace: SpanContext | undefined, tell: (answer: LeaseAnswer<number>) => void): void {
+  renew(
+    { lease, caller }: Readonly<{ lease: LeaseId; caller: Caller }>,
+    trace: SpanContext | undefined,
+    tell: (answer: LeaseAnswer<number>) => void,
+  ): void {
     const span = trace && this.#parts.spans?.request("renew", trace, lease);
     const { leaderLease, leaseExpiry, revocations } = this.#parts;
     const mayRenewNow = this.#canServe && leaderLease.check() && !revocations.has(lease);
@@ -131,6 +141,8 @@ export class LeaseForwarding {
     }
     this.#send({
       question: encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(lease)),
+      account: { flow: this.#parts.flows.of(caller), request: undefined },
+      places: this.#renewals,
       span,
       here: (answer) => this.#renewHere(lease, answer),
       tell: (answer) => {
@@ -156,6 +168,8 @@ export class LeaseForwarding {
     this.#send(
       {
         question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
+        account: asked.account,
+        places: this.#lookups,
         here: (answer) => this.#timeToLiveHere(asked, answer),
         span,
         tell: (answer) => {
@@ -169,10 +183,10 @@ export class LeaseForwarding {
 
   stop(): void {
     this.#retry?.cancel();
-    for (const errand of [...this.#errands]) this.#end(errand, { fault: { code: "server/stopped" } });
+    for (const errand of [...this.#errands].reverse()) this.#end(errand, { fault: { code: "server/stopped" } });
   }
 
-  #send(errand: Pick<Errand, "question" | "span" | "here" | "tell">, sinceMs = this.#clock.monotonicMs()): void {
+  #send(errand: Omit<Errand, "untilMs" | "askedOf">, sinceMs = this.#clock.monotonicMs()): void {
     const sent: Errand = { ...errand, untilMs: sinceMs + this.#timeoutMs, askedOf: undefined };
     this.#errands.add(sent);
     this.#try(sent);
@@ -196,16 +210,14 @@ export class LeaseForwarding {
     if (leader === member) {
       errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
     } else if (network !== undefined) {
-      const isTimeToLive = errand.question[0] === PeerQuestion.leaseTimeToLive;
-      if (isTimeToLive && this.#timeToLiveAsked >= timeToLiveAskedMax) return again();
+      if (!errand.places.take(errand)) {
+        // Only the timer ends errands that have waited: each would admit the next, recursively.
+        const mayAsk = (): boolean => leadership.leader === leader && errand.untilMs > this.#clock.monotonicMs();
+        return errand.places.wait(errand, () => (mayAsk() ? this.#try(errand) : again()));
+      }
       const hop = errand.span?.forward(leader);
       const question = hop === undefined ? errand.question : Buffer.concat([errand.question, encodeTrace(hop.context)]);
       const asked = network.ask(leader, question, { timeoutMs: leftMs });
-      if (isTimeToLive) {
-        this.#timeToLiveAsked++;
-        const ended = (): number => this.#timeToLiveAsked--;
-        asked.then(ended, ended);
-      }
       if (hop !== undefined)
         asked.then(
           () => hop.end(),
@@ -220,7 +232,9 @@ export class LeaseForwarding {
   }
 
   #end(errand: Errand, answer: LeaseAnswer<Uint8Array>): void {
-    if (this.#errands.delete(errand)) errand.tell(answer);
+    if (!this.#errands.delete(errand)) return;
+    errand.places.leave(errand);
+    errand.tell(answer);
   }
 
   #retryLater(): void {

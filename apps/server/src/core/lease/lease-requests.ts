@@ -1,4 +1,4 @@
-import type { Clock, LeaseId, SpanContext, Steps } from "@quorate/common";
+import type { Clock, LeaseId, Steps } from "@quorate/common";
 import { lengthOf, type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -69,7 +69,7 @@ export class LeaseRequests {
   take(request: LeaseRequest): void {
     switch (request.kind) {
       case "lease-renew":
-        return this.#renew(request.serial, request.lease, ifSampled(request.trace));
+        return this.#renew(request);
       case "lease-time-to-live":
         return request.keys ? this.#listKeys(request) : this.#timeToLive(request);
       case "lease-list":
@@ -102,9 +102,10 @@ export class LeaseRequests {
     return { result: [...parts, message.take()] };
   }
 
-  #renew(serial: number, lease: LeaseId, trace: SpanContext | undefined): void {
+  #renew(request: Extract<LeaseRequest, { kind: "lease-renew" }>): void {
+    const { serial, lease, trace } = request;
     const header = this.#headers.now(); // made before the renewal, as etcd's is
-    this.#forwarding.renew(lease, trace, (answer) => {
+    this.#forwarding.renew(request, ifSampled(trace), (answer) => {
       if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
       this.#requests.replyPiece(serial, [encodeKeepAlive(header, lease, answer.result)], { isLast: true });
     });

@@ -10,6 +10,7 @@ import { Http1Call } from "./http1-call.js";
 import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
+import { PipelineBound } from "./pipeline-bound.js";
 import type { SocketBacklog } from "./socket-backlog.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
@@ -41,6 +42,7 @@ export class Http1Server {
   private readonly limits: Limits;
   private server: Server | undefined;
   private readonly peers = new WeakMap<Socket, PeerInfo>();
+  private readonly pipelines = new WeakMap<Socket, PipelineBound>();
   private readonly methods = new WeakMap<Socket, string>();
   private readonly running = new Map<Socket, Running>();
   private readonly ports: Http1Ports;
@@ -63,6 +65,7 @@ export class Http1Server {
     if (known.length > 0) socket.unshift(known);
     this.server ??= this.open();
     this.server.emit("connection", socket);
+    this.pipelines.set(socket, new PipelineBound(socket));
     socket.resume();
   }
 
@@ -136,6 +139,7 @@ export class Http1Server {
 
   private remember(socket: Socket, response: ServerResponse, exchange: Running): void {
     this.running.set(socket, exchange);
+    this.pipelines.get(socket)?.add(response);
     response.on("close", () => {
       if (this.running.get(socket) !== exchange) return;
       this.running.delete(socket);

@@ -1,0 +1,34 @@
+import type { ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+
+/** With so many unanswered requests, a connection is not read. The rest of the last read is still parsed. */
+const openMax = 64;
+
+/** Slows a client that pipelines HTTP/1.1 requests. Node does that only when finished responses pile up. */
+export class PipelineBound {
+  readonly #socket: Socket;
+  #open = 0;
+
+  /** @param socket has been handed to Node's HTTP server, so that its listeners run first. */
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    // Node resumes the socket whenever a request's body is read.
+    socket.on("resume", () => this.#pauseIfFull());
+  }
+
+  add(response: ServerResponse): void {
+    this.#open++;
+    this.#pauseIfFull();
+    response.on("close", this.#closed);
+  }
+
+  readonly #closed = (): void => {
+    if (this.#open-- === openMax) this.#socket.resume();
+  };
+
+  #pauseIfFull(): void {
+    if (this.#open < openMax) return;
+    // Node's server stops reading on the event, which a socket that counts as paused would not emit again.
+    this.#socket.pause().emit("pause");
+  }
+}

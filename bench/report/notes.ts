@@ -34,11 +34,7 @@ with 50,000 pods unless stated; one run carried attempts for several steps. None
 | --- | --- | --- | --- |
 | load | Both cores are busy. Of their time the client takes 34%, the store thread 20% (mostly zstd), the main thread 18%, V8's helper threads 8% and the WAL thread 5%. | 24.8–26.0 s | write buffer of 48 MiB: 25.3–25.9 s; checkpoints at 256 MiB: 23.9–25.9 s |
 | bytes written | At full size, the WAL takes 4.3 GB, and the compressed records 1.2 GB each in SQLite's log and in the database. Most of the other 1.4 GB is one index page for each updated key. | 2.52–2.53 GB | write buffer of 48 MiB: 2.51–2.53 GB; checkpoints at 256 MiB: 2.53 GB |
-| list | The main thread is saturated. A quarter of its time is decompression, a sixth is SQLite, and two fifths are the concurrent writes and other work outside the list. | 7.0–9.9 s | pieces of 512 KiB: 6.5–9.5 s; no zero-filled buffers while a response is measured: 8.2–8.3 s |
 | snapshot, 60,000 pods | The copy thread takes 49% of the member's CPU time and the main thread 38%. Decompression is 23% of the total and SHA-256 8%. etcd sends its file unchanged. | 8.8–10.8 s | ring of 16 MiB: 8.6–9.1 s; messages of 1 MiB: 7.5–8.3 s |
-| new member | Half of the time, the leader writes and verifies a copy. The transfer, with a sync every 4 MiB, begins after that and takes the other half. | 4.1–4.7 s | copying in slices of 16 MiB: 3.6–4.7 s; reading the copy in pieces of 4 MiB: 3.9–4.2 s |
-| write p99 during the list | Writes wait for the list's steps on the saturated main thread. | 21–42 ms | pieces of 512 KiB: 21–23 ms; no zero-filled buffers: 23–24 ms |
-| list in 1 GiB of memory, 500,000 pods, cold cache | With 1,100,000 pods, the main thread is busy three quarters of the time: 30% in the kernel, with one read for each pod, 27% in Node and zstd, 17% in libc and 7% in SQLite. | 120–145 s | reading ahead in the store thread: 128–137 s; eight malloc arenas: 128–136 s |
 
 The test machine evicts idle pages from its page cache, so the list at full size reads most of the file from disk. In one run, that list took 32 s and a second one 18 s.
 In the runs for the [sizing guide](../docs/sizing.md#large-data-sets), the list took 20–31 s for the small data set and 237–317 s for the large one, so the ratio of the medians misses
@@ -50,8 +46,6 @@ copy slices of 16 MiB and a transfer window of 4 MiB.
 | step, 50,000 incompressible pods | profile | unchanged | pages of 16 KiB | larger batches |
 | --- | --- | --- | --- | --- |
 | bytes written | Each value goes to the WAL, to SQLite's log and to the database. etcd writes it twice. | 4.5–4.6 GB | 5.1 GB | 4.6 GB |
-| list | The main thread is saturated. It reads each record twice, to measure the response and to send it. | 5.0–9.4 s | 7.0–9.7 s | 6.9–12.5 s |
-| new member | Not profiled separately: the leader copies and verifies a file of 3.5 times the compressed size before it sends it. | 11.5–13.5 s | 14.8–20.2 s | 12.4–14.2 s |
 
 [Paced checkpoints and compaction by rewrite](../docs/decisions/0058-writes-on-rationed-disks.md) were measured on a modelled volume of 3,000 IOPS and 125 MiB/s.
 These are single runs on a busy machine, so the counts are more reliable than the times.
@@ -63,9 +57,20 @@ These are single runs on a busy machine, so the counts are more reliable than th
 | compaction, 20,000 pods | 10.7 s, 12,900 writes, write p99 124 ms | 2.1 s, 1,500 writes, 19 ms | The hash takes a fifth; finding, copying and verifying rows two thirds. |
 | the same, 10,000 incompressible pods | 7,900 writes, write p99 153 ms | 4,000 writes, 34 ms | Three passes read all values, and what stays is written at the volume's bandwidth. Two fifths of the store thread's CPU time are in the kernel. |
 
+[Reader threads and the preload](../docs/decisions/0059-reads-on-slow-disks.md), and [sending the file itself](../docs/decisions/0017-snapshots-between-members.md), were measured against etcd 3.7.1 with 15,000 pods and as much history.
+These too are single runs on a busy machine, and the member has just started, so they include compilation. Each cell is Quorate / etcd. The new member and the warm compressible list are from a local disk, the rest from the modelled volume.
+
+| step | compressible | incompressible | remaining limit |
+| --- | --- | --- | --- |
+| reboot until listed | 4.0 / 10.0 s | 4.9 / 8.9 s | The volume's bandwidth. Quorate reads 164 and 472 MB, etcd 806 MB. |
+| write p99 during that list | 50 / 49 ms | 27 / 62 ms | Both cores are busy. |
+| list from a warm cache | 1.8 / 1.3 s | 1.6 / 1.8 s | CPU time: zstd is the largest item of the reader threads. Without it they spend about 20 µs a pod on reads of 4 KiB, copies and the checksum. |
+| list in a cgroup of 384 MiB | | 17 s | The volume's IOPS: 47,700 reads, about three for each pod. |
+| snapshot | 4.1 / 2.8 s | 3.8 / 2.8 s | It reads only cached pages. What remains is the conversion to etcd's format, profiled above. |
+| new member | 2.4 / 2.4 s | 5.3 / 2.9 s | CPU time of both members on two cores, 6.7 / 1.8 s for incompressible pods. Verification takes a third of the sender's, and SHA-256 and copies a quarter of the receiver's. |
+
 | rejected despite a gain | gain | reason |
 | --- | --- | --- |
 | updating the key index at every 16th flush (a prototype of that table alone, 150,000 pods) | 0.17 instead of 0.97 GB in SQLite's log, a tenth of the bytes written | a file whose index lags needs a new data format |
 | pages of 2 KiB | a tenth of the bytes written | the file is 9% larger with pods of 3 kB |
-| mapping the file during a compaction | a quarter of its time | an unreadable sector would end the member with \`SIGBUS\` and no message, again after each restart |
-| sending a copy without verifying it | a quarter of a new member's time | corruption would spread to that member |`;
+| mapping the file during a compaction | a quarter of its time | an unreadable sector would end the member with \`SIGBUS\` and no message, again after each restart |`;

@@ -5,8 +5,8 @@ import { clusters } from "../support/clusters.js";
 
 const mustStart = clusters();
 
-async function start() {
-  const harness = await mustStart({ options: { scheduling: { writeWindowMs: 0.05 } } });
+async function start(uncommittedBytesMax?: number) {
+  const harness = await mustStart({ options: { uncommittedBytesMax, scheduling: { writeWindowMs: 0.05 } } });
   const leader = await harness.led();
   const follower = harness.founders.find((id) => id !== leader) as MemberId;
   const flood = (count: number) => Array.from({ length: count }, () => harness.begin(follower, "KV/Put", { key: "p" }));
@@ -23,8 +23,11 @@ it("keeps a flood at its follower, so that a write at the leader passes it", asy
   expect(new Set(calls.map(({ status }) => status?.code))).toEqual(new Set([0]));
 });
 
-it("goes on within two heartbeats when the network has lost the write that fills the window", async () => {
-  const { harness, follower, flood } = await start();
+it.each([
+  ["the window", undefined],
+  ["the bytes in flight", 1_500_000],
+])("goes on within two heartbeats when the network has lost the write that fills %s", async (_, bytesMax) => {
+  const { harness, follower, flood } = await start(bytesMax);
   const { cluster } = harness;
   cluster.network.setFaults({ ...calmNetwork, dropChance: 1 });
   const lost = harness.begin(follower, "KV/Put", { key: "large", value: "x".repeat(1_000_000) });

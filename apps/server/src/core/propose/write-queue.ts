@@ -32,6 +32,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: Requests;
+  log: Readonly<{ lastIndex: number }>;
   progress: Pick<Progress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;
   /** Checks and proposes a write. @returns false when it was refused, or waits for something else. */
@@ -203,19 +204,27 @@ export class WriteQueue implements RequestOwner {
   }
 
   /**
-   * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them. One follows
-   * after each heartbeat in any case, since the network may have lost them. The bytes stay well below those at which Raft refuses proposals.
+   * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them.
+   * The bytes stay well below those at which Raft refuses proposals.
    */
   #isOpen(nowMs: number): boolean {
     if (this.#oldest === undefined) return true;
-    if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
+    if (this.#inFlightBytes >= this.#bytesMax / 2) return this.#mayBeLost(nowMs);
     const excessMs = this.#inFlightMs - this.#window.sizeMs;
     if (excessMs < 0 && this.#inFlightCount < inFlightMax.window) return true;
     if (this.#parts.progress.backlog > 0) return false;
-    if (nowMs - (this.#newest as Write).proposedMs >= this.#heartbeatMs) return true;
+    if (this.#mayBeLost(nowMs)) return true;
     const allowedMs = ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
     if (this.#inFlightCount < inFlightMax.window) return excessMs < allowedMs;
     return this.#inFlightCount < inFlightMax.waiting && this.#inFlightMs < allowedMs;
+  }
+
+  /** The log is idle, or has moved on without the writes in flight. One more write per heartbeat finds out. */
+  #mayBeLost(nowMs: number): boolean {
+    const { progress, log } = this.#parts;
+    const { proposedMs, appliedIndex } = this.#newest as Write;
+    if (progress.backlog > 0 || nowMs - proposedMs < this.#heartbeatMs) return false;
+    return progress.applied.index > appliedIndex || progress.applied.index >= log.lastIndex;
   }
 
   #propose(write: Write, nowMs: number): boolean {

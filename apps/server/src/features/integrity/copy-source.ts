@@ -1,5 +1,5 @@
 import { assert, formatGoBytes, type MemberId } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc";
+import { type Backup, isDamage } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
 import type { KernelView } from "../../core/kernel.js";
@@ -74,11 +74,21 @@ export class CopySource {
   }
 
   async #send(to: MemberId): Promise<void> {
-    const { copies, raft, ports } = this.#kernel;
+    const { copies } = this.#kernel;
+    const { signal } = this.#stopping;
+    // The receiver may delete its own database to make room, as soon as the transfer begins.
+    const copy = await copies.forPeer(signal, { isVerifiedFirst: true });
+    let outcome = await this.#transfer(to, copy);
+    // Under load every source may need its file back, and the receiver may ask each of them only once.
+    if (outcome === "unreadable" && "verified" in copy)
+      outcome = await this.#transfer(to, await copies.backup("peer", signal));
+    if (outcome !== "delivered") throw new Error("the transfer of its copy failed");
+  }
+
+  async #transfer(to: MemberId, copy: Backup): Promise<"delivered" | "unreadable" | "failed"> {
+    const { raft, ports } = this.#kernel;
     const { network, random, logger } = ports;
     assert(network !== undefined, "a member that is asked has a network");
-    // The receiver may delete its own database to make room, as soon as the transfer begins.
-    const copy = await copies.forPeer(this.#stopping.signal, { isVerifiedFirst: true });
     const { applied, sizeBytes } = copy;
     const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: empty };
     const token = random.integer(0, 2 ** 47);
@@ -88,10 +98,18 @@ export class CopySource {
       "snapshot-index": applied.index,
       size: formatGoBytes(sizeBytes),
     });
-    const chunks = (fromByte: number) => copy.chunks(pieceBytes, fromByte);
+    let failure: "unreadable" | "failed" = "failed";
+    async function* chunks(fromByte: number): AsyncGenerator<Uint8Array> {
+      try {
+        yield* copy.chunks(pieceBytes, fromByte);
+      } catch (error) {
+        failure = "unreadable";
+        throw error;
+      }
+    }
     const isDelivered = await new Promise((done) =>
       network.sendSnapshot(to, { header, sizeBytes, chunks, close: () => copy.close() }, done),
     );
-    if (!isDelivered) throw new Error("the transfer of its copy failed");
+    return isDelivered ? "delivered" : failure;
   }
 }

@@ -433,6 +433,8 @@ export interface Backup extends StoreCopy {
  */
 export interface LiveBackup extends Backup {
   readonly verified: Promise<void>;
+  /** Resolves when it has ended, for whatever reason, and no longer holds the file. */
+  readonly released: Promise<void>;
   /** How far any reader has come. */
   readonly readBytes: number;
 }

@@ -25,7 +25,6 @@ export class LiveFile implements LiveBackup {
   readonly sizeBytes: number;
   readonly bucket: LiveBackup["bucket"];
   readonly verified: Promise<void>;
-  /** Resolves when it has been closed, and nothing holds the file any more. */
   readonly released: Promise<void>;
   readBytes = 0;
   readonly #parts: LiveFileParts;

@@ -31,7 +31,7 @@ const etcdFormatGrowth = 1.25;
  * Admits every copy of the database that is written to this member's disk: snapshots and repairs
  * for peers, backup bases, and clients' snapshots.
  *
- * - A peer gets the database file itself where that is possible, which takes no copy.
+ * - A peer gets the database file itself where that is possible, which takes no copy. That too ends before the disk is full.
  * - A copy begins only if it fits, and is given up before the disk is full.
  * - Copies are written one at a time, except that one for a peer waits only for other peers' copies.
  * - A copy for a peer takes the space of the others if it needs that.
@@ -112,7 +112,32 @@ export class CopyGate {
     if (live === undefined || !this.#mayHoldFile) return void live?.close();
     this.#live = live;
     this.#hasFallenBack = false;
+    if (this.#ports.measureFreeBytes !== undefined) this.#watchLive(live);
     return live;
+  }
+
+  /**
+   * While the file is held, new pages pile up in SQLite's log, and the next checkpoint needs their space once more.
+   * If that fails, the log can never be emptied. As much again is left for further writes.
+   */
+  #watchLive(live: LiveBackup): void {
+    const { clock, logger } = this.#ports;
+    const check = async (): Promise<void> => {
+      const freeBytes = await this.#freeBytes();
+      if (timer === undefined) return;
+      const { mvcc } = this.#parts.state;
+      const grownBytes = mvcc.size().totalBytes + mvcc.headBytes() - live.sizeBytes;
+      if (freeBytes >= freeBytesMin + 2 * grownBytes) timer = clock.after(watchMs, check);
+      else {
+        logger.warn("gave up sending the database file itself", { cause: "the disk is nearly full" });
+        live.close();
+      }
+    };
+    let timer: Timer | undefined = clock.after(watchMs, check);
+    void live.released.then(() => {
+      timer?.cancel();
+      timer = undefined;
+    });
   }
 
   async #make<Made extends StoreCopy>(

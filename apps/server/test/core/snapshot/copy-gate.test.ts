@@ -25,7 +25,8 @@ function open(freeMiB: number | undefined) {
         reject(signal.reason);
       });
     });
-  const live = { sizeBytes, readBytes: 0, verified: Promise.resolve(), close: vi.fn() };
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
+  const live = { sizeBytes, readBytes: 0, verified: Promise.resolve(), released, close: vi.fn(release) };
   const mvcc = {
     liveBackup: async () => live as unknown as LiveBackup,
     backup: write,
@@ -69,6 +70,16 @@ describe("the gate for copies of the database", () => {
     expect(await ask(true)).toBe(live);
     live.verified = Promise.reject(new Error("corrupt"));
     await expect(ask(true)).rejects.toMatchObject(noSpace);
+  });
+
+  it("ends a transfer of the file while the delayed checkpoint still fits", async () => {
+    const { gate, live, clock, disk } = open(200); // The database has grown by 80 MiB.
+    await gate.forPeer(new AbortController().signal, { isVerifiedFirst: false });
+    await clock.advance(2000);
+    expect(live.close).not.toHaveBeenCalled();
+    disk.freeMiB = 170;
+    await clock.advance(2000);
+    expect(live.close).toHaveBeenCalledOnce();
   });
 
   it("lets go of the file before its member stops", async () => {

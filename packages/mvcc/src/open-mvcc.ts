@@ -8,6 +8,7 @@ import type { Body } from "./body/jobs.js";
 import { LocalBody } from "./body/local-body.js";
 import { localReadThread, startReadThread } from "./body/read-thread.js";
 import { BodyReader } from "./body/reader.js";
+import { aroundCheckpoints, behind } from "./body/barriers.js";
 import { removeStaleBackups } from "./body/files.js";
 import { openForReading, type WriterSettings } from "./body/schema.js";
 import { openThreadBody, replaceInThread } from "./body/thread-body.js";
@@ -143,11 +144,13 @@ function openStore(
     compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
     writesBack: ports.pacing !== undefined,
   };
+  const readPool = new ReadPool({ reader, startThread, clock }, readLimits);
+  const readBarrier = aroundCheckpoints(() => readPool.whenReadsEnded());
   return new Store({
     ...shared,
-    body: behind(ports.writeBarrier, body),
+    body: behind(readBarrier, behind(ports.writeBarrier, body)),
     reader,
-    readPool: new ReadPool({ reader, startThread, clock }, readLimits),
+    readPool,
     connect,
     usesThread: !isAlone,
     blockFile,
@@ -155,17 +158,4 @@ function openStore(
     ports,
     path,
   });
-}
-
-function behind(barrier: MvccPorts["writeBarrier"], body: Body): Body {
-  if (barrier === undefined) return body;
-  return {
-    opened: body.opened,
-    run: (job, done, failed) => {
-      const waiting = barrier();
-      if (waiting === undefined) body.run(job, done, failed);
-      else void waiting.then(() => body.run(job, done, failed));
-    },
-    close: () => body.close(),
-  };
 }

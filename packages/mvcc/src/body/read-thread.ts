@@ -2,9 +2,12 @@ import { Worker } from "node:worker_threads";
 import type { Clock } from "@quorate/common";
 import type { Piece, PieceRequest } from "./piece-reader.js";
 import type { BodyReader } from "./reader.js";
+import { TransactionCount } from "./transaction-count.js";
 
 /** `guard` is a `FileGuard`'s memory. */
-export type ReaderStart = Readonly<{ path: string; guard: SharedArrayBuffer }>;
+type ReaderStart = Readonly<{ path: string; guard: SharedArrayBuffer }>;
+/** `transactions` is a `TransactionCount`'s memory. */
+export type ReaderData = ReaderStart & Readonly<{ transactions: SharedArrayBuffer }>;
 export type ToReader = Readonly<{ request: PieceRequest; acceptsUnchecked: boolean }> | "close";
 /** Undefined: the read has failed. */
 export type FromReader = Readonly<{ piece: Piece; workMs: number }> | undefined;
@@ -15,6 +18,8 @@ export interface ReadThread {
   readonly pending: number;
   /** `done` is called exactly once, and never synchronously. */
   read(request: PieceRequest, done: (answer: FromReader) => void): void;
+  /** @see TransactionCount.whenEnded */
+  whenReadEnded?(): Promise<unknown> | undefined;
   /** Resolves when it no longer has the file open. */
   close(): Promise<void>;
 }
@@ -27,7 +32,9 @@ const workerUrl = new URL(
 /** Starts a thread with a connection of its own. After `failed`, all its reads fail. */
 export function startReadThread(start: ReaderStart, reader: BodyReader, failed: (error: Error) => void): ReadThread {
   const resourceLimits = { maxYoungGenerationSizeMb: 3 };
-  const worker = new Worker(workerUrl, { workerData: start, name: "mvcc-read", resourceLimits });
+  const transactions = new TransactionCount();
+  const workerData: ReaderData = { ...start, transactions: transactions.memory };
+  const worker = new Worker(workerUrl, { workerData, name: "mvcc-read", resourceLimits });
   const waiting: ((answer: FromReader) => void)[] = [];
   const exited = Promise.withResolvers<void>();
   let hasExited = false;
@@ -47,6 +54,7 @@ export function startReadThread(start: ReaderStart, reader: BodyReader, failed: 
       waiting.push(done);
       worker.postMessage({ request, acceptsUnchecked: reader.acceptsUnchecked } satisfies ToReader);
     },
+    whenReadEnded: () => (hasExited ? undefined : transactions.whenEnded()),
     close() {
       worker.postMessage("close" satisfies ToReader);
       return exited.promise;

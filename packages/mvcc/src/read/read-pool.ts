@@ -130,6 +130,12 @@ export class ReadPool {
     this.#prefetcher?.read({ kind: "latest", keys: first }, () => {});
   }
 
+  /** Resolves when the reads that threads are running now have ended. Undefined if there are none. */
+  whenReadsEnded(): Promise<unknown> | undefined {
+    const reads = [...this.#threads, this.#prefetcher].flatMap((thread) => thread?.whenReadEnded?.() ?? []);
+    return reads.length === 0 ? undefined : Promise.all(reads);
+  }
+
   /** Ends the threads after their pending reads. Later reads start new ones, on the file that has the name then. */
   endThreads(): void {
     this.#idleTimer?.cancel();

@@ -127,7 +127,7 @@ export class CopyGate {
       if (timer === undefined) return;
       const { mvcc } = this.#parts.state;
       const grownBytes = mvcc.size().totalBytes + mvcc.headBytes() - live.sizeBytes;
-      if (freeBytes >= freeBytesMin + 2 * grownBytes) timer = clock.after(watchMs, check);
+      if (grownBytes <= 0 || freeBytes >= freeBytesMin + 2 * grownBytes) timer = clock.after(watchMs, check);
       else {
         logger.warn("gave up sending the database file itself", { cause: "the disk is nearly full" });
         live.close();

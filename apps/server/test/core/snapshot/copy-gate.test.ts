@@ -82,6 +82,14 @@ describe("the gate for copies of the database", () => {
     expect(live.close).toHaveBeenCalledOnce();
   });
 
+  it("sends the file from a nearly full disk while nothing is written", async () => {
+    const { gate, live, clock } = open(5);
+    live.sizeBytes = 2 * sizeBytes;
+    await gate.forPeer(new AbortController().signal, { isVerifiedFirst: false });
+    await clock.advance(2000);
+    expect(live.close).not.toHaveBeenCalled();
+  });
+
   it("lets go of the file before its member stops", async () => {
     const { gate, live } = open(50);
     const ask = () => gate.forPeer(new AbortController().signal, { isVerifiedFirst: false });

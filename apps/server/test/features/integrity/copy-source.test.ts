@@ -21,7 +21,7 @@ it("continues a repair with a copy when the store needs its file back", async ()
   const handlers = new Map<number, (body: Uint8Array, from: bigint) => Promise<unknown>>();
   const outcomes: string[] = [];
   const sendSnapshot = async (_: bigint, source: SnapshotSource, done: (isDelivered: boolean) => void) => {
-    const [{ status }] = await Promise.allSettled([Array.fromAsync(source.chunks(0))]);
+    const [{ status }] = await Promise.allSettled([source.chunks(0)[Symbol.asyncIterator]().next()]);
     outcomes.push(status);
     done(status === "fulfilled");
   };

@@ -89,7 +89,8 @@ describe("the puts of one turn", () => {
     "$puts on each of two connections take few syncs ($syncs), one write to each socket and one flush",
     async ({ puts, syncs }) => {
       const { meter, counts } = countingMeter();
-      const harness = await mustStart({ meter });
+      // The write window is as wide as after a few rounds of such a load.
+      const harness = await mustStart({ meter, options: { scheduling: { writeWindowMs: 8 } } });
       await harness.advance(1000);
       const { clients } = await serve(harness);
       const disk = countDisk(harness);

@@ -210,7 +210,10 @@ describe("a busy member", () => {
 
   it("takes another client's write while a flood on a stalled disk is refused", async () => {
     let syncMs = 0;
-    const harness = await start({ syncMs: () => syncMs, options: { uncommittedBytesMax: 20_000 } });
+    const harness = await start({
+      syncMs: () => syncMs,
+      options: { memory: memoryWith({ uncommittedBytes: 10_000, deferredBytes: 10_000 }) },
+    });
     syncMs = 2000;
     const flood = Array.from({ length: 200 }, () => harness.begin("KV/Put", { key: "p" }, noisy));
     expect(flood.at(-1)?.status?.message).toBe("etcdserver: too many requests");

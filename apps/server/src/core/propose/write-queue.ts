@@ -72,6 +72,8 @@ export class WriteQueue implements RequestOwner {
   readonly #window: WriteWindow;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
+  /** It holds what the leader would otherwise have taken into its log, or deferred. */
+  readonly #queuedBytesMax: number;
   readonly #lostAfterMs: number;
   readonly #heartbeatMs: number;
   #oldest: Write | undefined;
@@ -94,6 +96,7 @@ export class WriteQueue implements RequestOwner {
     parts.scheduler.writes = this.#queue;
     this.#window = new WriteWindow(this.#windowMsMin);
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
+    this.#queuedBytesMax = this.#bytesMax + (options.memory?.deferredBytes ?? 0);
     this.#heartbeatMs = options.raft.heartbeatMs;
     this.#lostAfterMs = options.limits.requestTimeoutMs;
   }
@@ -199,7 +202,8 @@ export class WriteQueue implements RequestOwner {
   /** Some space is kept for the flows that have not filled the queue. */
   #isFullFor(flow: Flow): boolean {
     return (
-      this.#queuedBytes >= this.#bytesMax && (this.#queue.sizeOf(flow) > 0 || this.#queuedBytes >= 1.5 * this.#bytesMax)
+      this.#queuedBytes >= this.#queuedBytesMax &&
+      (this.#queue.sizeOf(flow) > 0 || this.#queuedBytes >= 1.25 * this.#queuedBytesMax)
     );
   }
 

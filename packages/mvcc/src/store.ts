@@ -683,14 +683,18 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       // What cannot be written for want of room is in the log, and the next start writes it.
       if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
     }
-    this.#failure ??= new MvccError({ code: "mvcc/closed" });
+    const closed = new MvccError({ code: "mvcc/closed" });
+    this.#failure ??= closed;
     this.#flusher.stop();
     const isIdle = this.#scheduler.stop();
     this.#scheduler.failTasks(this.#failure);
     await Promise.all([isIdle, isReleased, this.readPool.close(), this.#parts.backups.stop(this.#failure)]);
     this.#blocks.close();
-    this.#parts.reader.close();
+    // A writer that closes last checkpoints and removes SQLite's log. After a failed sync, only that log has the
+    // pages that an incomplete checkpoint has copied, and a second sync would report success.
+    if (this.#failure === closed) this.#parts.reader.close();
     await this.#parts.body.close();
+    this.#parts.reader.close();
     await this.#file.close();
   }
 

@@ -1,4 +1,4 @@
-import { copyFileSync, statSync } from "node:fs";
+import { copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Pacing } from "@quorate/common";
 import Database from "better-sqlite3";
 import fc from "fast-check";
@@ -84,6 +84,26 @@ it("precedes the large checkpoints of a paced store, also in a new file", async 
   const alone = mustOpen({ path: `${path}-alone` });
   expect(await contentOf(alone)).toEqual(await contentOf(store));
   await Promise.all([store.close(), alone.close()]);
+});
+
+it("recovers the pages that a failed sync has lost, although the store was closed after it", async () => {
+  const path = `${scratchDirectory()}/db`;
+  const fatal = vi.fn();
+  const store = mustOpen({ path }, buildPorts({ fatal }));
+  putAll(store, entries);
+  const expected = await contentOf(store);
+  const { run } = BodyExecutor.prototype;
+  vi.spyOn(BodyExecutor.prototype, "run").mockImplementationOnce(function (this: BodyExecutor) {
+    run.call(this, { kind: "write-back", isBeforeCheckpoint: true });
+    writeFileSync(path, readFileSync(path).fill(0, 1_000_000, 1_100_000));
+    throw Object.assign(new Error("disk I/O error"), { code: "SQLITE_IOERR_FSYNC" });
+  });
+  await expect(store.checkpoint()).rejects.toThrow("disk I/O error");
+  expect(fatal).toHaveBeenCalledOnce();
+  await store.close();
+  const reopened = mustOpen({ path });
+  expect(await contentOf(reopened)).toEqual(expected);
+  await reopened.close();
 });
 
 // Only Linux has the call.

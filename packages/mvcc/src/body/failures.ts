@@ -27,7 +27,8 @@ export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Re
   "roll-back": { "no-space": "stop", locked: "stop", damaged: "stop", other: "stop" },
   // A sync that has failed is among the others: what the disk has is not known after it.
   checkpoint: written,
-  "write-back": optional,
+  // It writes only the table of slack, without which the data is complete.
+  "write-back": { ...optional, damaged: "refuse" },
   compact: written,
   "finish-compaction": written,
   upgrade: written,

@@ -106,6 +106,25 @@ it("recovers the pages that a failed sync has lost, although the store was close
   await reopened.close();
 });
 
+it("reports a corrupt table of slack, and still checkpoints", async () => {
+  const path = `${scratchDirectory()}/db`;
+  const first = mustOpen({ path });
+  await first.defragment();
+  await first.close();
+  const db = new Database(path);
+  const page = db.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'slack'").pluck().get() as number;
+  db.close();
+  writeFileSync(path, readFileSync(path).fill(0, (page - 1) * 4096, page * 4096));
+  const [fatal, damaged] = [vi.fn(), vi.fn()];
+  const ports = buildPorts({ clock: realClock, pacing: new Pacing({ clock: realClock }), fatal, damaged });
+  const store = mustOpen({ path, storeThread: true }, ports);
+  putAll(store, entries);
+  await store.checkpoint();
+  expect(damaged).toHaveBeenCalled();
+  expect(fatal).not.toHaveBeenCalled();
+  await store.close();
+});
+
 // Only Linux has the call.
 it.runIf(process.platform === "linux")("reports a failure of the system call", () => {
   const path = `${scratchDirectory()}/db`;

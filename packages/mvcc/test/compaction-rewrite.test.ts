@@ -102,6 +102,14 @@ describe("a compaction", () => {
     await store.close();
   });
 
+  it("works in place when a backup would not fit beside the new file", async () => {
+    const { store, hooks, compact, isReplaced } = await overwritten();
+    hooks.freeBytes = 128 * 2 ** 20 + 1.5 * store.size().inUseBytes;
+    await compact();
+    expect(isReplaced()).toBe(false);
+    await store.close();
+  });
+
   it("is completed by the next start after a kill before any of its jobs", async () => {
     const { path, store, hooks, compact } = await overwritten();
     const images: string[] = [];

@@ -11,6 +11,11 @@ function reserveFor(bytes: number): number {
   return bytes < mebibyte ? mebibyte : 16 * mebibyte + Math.ceil(bytes / 20);
 }
 
+/** A compaction can do without its rewrite, so it also leaves space for a backup or a snapshot, and for the logs to grow. */
+function compactionReserveFor(bytes: number): number {
+  return 128 * mebibyte + bytes + Math.ceil(bytes / 8);
+}
+
 /**
  * Runs one `Rewrite` at a time, within the free space of the disk. Whatever goes wrong before
  * `replace` removes the new file and leaves the database as it was, so it is a result and not an error.
@@ -78,7 +83,8 @@ export class Rewriter {
     omitted?: OmittedRows,
   ): RewriteState {
     const bytes = inUseBytesOf(size);
-    const reserveBytes = this.#running?.reserveBytes ?? reserveFor(bytes);
+    const reserveBytes =
+      this.#running?.reserveBytes ?? (omitted === undefined ? reserveFor(bytes) : compactionReserveFor(bytes));
     const noSpace = { kind: "no-space", neededBytes: bytes + reserveBytes } as const;
     try {
       const target = this.#running?.target ?? realPathOf(this.#path);

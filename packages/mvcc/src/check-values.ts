@@ -30,6 +30,7 @@ export function checkStoreOptions(options: MvccOptions): void {
     compactionBatchLimit: 1,
     compactionSleepMs: 0,
     compactionRewriteBytes: 0,
+    quotaBytes: 1,
   });
   const { path } = options;
   checkPath(path, "options.path");

@@ -56,9 +56,11 @@ export type MvccOptions = Readonly<{
   conversionBytesMax?: number;
   /**
    * A compaction that removes at least this much copies the other rows into a new file, if that is cheaper than
-   * removing them in place. 0: every compaction does, whatever the cost. Default 8 MiB.
+   * removing them in place. 0: whatever the cost. Default 8 MiB.
    */
   compactionRewriteBytes?: number | undefined;
+  /** The limit that the caller enforces on `chargedBytes`. Near it, compactions work in place. None by default. */
+  quotaBytes?: number | undefined;
   /** Page size of a new file: 4096 (the default), 8192, 16384. */
   pageBytes?: number;
   /** WAL size from which a checkpoint is started. 96 MiB. */

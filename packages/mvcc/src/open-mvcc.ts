@@ -142,6 +142,7 @@ function openStore(
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
     compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
+    quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined,
   };
   const readPool = new ReadPool({ reader, startThread, clock }, readLimits);

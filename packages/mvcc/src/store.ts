@@ -110,6 +110,7 @@ export type StoreParts = Readonly<{
       compactionBatchLimit: number;
       compactionSleepMs: number;
       compactionRewriteBytes: number;
+      quotaBytes: number;
       conversionBytesMax: number;
       transactionBytes: number;
       blockBytesMax: number;
@@ -259,7 +260,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
-      { ...rewriting, settings, ports, guard: parts.guard, finishedOne },
+      { ...rewriting, settings, ports, guard: parts.guard, finishedOne, chargedBytes: () => this.chargedBytes() },
       { finished, requested: this.#compacted },
     );
     const file = { path: parts.path, guard: parts.guard, size: () => this.#size };

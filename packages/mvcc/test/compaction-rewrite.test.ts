@@ -110,7 +110,15 @@ describe("a compaction", () => {
     await store.close();
   });
 
-  it("is completed by the next start after a kill before any of its jobs", async () => {
+  it("works in place near the quota", async () => {
+    const roomy = await overwritten({ quotaBytes: 1e7 });
+    const tight = await overwritten({ quotaBytes: Math.ceil(roomy.store.chargedBytes() / 0.85) });
+    await Promise.all([roomy.compact(), tight.compact()]);
+    expect([roomy.isReplaced(), tight.isReplaced()]).toEqual([true, false]);
+    expect(await outcomeOf(tight.store)).toEqual(await outcomeOf(roomy.store));
+  });
+
+  it("is completed in place by the next start after a kill before any of its jobs", async () => {
     const { path, store, hooks, compact } = await overwritten();
     const images: string[] = [];
     hooks.between = () => {
@@ -124,8 +132,10 @@ describe("a compaction", () => {
     expect(images.filter(isRewriting).length).toBeGreaterThan(1);
     const expected = await outcomeInPlace();
     for (const image of images) {
+      const { ino } = statSync(image);
       const restarted = mustOpen({ path: image, compactionSleepMs: 0, compactionRewriteBytes: 0 });
       await restarted.whenCompacted();
+      expect(statSync(image).ino).toBe(ino);
       expect([await outcomeOf(restarted), isRewriting(image)]).toEqual([expected, false]);
     }
   });

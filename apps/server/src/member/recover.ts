@@ -68,6 +68,7 @@ export async function recoverMember(
         // In format 1, which does not compress, the data of a cluster that has agreed on 2 may exceed the quota.
         format: ports.files.has("format") && settings.store.dataFormatMax !== 1 ? 2 : 1,
         conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
+        quotaBytes: settings.store.quotaBytes,
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
         ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),

@@ -17,6 +17,8 @@ export const hashRowsPerSlice = 4000;
 const hashesKept = 10;
 /** The pause after a reader of an older state has kept a new file from replacing the old one. */
 const busyRetryMs = 50;
+/** From this share of the quota on, rows are removed in place: new writes then reuse their pages at once. */
+const rewriteQuotaShareMax = 0.8;
 
 /** A hash taken by a compaction: HashKV at its revision answers it. */
 export type CompactionHash = Readonly<{ hash: number; previous: Revision | undefined; revision: Revision }>;
@@ -24,7 +26,12 @@ export type CompactionHash = Readonly<{ hash: number; previous: Revision | undef
 /** Who waits for a compaction. */
 type Waiter = Readonly<{ revision: Revision; resolve: () => void; reject: (error: Error) => void }>;
 
-type Settings = Readonly<{ compactionBatchLimit: number; compactionSleepMs: number; compactionRewriteBytes: number }>;
+type Settings = Readonly<{
+  compactionBatchLimit: number;
+  compactionSleepMs: number;
+  compactionRewriteBytes: number;
+  quotaBytes: number;
+}>;
 
 /**
  * The physical side of compaction: takes the hash, then removes rows in slices, in place or by a rewrite of the file, then notes
@@ -38,6 +45,7 @@ export class Compactions implements BackgroundTask {
   readonly #surveys: SizeSurveys;
   readonly #telemetry: MvccTelemetry;
   readonly #finishedOne: () => void;
+  readonly #chargedBytes: () => number;
   readonly #lock: HashLock;
   readonly #guard: FileGuard;
   readonly #ports: Pick<MvccPorts, "clock" | "logger">;
@@ -69,6 +77,7 @@ export class Compactions implements BackgroundTask {
       guard: FileGuard;
       ports: Pick<MvccPorts, "clock" | "logger">;
       finishedOne: () => void;
+      chargedBytes: () => number;
     },
     state: { finished: Revision | undefined; requested: Revision | undefined },
   ) {
@@ -79,6 +88,7 @@ export class Compactions implements BackgroundTask {
     this.#surveys = parts.surveys;
     this.#telemetry = parts.telemetry;
     this.#finishedOne = parts.finishedOne;
+    this.#chargedBytes = parts.chargedBytes;
     this.#lock = parts.lock;
     this.#guard = parts.guard;
     this.#ports = parts.ports;
@@ -146,7 +156,7 @@ export class Compactions implements BackgroundTask {
           to: request.to,
           afterSeq,
           rows: this.#settings.compactionBatchLimit,
-          rewrite: this.#pins.isFileOpen()
+          rewrite: this.#mustWorkInPlace()
             ? undefined
             : { guard: this.#guard.memory, bytesMin: this.#settings.compactionRewriteBytes },
         };
@@ -200,6 +210,12 @@ export class Compactions implements BackgroundTask {
     this.#telemetry.fail(this.#span, error);
     for (const waiter of this.#waiters) waiter.reject(error);
     this.#waiters = [];
+  }
+
+  /** A resumed compaction does, because its rewrite may be what has ended the previous process. */
+  #mustWorkInPlace(): boolean {
+    const isNearQuota = this.#chargedBytes() >= rewriteQuotaShareMax * this.#settings.quotaBytes;
+    return this.#isResumed || isNearQuota || this.#pins.isFileOpen();
   }
 
   /** A copy may take long, and may need the space. A defragmentation has freed the file by itself. */

@@ -16,7 +16,12 @@ const firstWord = /^\/?_*[a-z]*[-:_.|#]?/i;
  * and an identifier ends the prefix. A key without directories counts toward its first word, such as `user:`.
  */
 export function prefixOf(key: Uint8Array): string {
-  const text = Buffer.from(key.buffer, key.byteOffset, Math.min(key.length, prefixBytesMax)).toString("latin1");
+  // Asking a small array for its buffer would make V8 allocate one.
+  const text: string = Reflect.apply(
+    String.fromCharCode,
+    undefined,
+    key.length > prefixBytesMax ? key.subarray(0, prefixBytesMax) : key,
+  );
   let end = 0;
   for (let level = 0, start = text.startsWith("/") ? 1 : 0; level < levelsMax; start = end) {
     const slash = text.indexOf("/", start);

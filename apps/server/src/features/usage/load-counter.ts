@@ -12,7 +12,7 @@ export const rowsMax = 512;
 /** In each period, this many events of a client, and of all clients, count exactly. A request has about three. */
 const exactEvents = { client: 300, all: 1200 } as const;
 /** Beyond those, an event is sampled with its share of the period's requests, bytes and time so far, times this. */
-const samplingFactor = 48;
+const samplingFactor = 24;
 
 /**
  * Counts the load of the current period. Clients are counted exactly, on a row that their flow points to.

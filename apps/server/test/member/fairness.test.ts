@@ -197,6 +197,15 @@ describe("a busy member", () => {
     expect(harness.member.core.load().uncommitted).toBeLessThan(5000);
   });
 
+  it("proposes a few writes of idle connections at once, although the window is full", async () => {
+    const harness = await start();
+    const queued = (): number => harness.member.core.load().queuedWrites;
+    for (let i = 0; i < 100; i++) harness.begin("KV/Put", { key: "p" }, noisy);
+    const before = queued();
+    for (let port = 1; port <= 30; port++) harness.begin("KV/Put", { key: "q" }, from("10.0.0.3", port));
+    expect([before, queued()]).toEqual([90, 90 + 21]);
+  });
+
   it("does not time out a read for its wait in the queue", async () => {
     let turnMs = 1;
     const harness = await start({ turnMs: () => turnMs });

@@ -52,6 +52,8 @@ const quantumShare = 1 / 2;
 const outlierFactor = 8;
 /** Below the apply backlog at which writes are refused: the windows of three members, and one member whose writes wait long. */
 const inFlightMax = { window: 1600, waiting: 4800 };
+/** A flow that has not written for so long is sparse. Between two fillings of the window, such flows may add its minimum to it. */
+const sparseMs = 50;
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -81,6 +83,7 @@ export class WriteQueue implements RequestOwner {
   #inFlightMs = 0;
   #inFlightBytes = 0;
   #inFlightCount = 0;
+  #bypassedMs = 0;
   #queuedBytes = 0;
   #isResuming = false;
 
@@ -120,7 +123,10 @@ export class WriteQueue implements RequestOwner {
       appliedIndex: 0,
       next: undefined,
     };
-    if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
+    const isSparse = nowMs - flow.wroteAtMs >= sparseMs;
+    flow.wroteAtMs = nowMs;
+    if ((this.#queue.size === 0 && this.#isOpen(nowMs)) || (isSparse && this.#takeBypass(write)))
+      return void this.#propose(write, nowMs);
     if (propose === undefined) {
       if (this.#isFullFor(flow)) return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
       this.#parts.requests.enter(request.serial, this);
@@ -154,7 +160,9 @@ export class WriteQueue implements RequestOwner {
 
   /** A run of entries has been applied. Each batch costs a sync and messages, so the window is refilled by halves. */
   advance(): void {
-    if (this.#inFlightMs <= this.#window.sizeMs / 2) this.#fill();
+    if (this.#inFlightMs > this.#window.sizeMs / 2) return;
+    this.#bypassedMs = 0;
+    this.#fill();
   }
 
   #fill(): void {
@@ -199,6 +207,15 @@ export class WriteQueue implements RequestOwner {
     this.#parts.proposals.timedOutUnproposed(serial, waitedMs);
   }
 
+  /** An occasional small write need not wait for the next batch, which would double its latency. */
+  #takeBypass(write: Write): boolean {
+    const bypassedMs = this.#bypassedMs + this.#costOf(write);
+    if (bypassedMs > this.#windowMsMin || this.#queue.sizeOf(write.flow) > 0) return false;
+    if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
+    this.#bypassedMs = bypassedMs;
+    return true;
+  }
+
   /** Some space is kept for the flows that have not filled the queue. */
   #isFullFor(flow: Flow): boolean {
     return (
@@ -232,9 +249,8 @@ export class WriteQueue implements RequestOwner {
   }
 
   #propose(write: Write, nowMs: number): boolean {
-    const { flow, request } = write;
-    const applyMs = request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs;
-    write.costMs = transferMs(request) + applyMs;
+    const { request } = write;
+    write.costMs = this.#costOf(write);
     if (!(write.propose ?? this.#parts.propose)(request)) return false;
     write.aheadMs = this.#inFlightMs;
     write.proposedMs = nowMs;
@@ -246,6 +262,10 @@ export class WriteQueue implements RequestOwner {
     else this.#newest.next = write;
     this.#newest = write;
     return true;
+  }
+
+  #costOf({ flow, request }: Write): number {
+    return transferMs(request) + (request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs);
   }
 
   #rangeWriteMs({ rangeWriteMs = rangeShare.first * this.#windowMsMin }: Flow): number {

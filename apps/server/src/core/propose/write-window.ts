@@ -36,7 +36,7 @@ export class WriteWindow {
    * @param isLimiting other writes wait for the window. Otherwise its size does not matter, and stays.
    */
   sample(
-    write: Readonly<{ proposedMs: number; aheadMs: number }>,
+    write: Readonly<{ proposedMs: number; aheadMs: number; costMs: number }>,
     nowMs: number,
     entries: number,
     isLimiting: boolean,
@@ -57,7 +57,9 @@ export class WriteWindow {
     const ratio = (2 * this.#baseLatencyMs + slack * this.#minMs) / latencyMs;
     // If even the minimum is too slow, a rare fast write has set the base.
     if (ratio < 1 && this.#sizeMs === this.#minMs) this.#baseLatencyMs += (latencyMs / 2 - this.#baseLatencyMs) / 4;
-    const sizeMs = this.#sizeMs * Math.max(0.5, Math.min(ratio, 2));
+    // A fast write justifies growth only beyond the work that was in flight with it.
+    const grownMs = Math.min((write.aheadMs + write.costMs) * ratio, 2 * this.#sizeMs);
+    const sizeMs = ratio < 1 ? this.#sizeMs * Math.max(ratio, 0.5) : Math.max(this.#sizeMs, grownMs);
     this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#minMs));
   }
 }

@@ -15,6 +15,8 @@ export type Flow = {
   /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
   keyWriteMs: number;
   rangeWriteMs: number | undefined;
+  /** When its last write arrived. */
+  wroteAtMs: number;
   /** Belongs to the `FlowObserver`, which finds its counters here without a lookup. */
   usage: unknown;
 };
@@ -86,6 +88,7 @@ export function createFlow(connection: ClientConnection, name = connection.certi
     token,
     keyWriteMs: 0,
     rangeWriteMs: undefined,
+    wroteAtMs: Number.NEGATIVE_INFINITY,
     usage: undefined,
   };
 }

@@ -8,7 +8,7 @@ function build() {
   /** @returns the median and the maximum latency of the second half of the rounds. */
   const flood = (delayMs: number, slowness: number, isLimiting = true) => {
     const latencies = Array.from({ length: 2000 }, () => {
-      const write = { proposedMs: nowMs, aheadMs: window.sizeMs };
+      const write = { proposedMs: nowMs, aheadMs: window.sizeMs, costMs: 0 };
       nowMs += delayMs + slowness * window.sizeMs;
       window.sample(write, nowMs, 100 * write.aheadMs, isLimiting);
       return nowMs - write.proposedMs;
@@ -41,7 +41,8 @@ describe("WriteWindow", () => {
       const workMs = flooded.reduce((sum, { sizeMs }) => sum + sizeMs, 0);
       const proposedMs = nowMs;
       nowMs += 1 + 2 * workMs;
-      for (const window of flooded) window.sample({ proposedMs, aheadMs: window.sizeMs }, nowMs, 100 * workMs, true);
+      for (const window of flooded)
+        window.sample({ proposedMs, aheadMs: window.sizeMs, costMs: 0 }, nowMs, 100 * workMs, true);
       if (round > 1500) longestMs = Math.max(longestMs, nowMs - proposedMs);
     }
     expect(longestMs).toBeLessThan(60);

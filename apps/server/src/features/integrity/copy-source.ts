@@ -76,7 +76,8 @@ export class CopySource {
   async #send(to: MemberId): Promise<void> {
     const { copies } = this.#kernel;
     const { signal } = this.#stopping;
-    // The receiver may delete its own database to make room, as soon as the transfer begins.
+    // The receiver may delete its own database to make room, as soon as the transfer begins. So a copy must be possible too.
+    await copies.checkSpaceForPeer();
     const copy = await copies.forPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
     // Under load every source may need its file back, and the receiver may ask each of them only once.

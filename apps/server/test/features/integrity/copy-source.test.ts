@@ -30,6 +30,7 @@ it("continues a repair with a copy when the store needs its file back", async ()
     raft: { term: 1, confState },
     questions: { register: handlers.set.bind(handlers) },
     copies: {
+      checkSpaceForPeer: async () => {},
       forPeer: async () => ({ ...backupOf(new Error("too much was written")), verified: Promise.resolve() }),
       backup: async () => backupOf(),
     },

@@ -96,7 +96,8 @@ const readRecord =
 const othersMax = 50;
 /** A key, a value of 256 bytes, their lengths, the entry's numbers, and the frame of the log around it. */
 const bytesOfPut = 310;
-const started = () => mustStart({ options: { segmentBytesMax: 4_194_304 } });
+/** The write window takes a whole turn, as it does after the first one of such a load. */
+const started = () => mustStart({ options: { segmentBytesMax: 4_194_304, scheduling: { writeWindowMs: 2 } } });
 
 /** What the log may do for ten turns: a write and a sync each. The commit index goes along with the next write, and the last one alone. */
 function expectOneSyncPerTurn(costs: Costs): void {

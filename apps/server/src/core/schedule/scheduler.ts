@@ -29,6 +29,8 @@ const quantumShare = 1 / 16;
 const taskMsMin = 0.001;
 /** The part of the budget that clients get even if apply has used all of it. */
 const clientShareMin = 0.25;
+/** Queueing a get costs a third of serving it, so those of a task that has begun may take up to this many budgets. */
+const joinedBudgets = 2;
 
 /**
  * Divides the main thread among apply and clients, with one budget per event loop iteration. Raft's messages and
@@ -109,7 +111,8 @@ export class Scheduler {
    * A task of its own would make a get a tenth more expensive.
    */
   mayJoin(flow: Flow): boolean {
-    return this.#current !== undefined && (this.#queue.size === 0 || this.#dueFlow === flow) && this.#hasClientBudget;
+    if (this.#current === undefined || this.#clientMs >= joinedBudgets * this.#options.budgetMs) return false;
+    return this.#queue.size === 0 || this.#dueFlow === flow;
   }
 
   /** Counts the current task's time up to `untilMs` for another account. */

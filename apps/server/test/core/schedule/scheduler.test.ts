@@ -118,7 +118,7 @@ describe("Scheduler", () => {
     expect(share("inner")).toBe(0.75);
   });
 
-  it("lets work join a task only in its flow's own turn, and within the budget", () => {
+  it("lets work join a task only in its flow's own turn, and within twice the budget", () => {
     const { scheduler, time, task, iterate } = build();
     const [flow, other] = [flowOf("a"), flowOf("b")];
     const joined: number[] = [];
@@ -135,7 +135,7 @@ describe("Scheduler", () => {
     scheduler.enqueue("request", task(other, 1));
     scheduler.runNow(task(flow, 0, () => join(flow)));
     iterate(1);
-    expect([joined, scheduler.size]).toEqual([[0, 0, 0, 4], 1]);
+    expect([joined, scheduler.size]).toEqual([[0, 0, 0, 8], 1]);
   });
 
   it("stops reading from a connection that has filled the queue, and only from that one", () => {

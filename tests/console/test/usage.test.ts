@@ -16,13 +16,14 @@ describe.skipIf(chromiumPath === undefined)("the usage screen", () => {
 
   beforeAll(async () => {
     [browser, cluster] = await Promise.all([openBrowser(), new ConsoleCluster({ size: 3 }).launch()]);
-    ({ page, problems } = await visit(browser, cluster.url, { viewport: { width: 1280, height: 1300 } }));
     for (let n = 0; n < 40; n++) {
       const body = JSON.stringify({ key: base64(`/registry/pods/default/web-${n}`), value: base64(`pod ${n}`) });
       const headers = { "user-agent": markup };
       await (await fetch(`${cluster.members[1]?.clientUrl}/v3/kv/put`, { method: "POST", body, headers })).text();
     }
     await cluster.put(`/${markup}\x1b/key`, "value");
+    // After a write, the member knows the others' URLs, which the page's security policy has to list.
+    ({ page, problems } = await visit(browser, cluster.url, { viewport: { width: 1280, height: 1300 } }));
     await page.getByRole("link", { name: "Usage", exact: true }).click();
   });
   afterAll(async () => {

@@ -1,3 +1,4 @@
+import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { ClientError } from "../client-error.js";
 import { type Backoff, backoffMs } from "../clock.js";
@@ -10,19 +11,29 @@ const cleanupTimeoutMs = 5_000;
 /** How long a request without a response is expected to be able to create the key. */
 const lateRequestMs = 600_000;
 
+type Entered = Place & { readonly value: Uint8Array };
+
 /**
- * The key of one call of `lock` or `campaign`, from the first request that may create it until it is
- * certainly gone. No other call uses the key meanwhile, so calls that share a lease queue like any others.
+ * The use of the key `NAME/LEASE` by one call of `lock` or `campaign`. Calls that share a lease take
+ * turns with that key, and each creates it anew. A lease thus never has a second key in a line,
+ * which a process that takes over the lease would neither adopt nor delete.
  */
 export class Claim {
   readonly #caller: Caller;
   readonly #line: WaitingLine;
   readonly #lease: HeldLease;
   readonly #key: string;
+  /** The claims on the key in this client, oldest first. Only the first sends requests. */
+  readonly #queue: Set<Claim>;
+  /** Aborted when this claim becomes the first. */
+  readonly #turn = new AbortController();
+  /** Interrupts the cleanup's wait for a late request when another call needs the key. */
+  #wanted: AbortController | undefined;
   /** The create revision of the key, while it is known to exist. */
   #revision: bigint | undefined;
   /** The number of requests that may have created the key unseen, or may still do so. */
   #uncertain = 0;
+  #uncertainUntilMs = 0;
   #removing: Promise<bigint> | undefined;
   #isLeft = false;
 
@@ -30,21 +41,41 @@ export class Claim {
     this.#caller = caller;
     this.#line = line;
     this.#lease = lease;
-    const id = BigInt.asUintN(64, lease.id).toString(16);
-    this.#key = id;
-    for (let number = 2; lease.claimedKeys.has(this.#name); number += 1) this.#key = `${id}-${number}`;
-    lease.claimedKeys.add(this.#name);
+    this.#key = BigInt.asUintN(64, lease.id).toString(16);
+    this.#queue = (lease.claimedKeys.get(this.#name) as Set<Claim> | undefined) ?? new Set();
+    const [first] = this.#queue;
+    lease.claimedKeys.set(this.#name, this.#queue.add(this));
+    if (first === undefined) this.#turn.abort();
+    else first.#wanted?.abort();
   }
 
-  /** Creates the key, or adopts the one that an earlier process has left with this lease. */
-  async enter(value: Uint8Array, signal: AbortSignal): Promise<Place & { readonly value: Uint8Array }> {
+  /** Waits for the earlier calls with this lease. Then creates the key, or adopts that of an earlier process. */
+  async enter(value: Uint8Array, signal: AbortSignal): Promise<Entered> {
+    if (this.#turn.signal.aborted) return this.#create(value, signal);
+    const either = AbortSignal.any([signal, this.#turn.signal]);
+    while (!this.#turn.signal.aborted) {
+      await this.#caller.pause(Number.POSITIVE_INFINITY, either);
+      this.#caller.checkActive(signal);
+    }
+    // An unconfirmed deletion may still arrive, so the previous call's key must not be adopted.
+    await this.#delete({ signal });
+    return this.#create(value, signal).catch((error: unknown) => {
+      throw error instanceof ClientError && error.code === "etcd/lease-not-found" ? sessionOver(this.#key) : error;
+    });
+  }
+
+  async #create(value: Uint8Array, signal: AbortSignal): Promise<Entered> {
+    const onUncertain = () => {
+      this.#uncertain += 1;
+      this.#uncertainUntilMs = this.#caller.ports.clock.nowMs() + lateRequestMs;
+    };
     const key = this.#key;
     const { op, compare } = this.#line.space;
     const answer = await commitTxn(
       this.#caller,
       { if: [compare.missing(key)], success: [op.put(key, value, { lease: this.#lease.id })], failure: [op.get(key)] },
       // A retry finds the key of the first attempt.
-      { signal, retryWrites: "always", onUncertain: () => this.#uncertain++ },
+      { signal, retryWrites: "always", onUncertain },
     );
     const entry = answer.succeeded ? { createRevision: answer.header.revision, value } : answer.results[0];
     if (entry === undefined) throw sessionOver(key);
@@ -71,10 +102,18 @@ export class Claim {
     void this.#cleanUp();
   }
 
-  /** Frees the name without deleting the key, which goes with its lease. */
+  /** Ends the claim without deleting the key. The next call takes over what is left to clean up. */
   forget(): void {
+    if (!this.#queue.delete(this)) return;
+    const [next] = this.#queue;
+    if (next === undefined) this.#lease.claimedKeys.delete(this.#name);
+    else if (this.#turn.signal.aborted) {
+      next.#revision = this.#revision;
+      next.#uncertain = this.#uncertain;
+      next.#uncertainUntilMs = this.#uncertainUntilMs;
+      next.#turn.abort();
+    }
     this.#uncertain = 0;
-    this.#lease.claimedKeys.delete(this.#name);
   }
 
   get #name(): string {
@@ -86,16 +125,19 @@ export class Claim {
     this.#isLeft = true;
     const { clock, random } = this.#caller.ports;
     const signal = this.#lease.renewals;
-    const untilMs = clock.nowMs() + lateRequestMs;
+    const expectsKey = () => this.#uncertain > 0 && this.#queue.size === 1;
     let failures = 0;
-    while ((this.#revision !== undefined || this.#uncertain > 0) && !signal.aborted) {
+    while ((this.#revision !== undefined || expectsKey()) && !signal.aborted) {
+      this.#wanted = new AbortController();
       try {
         const startRevision = (await this.#remove()) + 1n;
-        const timeoutMs = untilMs - clock.nowMs();
-        if (this.#uncertain === 0 || timeoutMs <= 0) break;
-        await this.#line.waitForEvent(this.#key, { startRevision, only: "put", signal, timeoutMs });
+        const timeoutMs = this.#uncertainUntilMs - clock.nowMs();
+        if (!expectsKey() || timeoutMs <= 0) break;
+        const either = AbortSignal.any([signal, this.#wanted.signal]);
+        await this.#line.waitForEvent(this.#key, { startRevision, only: "put", signal: either, timeoutMs });
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
+        if (error.code === "client/aborted") continue;
         await this.#caller.pause(backoffMs(cleanupBackoff, ++failures, random()), signal);
       }
     }
@@ -118,17 +160,22 @@ export class Claim {
     const { timeoutMs: clientMs } = this.#caller;
     const timeoutMs = Number.isFinite(clientMs) ? Math.max(clientMs, cleanupTimeoutMs) : cleanupTimeoutMs;
     for (;;) {
-      if (this.#revision !== undefined) {
-        // The condition keeps a delayed request from deleting the key of a later call.
-        const txn = { if: [space.compare.createRevision(key, "=", this.#revision)], success: [space.op.delete(key)] };
-        await commitTxn(this.#caller, txn, { retryWrites: "always", timeoutMs });
-        this.#revision = undefined;
-      }
+      await this.#delete({ timeoutMs });
       if (this.#uncertain === 0) return 0n;
       const { entries, header } = await space.read(key, { keysOnly: true, timeoutMs });
+      if (entries[0] === undefined && this.#caller.ports.clock.nowMs() >= this.#uncertainUntilMs) this.#uncertain = 0;
       if (entries[0] === undefined || this.#uncertain === 0) return header.revision;
       this.#revision = entries[0].createRevision;
       this.#uncertain -= 1;
     }
+  }
+
+  async #delete(options: CallOptions): Promise<void> {
+    if (this.#revision === undefined) return;
+    const { compare, op } = this.#line.space;
+    // The condition keeps a delayed request from deleting the key of a later call.
+    const txn = { if: [compare.createRevision(this.#key, "=", this.#revision)], success: [op.delete(this.#key)] };
+    await commitTxn(this.#caller, txn, { ...options, retryWrites: "always" });
+    this.#revision = undefined;
   }
 }

@@ -34,7 +34,7 @@ export class Election {
   }
 
   /**
-   * Waits until this call leads. Each call is a candidate of its own, also if it shares its lease.
+   * Waits until this call leads. Calls that share a lease become candidates one after the other.
    * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost"
    */
   async campaign(

@@ -9,7 +9,7 @@ export type HeldLeaseActions = {
   readonly forget: () => void;
   readonly revoke: (options: CallOptions | undefined) => Promise<unknown>;
   /** Shared by all leases of a client, because several objects can stand for one lease. */
-  readonly claimedKeys?: Set<string>;
+  readonly claimedKeys?: Map<string, Set<unknown>>;
   readonly renewals?: () => AbortSignal | undefined;
 };
 
@@ -22,8 +22,8 @@ export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
   /** As it was granted. */
   readonly ttlSeconds: number;
-  /** @internal The keys that calls of `lock` and `campaign` are using. */
-  readonly claimedKeys: Set<string>;
+  /** @internal The keys that calls of `lock` and `campaign` are using, each with its queue of calls. */
+  readonly claimedKeys: Map<string, Set<unknown>>;
   readonly #ended = new AbortController();
   readonly #actions: HeldLeaseActions;
   readonly #onLost: ((error: ClientError) => void) | undefined;
@@ -40,7 +40,7 @@ export class HeldLease implements AsyncDisposable {
     this.id = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
     this.#actions = actions;
-    this.claimedKeys = actions.claimedKeys ?? new Set();
+    this.claimedKeys = actions.claimedKeys ?? new Map();
     this.#onLost = onLost;
   }
 

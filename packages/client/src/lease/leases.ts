@@ -63,7 +63,7 @@ function newLeaseId(): bigint {
 export class Leases {
   readonly #caller: Caller;
   readonly #hub: KeepAliveHub;
-  readonly #claimedKeys = new Set<string>();
+  readonly #claimedKeys = new Map<string, Set<unknown>>();
 
   constructor(caller: Caller, options: StreamOptions = {}) {
     this.#caller = caller;

@@ -1,7 +1,7 @@
 import { MemberListResponse, WatchRequest, WatchResponse, StatusResponse } from "@quorate/proto";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type Client, type ClientOptions, createClient, text } from "../../src/index.js";
+import { type Client, type ClientOptions, createClient, type Lock, text } from "../../src/index.js";
 import { errorOf } from "../build.js";
 import { FakeStore } from "../fake/fake-store.js";
 import { ScriptedTransport } from "../fake/scripted-transport.js";
@@ -65,7 +65,56 @@ describe("a held lease", () => {
     }));
 });
 
+describe("calls that share a lease", () => {
+  it.each([0, 1, 2])("leave no key in the way of a process that takes over the lease after %i releases", (releases) =>
+    simulate(async (simulation, dead) => {
+      const old = await dead.leases.hold({ ttlSeconds: 60 });
+      const held: Lock[] = [];
+      const calls = Promise.allSettled([1, 2, 3].map(async () => held.push(await dead.lock("a", { lease: old }))));
+      for (let turn = 0; turn <= releases; turn += 1) {
+        await held.at(-1)?.release();
+        await simulation.sleep(1_000);
+        expect(held.length).toBe(turn + 1);
+      }
+      await dead.close();
+      await calls;
+      expect(simulation.keys("a/")).not.toEqual([]);
+
+      const heir = simulation.client();
+      const lease = await heir.leases.keepAlive(old.id);
+      const lock = await heir.lock("a", { lease, timeoutMs: 5_000 });
+      expect(lock.revision).toBe(held.at(-1)?.revision);
+      expect(await errorOf(heir.lock("a", { lease, timeoutMs: 5_000 }))).toMatchObject({ code: "client/deadline" });
+      await lock.release();
+      expect(simulation.keys("a/")).toEqual([]);
+    }),
+  );
+
+  it("fail when another client revokes it", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 600, onLost() {} });
+      await client.lock("a", { lease });
+      const waiting = errorOf(client.lock("a", { lease }));
+      await simulation.client().leases.revoke(lease.id);
+      expect(await waiting).toMatchObject({ code: "client/lock-lost" });
+    }));
+});
+
 describe("a lock that timed out", () => {
+  it("does not delay the next call, which goes on watching for the lost request", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60 });
+      simulation.fateOf = ({ method }) => (method === "Txn" ? "drop" : "deliver");
+      await errorOf(client.lock("a", { lease, timeoutMs: 400 }));
+      simulation.fateOf = () => "deliver";
+      await simulation.sleep(1_000);
+      const lock = await client.lock("a", { lease, timeoutMs: 400 });
+      await lock.release();
+      await client.text.put(Buffer.from(lock.key).toString(), "", { lease: lease.id });
+      await simulation.sleep(1_000);
+      expect([simulation.keys("a/"), lease.claimedKeys.size]).toEqual([[], 0]);
+    }));
+
   it("rejects without waiting for an unreachable cluster, and is freed when that returns", () =>
     simulate(async (simulation, client) => {
       const lease = await client.leases.hold({ ttlSeconds: 10_000 });

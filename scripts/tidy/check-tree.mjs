@@ -1,6 +1,7 @@
 import { readFacts } from "./facts.mjs";
 import { checkCycles } from "./rules/cycles.mjs";
 import { checkEdges } from "./rules/edges.mjs";
+import { checkErrorCodes } from "./rules/error-codes.mjs";
 import { checkFolders } from "./rules/folders.mjs";
 import { checkForbidden } from "./rules/forbidden.mjs";
 import { checkPackages } from "./rules/packages.mjs";
@@ -13,6 +14,7 @@ const rules = [
   checkFileNames,
   checkSyntax,
   checkForbidden,
+  checkErrorCodes,
   checkEdges,
   checkFolders,
   checkCycles,

@@ -1,4 +1,5 @@
 import { parseSync, visitorKeys } from "oxc-parser";
+import { uncodedError } from "./uncoded-error.mjs";
 
 const importTypes = new Set([
   "ImportDeclaration",
@@ -17,6 +18,7 @@ const importTypes = new Set([
  *   names: { name: string, member: string | undefined, line: number }[], declared: Set<string>,
  *   testCalls: { kind: "only" | "skip", line: number, hasReason: boolean }[],
  *   urlPathnames: number[], strings: { value: string, line: number }[], todos: { line: number, text: string }[],
+ *   uncodedErrors: { line: number, text: string }[],
  * }}
  */
 export function readFacts(file, text) {
@@ -35,6 +37,7 @@ export function readFacts(file, text) {
     testCalls: [],
     strings: [],
     todos: [],
+    uncodedErrors: [],
   };
   const reasons = new Set(); // lines that hold a comment long enough to say why
   for (const comment of comments) {
@@ -44,7 +47,14 @@ export function readFacts(file, text) {
       facts.todos.push({ line: lineOf(comment.start), text: comment.value.trim() });
     }
   }
-  walk(program, undefined, "", (node, parent, key) => note(facts, node, parent, key, lineOf, reasons));
+  const tryBlocks = [];
+  walk(program, undefined, "", (node, parent, key) => {
+    note(facts, node, parent, key, lineOf, reasons);
+    if (node.type === "TryStatement" && node.handler) tryBlocks.push(node.block);
+    const isCaught = () => tryBlocks.some(({ start, end }) => start <= node.start && node.end <= end);
+    const advice = uncodedError(node, parent, isCaught);
+    if (advice !== undefined) facts.uncodedErrors.push({ line: lineOf(node.start), text: advice });
+  });
   return facts;
 }
 

@@ -1,4 +1,4 @@
-import { checkBytes, checkType, invalidArgument, isBytes } from "@quorate/common";
+import { checkBytes, checkType, invalidArgument, isBytes, withCode, parseJsonText } from "@quorate/common";
 import { checked } from "./checks.js";
 
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */
@@ -24,7 +24,7 @@ function encodeText(value: string): Uint8Array {
   if (typeof value === "string" && value.isWellFormed()) return encoder.encode(value);
   return checked("client/bad-value", () => {
     checkType(value, "a key or value for the codec text", "string");
-    throw new TypeError("a key or value has a lone surrogate, which UTF-8 cannot encode");
+    throw withCode("client/bad-value", new TypeError("a key or value has a lone surrogate, which UTF-8 cannot encode"));
   });
 }
 
@@ -52,13 +52,13 @@ export const bytes: Codec<Uint8Array> = {
 export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
   return {
     encode(value) {
-      const encoded: string | undefined = JSON.stringify(value);
+      const encoded: string | undefined = checked("client/bad-value", () => JSON.stringify(value));
       return encoder.encode(
         encoded ?? checked("client/bad-value", () => invalidArgument("a value", "JSON data", value)),
       );
     },
     decode(value) {
-      const parsed: unknown = JSON.parse(strictDecoder.decode(value));
+      const parsed: unknown = parseJsonText(strictDecoder.decode(value));
       return check === undefined ? (parsed as T) : check(parsed);
     },
   };
@@ -77,7 +77,8 @@ export function prefixed<T>(start: Bytes, rest: Codec<T>): Codec<T> {
     },
     decode(value) {
       for (let at = 0; at < head.length; at += 1) {
-        if (value[at] !== head[at]) throw new RangeError("the key does not begin with the prefix of its codec");
+        if (value[at] !== head[at])
+          throw withCode("client/bad-value", new RangeError("the key does not begin with the prefix of its codec"));
       }
       return rest.decode(value.subarray(head.length));
     },

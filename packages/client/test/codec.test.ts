@@ -23,6 +23,13 @@ describe("bytes", () => {
 });
 
 describe("json", () => {
+  it("gives its errors a code", () => {
+    expect(() => json().encode({ id: 1n })).toThrow(expect.objectContaining({ code: "client/bad-value" }));
+    expect(() => json().decode(utf8("{"))).toThrow(
+      expect.objectContaining({ name: "SyntaxError", code: "json/malformed" }),
+    );
+  });
+
   it("passes what was parsed through the check", () => {
     const onlyNumbers = json((value) => {
       if (typeof value !== "number") throw new TypeError("not a number");

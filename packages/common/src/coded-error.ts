@@ -26,6 +26,15 @@ export function withCode<Base extends Error>(
   return Object.assign(error, { code });
 }
 
+/** `JSON.parse`, whose `SyntaxError` has the code "json/malformed". */
+export function parseJsonText(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw withCode("json/malformed", error as Error);
+  }
+}
+
 /** The code of an error from the system, Node or a dependency, such as "ENOENT". Only Quorate's own codes have a slash. */
 export function systemCodeOf(error: unknown): string | undefined {
   const code = (error as { code?: unknown } | undefined)?.code;

@@ -4,7 +4,7 @@ export { AssertionError, assert, assertNever } from "./assert.js";
 export type { Brand, ClusterId, LeaseId, LogIndex, MemberId, Revision, Term } from "./brand.js";
 export { compareBytes, equalBytes, prefixEnd } from "./bytes.js";
 export type { Clock, Random, Timer } from "./clock.js";
-export { CodedError, type CodedFault, describeFault, systemCodeOf, withCode } from "./coded-error.js";
+export { CodedError, type CodedFault, describeFault, parseJsonText, systemCodeOf, withCode } from "./coded-error.js";
 export { collectGarbage } from "./collect-garbage.js";
 export type { Disk, DiskFile } from "./disk.js";
 export { RealRandom } from "./real-random.js";

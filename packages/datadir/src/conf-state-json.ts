@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, parseJsonText } from "@quorate/common";
 import { ascending, type ConfState } from "@quorate/raft";
 import type { MemberRecord } from "./member-json.js";
 
@@ -9,7 +9,7 @@ export function confStateToJson(confState: ConfState): string {
 
 /** Reads what `confStateToJson` wrote. */
 export function confStateFromJson(json: string): ConfState {
-  const read = JSON.parse(json) as Record<keyof ConfState, readonly string[] & boolean>;
+  const read = parseJsonText(json) as Record<keyof ConfState, readonly string[] & boolean>;
   const ids = (list: readonly string[]): MemberId[] => list.map((id) => BigInt(`0x${id}`) as MemberId);
   return {
     voters: ids(read.voters),

@@ -1,4 +1,4 @@
-import type { LogIndex, Term } from "@quorate/common";
+import { type LogIndex, type Term, parseJsonText } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
 import type { ConfState } from "@quorate/raft";
 import type { WalSnapshot } from "@quorate/wal";
@@ -16,6 +16,6 @@ export function encodeMark({ index, term, confState }: LogMark): WalSnapshot {
 
 /** Reads what `encodeMark` wrote. */
 export function decodeMark(snapshot: WalSnapshot): LogMark {
-  const read = JSON.parse(Buffer.from(snapshot.data).toString()) as { term: number; confState: string };
+  const read = parseJsonText(Buffer.from(snapshot.data).toString()) as { term: number; confState: string };
   return { index: snapshot.index as LogIndex, term: read.term as Term, confState: confStateFromJson(read.confState) };
 }

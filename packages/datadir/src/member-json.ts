@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, parseJsonText } from "@quorate/common";
 
 /**
  * A member as the cluster knows it. `name` and `clientURLs` are empty until it has started and
@@ -22,7 +22,7 @@ export function memberToJson(member: MemberRecord): string {
 
 /** Reads what `memberToJson` wrote. */
 export function memberFromJson(json: string): MemberRecord {
-  const read = JSON.parse(json) as Omit<MemberRecord, "id"> & { id: string };
+  const read = parseJsonText(json) as Omit<MemberRecord, "id"> & { id: string };
   return {
     id: BigInt(`0x${read.id}`) as MemberId,
     name: read.name,
@@ -48,7 +48,7 @@ export function memberToEtcdJson({ id, name, peerURLs, clientURLs, isLearner }: 
  * inexactly.
  */
 export function memberFromEtcdJson(id: MemberId, json: string): MemberRecord {
-  const read = JSON.parse(json) as Partial<Omit<MemberRecord, "id">> & {
+  const read = parseJsonText(json) as Partial<Omit<MemberRecord, "id">> & {
     peerURLs?: readonly string[] | null;
     clientURLs?: readonly string[] | null;
   };

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
-import { type ClusterId, type Logger, type MemberId, silentLogger } from "@quorate/common";
+import { type ClusterId, type Logger, type MemberId, silentLogger, parseJsonText } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
 import { Metadata, RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import {
@@ -97,7 +97,7 @@ function etcdConfChange(change: ConfChange): Partial<RaftpbConfChange> {
 function etcdContext(member: MemberId, context: Uint8Array): Uint8Array {
   const { json } = splitContext(context);
   if (json === "") return new Uint8Array(0);
-  const { isPromote } = JSON.parse(json) as { isPromote?: boolean };
+  const { isPromote } = parseJsonText(json) as { isPromote?: boolean };
   if (isPromote === true) return Buffer.from(`{"id":${member},"peerURLs":null,"isPromote":true}`);
   return Buffer.from(memberToEtcdJson(memberFromJson(json)));
 }

@@ -1,4 +1,5 @@
 import { isUint8Array } from "node:util/types";
+import { withCode, parseJsonText } from "@quorate/common";
 
 /** Converts values to bytes and back. Both functions are synchronous, and the same on all members. */
 export type Codec<Value> = Readonly<{
@@ -11,10 +12,11 @@ export const jsonCodec: Codec<unknown> = {
   encode(value) {
     const text = JSON.stringify(value); // first, because it detects cycles
     const problem = findUnsupported(value);
-    if (problem !== undefined) throw new TypeError(`value${problem}, which JSON cannot represent; use a codec`);
+    if (problem !== undefined)
+      throw withCode("argument/invalid", new TypeError(`value${problem}, which JSON cannot represent; use a codec`));
     return Buffer.from(text);
   },
-  decode: (bytes) => JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()),
+  decode: (bytes) => parseJsonText(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()),
 };
 
 /** @returns the path and kind of the first value that JSON does not preserve. Undefined properties are allowed. */
@@ -53,9 +55,11 @@ export function guardCodec(codec: Codec<unknown> | undefined): Codec<unknown> {
   };
   const encode = (value: unknown): Uint8Array => {
     const bytes = codec.encode(value);
-    if (!isUint8Array(bytes)) throw new TypeError("the codec's encode must return a Uint8Array");
+    if (!isUint8Array(bytes))
+      throw withCode("argument/invalid", new TypeError("the codec's encode must return a Uint8Array"));
     const copy = Buffer.from(bytes);
-    if (decode(copy) instanceof Promise) throw new TypeError("the codec's decode must be synchronous");
+    if (decode(copy) instanceof Promise)
+      throw withCode("argument/invalid", new TypeError("the codec's decode must be synchronous"));
     return copy;
   };
   return { encode, decode };

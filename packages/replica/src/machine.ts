@@ -1,4 +1,5 @@
 import { isAsyncFunction, isPromise } from "node:util/types";
+import { withCode } from "@quorate/common";
 import type { Codec } from "./codec.js";
 import { check } from "./replica-error.js";
 import { StateSummarizer, type StateSummary } from "./state-summary.js";
@@ -64,7 +65,7 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
       const result = machine.apply(command, index);
       if (!isPromise(result)) return result;
       result.catch(() => {});
-      throw new TypeError(mustBeSynchronous);
+      throw withCode("argument/invalid", new TypeError(mustBeSynchronous));
     },
     comparedValue(result) {
       try {
@@ -95,7 +96,11 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
         isRead = true;
       }
       await machine.restoreStream(decoded());
-      if (!isRead) throw new TypeError("machine.restoreStream returned before it had read all records");
+      if (!isRead)
+        throw withCode(
+          "argument/invalid",
+          new TypeError("machine.restoreStream returned before it had read all records"),
+        );
     },
   };
 }

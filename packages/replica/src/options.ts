@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { inspect } from "node:util";
-import { type HostPort, splitHostPort } from "@quorate/common";
+import { type HostPort, splitHostPort, withCode } from "@quorate/common";
 import { type Codec, guardCodec } from "./codec.js";
 import { adaptMachine, type Machine, type RecordMachine } from "./machine.js";
 import { check, ReplicaError } from "./replica-error.js";
@@ -139,8 +139,10 @@ function checkTls(tls: SecureContextOptions | (() => SecureContextOptions)): () 
   try {
     const material = context();
     // Without `ca`, any certificate from a public authority would be admitted.
-    if (!material?.cert || !material.key || !material.ca) throw new Error("cert, key and ca are required");
-    if (![material.ca].flat().every((pem) => pem.includes("-----BEGIN"))) throw new Error("ca is not PEM data");
+    if (!material?.cert || !material.key || !material.ca)
+      throw withCode("argument/invalid", new Error("cert, key and ca are required"));
+    if (![material.ca].flat().every((pem) => pem.includes("-----BEGIN")))
+      throw withCode("argument/invalid", new Error("ca is not PEM data"));
     createSecureContext(material);
   } catch (cause) {
     throw new ReplicaError("replica/invalid-argument", "tls must hold the contents of PEM files", { cause });

@@ -1,4 +1,4 @@
-import { type MemberId, type PeerAddress, PeerError, type SnapshotSink, type Term } from "@quorate/common";
+import { type MemberId, type PeerAddress, PeerError, type SnapshotSink, type Term, withCode } from "@quorate/common";
 import { decodeMessage, type EntryId, type Envelope, MessageEncoder, type RaftMessage } from "@quorate/raft";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
@@ -192,7 +192,8 @@ export class Peers {
       finish: () =>
         store(async (writer) => {
           const file = await writer.finish();
-          if (file.checksum !== sent.file.checksum) throw new Error("its checksum is wrong");
+          if (file.checksum !== sent.file.checksum)
+            throw withCode("replica/bad-checksum", new Error("its checksum is wrong"));
           this.#host.snapshot(from, message.term, { ...sent, file });
         }),
     };

@@ -1,4 +1,4 @@
-import { checkOneOf, checkType, invalidArgument, type LogFields, type Logger } from "@quorate/common";
+import { checkOneOf, checkType, invalidArgument, type LogFields, type Logger, parseJsonText } from "@quorate/common";
 import { pino } from "pino";
 import { callerOf } from "./log-caller.js";
 import type { LineFacts } from "./journal-entry.js";
@@ -130,7 +130,7 @@ const leading = ["ts", "level", "logger", "caller", "msg"];
 
 /** A JSON line in the `console` format: tabs between what every line has, then the fields as an object, then the stack. */
 function consoleLine(line: string): string {
-  const record = JSON.parse(line) as Readonly<Record<string, unknown>>;
+  const record = parseJsonText(line) as Readonly<Record<string, unknown>>;
   const columns = leading.filter((key) => record[key] !== undefined).map((key) => String(record[key]));
   const fields = Object.entries(record).filter(([key]) => !leading.includes(key) && key !== "stacktrace");
   if (fields.length > 0) {

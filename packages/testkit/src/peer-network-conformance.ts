@@ -1,4 +1,11 @@
-import type { MemberId, PeerNetwork, PeerReceiver, SnapshotSink, SnapshotSource } from "@quorate/common";
+import {
+  type MemberId,
+  type PeerNetwork,
+  type PeerReceiver,
+  type SnapshotSink,
+  type SnapshotSource,
+  withCode,
+} from "@quorate/common";
 import { describe, expect, it } from "vitest";
 
 /** What the suite runs on: a network on which nothing goes wrong. */
@@ -93,7 +100,7 @@ function carriesMessages(make: Make): void {
       networks[1].receive(
         collect({
           answer: (from, question) => {
-            if (text(question) === "no") return Promise.reject(new Error("not here"));
+            if (text(question) === "no") return Promise.reject(withCode("testkit/refused", new Error("not here")));
             if (text(question) === "wait") return new Promise(() => {});
             return Promise.resolve(bytes(`${from} asked ${text(question)}`));
           },

@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { withCode } from "@quorate/common";
 
 const run = promisify(execFile);
 
@@ -14,7 +15,7 @@ const run = promisify(execFile);
  */
 export async function runReadmeExample(readmePath: string, edit?: (example: string) => string): Promise<string> {
   const { length } = examplesOf(readmePath);
-  if (length !== 1) throw new Error(`${readmePath} has ${length} examples`);
+  if (length !== 1) throw withCode("testkit/example-failed", new Error(`${readmePath} has ${length} examples`));
   return (await runReadmeExamples(readmePath, edit)).join("");
 }
 
@@ -45,7 +46,10 @@ export async function runReadmeExamples(readmePath: string, edit?: (example: str
     return outputs;
   } catch (error) {
     const { stdout = "", stderr = "" } = error as { stdout?: string; stderr?: string };
-    throw new Error(`the example in ${readmePath} failed\n${stdout}${stderr}`, { cause: error });
+    throw withCode(
+      "testkit/example-failed",
+      new Error(`the example in ${readmePath} failed\n${stdout}${stderr}`, { cause: error }),
+    );
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -59,5 +63,5 @@ function workspaceRoot(from: string): string {
   for (let at = from; dirname(at) !== at; at = dirname(at)) {
     if (existsSync(join(at, "pnpm-workspace.yaml"))) return at;
   }
-  throw new Error(`${from} is not in the workspace`);
+  throw withCode("testkit/example-failed", new Error(`${from} is not in the workspace`));
 }

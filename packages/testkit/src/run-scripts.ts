@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { withCode } from "@quorate/common";
 import { expect, it } from "vitest";
 
 /** Carries out the commands of one script, on state of its own. */
@@ -19,7 +20,7 @@ type Block = { comments: string[]; commands: string[]; answers: string[] };
  */
 export function runScripts(directory: string, start: (script: string) => ScriptRunner | Promise<ScriptRunner>): void {
   const names = readdirSync(directory).filter((name) => name.endsWith(".txt"));
-  if (names.length === 0) throw new Error(`no scripts in ${directory}`);
+  if (names.length === 0) throw withCode("testkit/bad-script", new Error(`no scripts in ${directory}`));
   for (const name of names.sort()) {
     it(`script ${name}`, async () => {
       const path = `${directory}/${name}`;
@@ -39,7 +40,8 @@ export async function answer(text: string, runner: ScriptRunner): Promise<string
       block.answers = [];
       for (const command of block.commands) {
         const lines = (await runner.execute(command)).split("\n");
-        if (lines.length > 1 && lines.includes("")) throw new Error(`the answer to "${command}" has an empty line`);
+        if (lines.length > 1 && lines.includes(""))
+          throw withCode("testkit/bad-script", new Error(`the answer to "${command}" has an empty line`));
         block.answers.push(...lines.filter((line) => line !== ""));
       }
     }

@@ -1,4 +1,4 @@
-import { assert, type Clock, type Disk, type DiskFile } from "@quorate/common";
+import { assert, type Clock, type Disk, type DiskFile, withCode } from "@quorate/common";
 import { type DirectoryNode, FileNode, type Node, NameTree } from "./simulated-files.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 
@@ -235,7 +235,7 @@ export class SimulatedDisk implements Disk {
     } catch (error) {
       // Without power nobody is there to be told.
       if (error instanceof PowerLoss) return;
-      failure = error instanceof Error ? error : new Error(String(error));
+      failure = error instanceof Error ? error : withCode("testkit/io-failed", new Error(String(error)));
     }
     const covered = node.changes;
     const { failedSyncs } = node;

@@ -7,6 +7,7 @@ import {
   type LogIndex,
   RealRandom,
   withDefaultPorts,
+  withCode,
 } from "@quorate/common";
 import { checkWalOptions } from "./check-arguments.js";
 import { lockNow } from "./directory-lock.js";
@@ -243,7 +244,10 @@ async function settle(
     }
     file.allocate(options.segmentBytesMax);
     if (!rewriteTail(file, reading.synced, tail)) {
-      throw new Error("the end of the log is not the same when it is read again: a write of it had failed");
+      throw withCode(
+        "wal/write-failed",
+        new Error("the end of the log is not the same when it is read again: a write of it had failed"),
+      );
     }
     await synced(file);
     syncNames(options.directory, disk);

@@ -16,7 +16,7 @@ import {
   writevSync,
 } from "node:fs";
 import { constants } from "node:os";
-import type { Disk, DiskFile } from "@quorate/common";
+import { type Disk, type DiskFile, withCode } from "@quorate/common";
 
 const flags = { create: "wx+", read: "r", write: "r+" } as const;
 
@@ -159,7 +159,7 @@ export class RealDiskFile implements DiskFile {
       else fdatasyncSync(this.#descriptor);
       this.#isSizeChanged = false;
     } catch (error) {
-      failure = error instanceof Error ? error : new Error(String(error));
+      failure = error instanceof Error ? error : withCode("wal/write-failed", new Error(String(error)));
     }
     done(failure);
   }

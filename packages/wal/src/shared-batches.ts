@@ -1,4 +1,4 @@
-import { collectGarbage } from "@quorate/common";
+import { collectGarbage, withCode } from "@quorate/common";
 import { BatchBuffer } from "./batch-buffer.js";
 import type { WalBatch, WalSnapshot } from "./wal.js";
 
@@ -180,7 +180,7 @@ export class SharedBatchesTaker {
     if (this.#memory[slot]?.generation !== generation) receive();
     const memory = this.#memory[slot];
     if (memory?.generation !== generation)
-      throw new Error("broken invariant: the memory of a taken batch was sent before");
+      throw withCode("invariant/broken", new Error("broken invariant: the memory of a taken batch was sent before"));
     return { bytes: memory.bytes, used, appends, mustSync };
   }
 }

@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import { checkNumber, type Logger, type LogIndex } from "@quorate/common";
+import { checkNumber, type Logger, type LogIndex, withCode } from "@quorate/common";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
 import { checkAppend, checkSnapshot } from "./check-arguments.js";
@@ -147,7 +147,9 @@ export class ThreadedWal implements Wal {
     const resourceLimits = { maxYoungGenerationSizeMb };
     const worker = new Worker(threadFile, { workerData, transferList: [workerData.port], name: "wal", resourceLimits });
     worker.on("message", (message: FromLogThread) => this.#receive(message));
-    worker.on("error", (error) => this.#fail(error instanceof Error ? error : new Error(String(error))));
+    worker.on("error", (error) =>
+      this.#fail(error instanceof Error ? error : withCode("wal/thread-failed", new Error(String(error)))),
+    );
     worker.on("exit", (code) => this.#fail(new WalError({ code: "wal/thread-ended", reason: `exit ${code}` })));
     return worker;
   }

@@ -20,6 +20,22 @@ const bad = [
     raft("const a = 1;\nexport { a as default };\n"),
     ["packages/raft/src/a.ts:2: default-export"],
   ],
+  [
+    "errors without a code",
+    raft(
+      [
+        'export const a = new TypeError("a");',
+        'export const b = Object.assign(Error("b"), { name: "b" });',
+        "export class C extends Error {}",
+        'export const d = JSON.parse("");',
+        'export const e = withCode("raft/e", new Error("e"));',
+        'export const f = Object.assign(new Error("f"), { code: "EIO" });',
+        'export class G extends Error { readonly code = "raft/g"; }',
+        'try { JSON.parse(""); } catch {}',
+      ].join("\n"),
+    ),
+    [1, 2, 3, 4].map((line) => `packages/raft/src/a.ts:${line}: error-code`),
+  ],
   ["an enum", raft("export enum A { B }\n"), ["packages/raft/src/a.ts:1: enum"]],
   [
     "any",

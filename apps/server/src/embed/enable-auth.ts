@@ -1,3 +1,4 @@
+import { withCode } from "@quorate/common";
 import {
   AuthRoleAddRequest,
   AuthUserAddRequest,
@@ -37,7 +38,8 @@ export async function enableAuth(member: Member, password: string, ports: LocalC
   };
   let last: Status | undefined;
   for (let count = 0; !member.state.auth.isEnabled; count++) {
-    if (count === attemptsMax) throw new Error(`cannot enable authentication: ${last?.message}`);
+    if (count === attemptsMax)
+      throw withCode("member/start-failed", new Error(`cannot enable authentication: ${last?.message}`));
     last = await attempt();
   }
 }

@@ -1,6 +1,6 @@
 // The thread of an embedded member: the daemon, with this thread in the place of its process.
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { RealClock, RealRandom } from "@quorate/common";
+import { RealClock, RealRandom, withCode } from "@quorate/common";
 import { memberStarter } from "../compose.js";
 import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";
@@ -68,7 +68,9 @@ function threadWorld(argv: readonly string[]): ProcessWorld {
     // A worker has its own `process` object: these listeners see only the errors of this thread.
     onUncaught: (run) => {
       process.on("uncaughtException", run);
-      process.on("unhandledRejection", (reason) => run(reason instanceof Error ? reason : new Error(String(reason))));
+      process.on("unhandledRejection", (reason) =>
+        run(reason instanceof Error ? reason : withCode("member/failed", new Error(String(reason)))),
+      );
     },
     onFailure: (lines) => {
       failure ??= failureOf(lines);

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { explainAddonFailure } from "@quorate/common";
+import { explainAddonFailure, withCode } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
 import { holdInstalledFiles } from "../ports/installation.js";
 import { openBundle } from "../process/bundle-loader.js";
@@ -19,7 +19,10 @@ export function runMemberThread(file: string): void {
   try {
     outside(sqliteAddon);
   } catch (error) {
-    throw new Error(explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`);
+    throw withCode(
+      "member/start-failed",
+      new Error(explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`),
+    );
   }
   (code.run(file) as typeof MemberThread).runMember(() => code.keep());
 }

@@ -2,7 +2,7 @@ import { createHash, subtle } from "node:crypto";
 import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import type { CompletedPart, S3 } from "@aws-sdk/client-s3";
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument, withCode } from "@quorate/common";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
 import { describeS3Failure } from "./s3-failure.js";
@@ -82,7 +82,8 @@ export class S3Store implements ObjectStore {
     const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
     const stream = Body as Readable;
     const chunks = stream[Symbol.asyncIterator]();
-    const stall = (): void => void stream.destroy(Object.assign(new Error("stalled"), { name: "TimeoutError" }));
+    const stall = (): void =>
+      void stream.destroy(Object.assign(withCode("store/stalled", new Error("stalled")), { name: "TimeoutError" }));
     try {
       for (;;) {
         // The SDK's timeout ends with the response's headers.

@@ -1,5 +1,5 @@
 import { type ResponseOp, TxnRequest, type TxnResponse } from "@quorate/proto";
-import { checkArray, checkType, invalidArgument } from "@quorate/common";
+import { checkArray, checkType, invalidArgument, withCode } from "@quorate/common";
 import type { InternalCallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checked } from "../checks.js";
@@ -64,7 +64,10 @@ function checkTxn(txn: AnyTxn): void {
     for (const [name, list] of Object.entries(txn)) {
       if (name !== "if" && name !== "success" && name !== "failure") {
         if (Array.isArray(list) || "compare" in Object(list) || "request" in Object(list))
-          throw new TypeError(`a transaction has "if", "success" and "failure", but no "${name}"`);
+          throw withCode(
+            "client/bad-option",
+            new TypeError(`a transaction has "if", "success" and "failure", but no "${name}"`),
+          );
       } else if (list !== undefined) {
         checkArray(list, name);
         const [field, source] = name === "if" ? ["compare", "compare"] : ["request", "op"];

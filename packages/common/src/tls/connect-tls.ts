@@ -75,8 +75,8 @@ export async function connectTls(
       authorities,
     });
     if (reason === undefined) return checkServer?.(certificate);
-    const error = new Error(`tls: failed to verify certificate: ${reason}`);
-    return mismatch ?? Object.assign(error, { code: socket.authorizationError ?? "CERT_REJECTED" });
+    const message = `tls: failed to verify certificate: ${reason}`;
+    return mismatch ?? Object.assign(new Error(message), { code: socket.authorizationError ?? "CERT_REJECTED" });
   }
 
   return new Promise((resolve, reject) => {

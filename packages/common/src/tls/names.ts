@@ -1,4 +1,5 @@
 import type { PeerCertificate } from "node:tls";
+import { parseJsonText } from "../coded-error.js";
 import { canonicalAddress } from "../net/address.js";
 
 /** The DNS names and IP addresses in a `subjectAltName` as Node prints it: `DNS:a, IP Address:10.0.0.1`. */
@@ -9,7 +10,7 @@ export function subjectAltNames(text: string | undefined): { hosts: readonly str
     entries
       .filter((entry) => entry.startsWith(prefix))
       .map((entry) => entry.slice(prefix.length))
-      .map((name) => (name.startsWith('"') ? JSON.parse(name) : name));
+      .map((name) => (name.startsWith('"') ? (parseJsonText(name) as string) : name));
   return { hosts: ofType("DNS:"), addresses: ofType("IP Address:").map((one) => canonicalAddress(one) ?? one) };
 }
 

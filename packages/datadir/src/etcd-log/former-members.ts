@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, parseJsonText } from "@quorate/common";
 import {
   InternalRaftRequest,
   RaftpbConfChange,
@@ -67,7 +67,7 @@ export class MemberTable {
       ]);
     for (const [id, { Children }] of ids("members")) {
       const parts = [Children?.raftAttributes?.Value, Children?.attributes?.Value].map((json) =>
-        JSON.parse(json || "{}"),
+        parseJsonText(json || "{}"),
       );
       const member = memberFromEtcdJson(id, JSON.stringify(Object.assign({}, ...parts)));
       if (!member.isLearner && learners.includes(id)) this.#mislisted.add(id);
@@ -124,7 +124,7 @@ export class MemberTable {
       if (known === undefined || isUrlTaken) return;
       this.#set({ ...known, peerURLs: record.peerURLs });
       this.#updated.add(id);
-    } else if ((JSON.parse(json) as { isPromote?: boolean }).isPromote === true) {
+    } else if ((parseJsonText(json) as { isPromote?: boolean }).isPromote === true) {
       if (known !== undefined && this.#isListedAsLearner(known)) this.#set({ ...known, isLearner: false });
     } else {
       const learners = others.filter((other) => this.#isListedAsLearner(other)).length;

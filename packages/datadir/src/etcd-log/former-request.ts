@@ -1,3 +1,4 @@
+import { parseJsonText } from "@quorate/common";
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** Fields of the request that etcd 3.5 and earlier also wrote, which belongs to its second API. */
@@ -117,7 +118,7 @@ function meaningOf(fields: readonly Field[]): Meaning | undefined {
   if (path === versionPath) return { clusterVersionSet: { ver: text(FormerField.value) } };
   const member = attributesPath.exec(path)?.[1];
   if (member === undefined) return "nothing";
-  const read = JSON.parse(text(FormerField.value)) as { name?: string; clientURLs?: string[] };
+  const read = parseJsonText(text(FormerField.value)) as { name?: string; clientURLs?: string[] };
   const memberAttributes = { name: read.name ?? "", clientUrls: read.clientURLs ?? [] };
   return { clusterMemberAttrSet: { memberID: BigInt(`0x${member}`), memberAttributes } };
 }

@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { type LogIndex, type MemberId, type Term, parseJsonText } from "@quorate/common";
 import {
   InternalRaftRequest,
   RaftpbConfChange,
@@ -59,8 +59,8 @@ function ownConfChange(change: RaftpbConfChange, learnersMax: number | undefined
 function ownContext(member: MemberId, context: Uint8Array, learnersMax: number | undefined): Uint8Array {
   if (context.length === 0) return context;
   const json = Buffer.from(context).toString();
-  const { isPromote } = JSON.parse(json) as { isPromote?: boolean };
+  const { isPromote } = parseJsonText(json) as { isPromote?: boolean };
   if (isPromote === true) return Buffer.from(JSON.stringify({ isPromote }));
-  const record = JSON.parse(memberToJson(memberFromEtcdJson(member, json))) as object;
+  const record = parseJsonText(memberToJson(memberFromEtcdJson(member, json))) as object;
   return Buffer.from(JSON.stringify({ ...record, learnersMax }));
 }

@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { type LogIndex, type MemberId, type Term, withCode, parseJsonText } from "@quorate/common";
 import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { decodeConfChange, type Entry, encodeConfChange, type MemberChange } from "@quorate/raft";
 import { DatadirError } from "../datadir-error.js";
@@ -54,8 +54,9 @@ export function entryToEtcd({ index, term, kind, data }: Entry): RaftpbEntry {
 function changeFromEtcd(data: Uint8Array): Uint8Array {
   const { id = 0n, type = 0, nodeId = 0n, context = nothing } = RaftpbConfChange.decode(data);
   const kind = changeKinds.find((one) => changeTypes[one] === type);
-  if (kind === undefined) throw new Error(`the type of its configuration change is ${type}`);
-  if (nodeId === 0n) throw new Error("its configuration change names no member");
+  if (kind === undefined)
+    throw withCode("datadir/bad-entry", new Error(`the type of its configuration change is ${type}`));
+  if (nodeId === 0n) throw withCode("datadir/bad-entry", new Error("its configuration change names no member"));
   const member = nodeId as MemberId;
   const keys = kind === "remove" ? {} : keysFromEtcd(member, Buffer.from(context).toString());
   const json = Buffer.from(JSON.stringify({ ...keys, etcd: Buffer.from(data).toString("base64") }));
@@ -66,16 +67,21 @@ function changeFromEtcd(data: Uint8Array): Uint8Array {
 }
 
 function keysFromEtcd(member: MemberId, json: string): object {
-  const { isPromote, learnersMax } = JSON.parse(json) as ContextKeys;
+  const { isPromote, learnersMax } = parseJsonText(json) as ContextKeys;
   // JSON.parse would round the id.
   const id = /"id"\s*:\s*(\d+)/.exec(json)?.[1];
-  if (id === undefined || BigInt(id) !== member) throw new Error("its context names another member");
+  if (id === undefined || BigInt(id) !== member)
+    throw withCode("datadir/bad-entry", new Error("its context names another member"));
   if (isPromote === true) return { isPromote };
   const record = memberFromEtcdJson(member, json);
   const texts = [record.name, ...record.peerURLs, ...record.clientURLs];
   const isWellFormed = Array.isArray(record.peerURLs) && Array.isArray(record.clientURLs);
-  if (!isWellFormed || texts.some((text) => typeof text !== "string")) throw new Error("its member is malformed");
-  return { ...JSON.parse(memberToJson(record)), ...(typeof learnersMax === "number" ? { learnersMax } : {}) };
+  if (!isWellFormed || texts.some((text) => typeof text !== "string"))
+    throw withCode("datadir/bad-entry", new Error("its member is malformed"));
+  return {
+    ...(parseJsonText(memberToJson(record)) as object),
+    ...(typeof learnersMax === "number" ? { learnersMax } : {}),
+  };
 }
 
 /** The request ID of a configuration change, or 0 if it has none, and its JSON text. */
@@ -90,10 +96,10 @@ export function splitContext(bytes: Uint8Array): { id: bigint; json: string } {
 
 function changeToEtcd(kind: Entry["kind"], data: Uint8Array): Uint8Array {
   const decoded = decodeConfChange(kind, data);
-  if (decoded.version !== 1) throw new Error("it changes several members at once");
+  if (decoded.version !== 1) throw withCode("datadir/bad-entry", new Error("it changes several members at once"));
   const { change } = decoded;
   const { id, json } = splitContext(decoded.context);
-  const keys = JSON.parse(json || "{}") as ContextKeys;
+  const keys = parseJsonText(json || "{}") as ContextKeys;
   if (keys.etcd !== undefined) return Buffer.from(keys.etcd, "base64");
   return RaftpbConfChange.encode({
     id,
@@ -106,7 +112,7 @@ function changeToEtcd(kind: Entry["kind"], data: Uint8Array): Uint8Array {
 function contextToEtcd({ kind, member }: MemberChange, json: string, keys: ContextKeys): string {
   if (keys.isPromote === true) return `{"id":${member},"peerURLs":null,"isPromote":true}`;
   const record = { ...memberFromJson(json), id: member, isLearner: kind === "add-learner" };
-  if (record.peerURLs.length === 0) throw new Error("its member has no peer URL");
+  if (record.peerURLs.length === 0) throw withCode("datadir/bad-entry", new Error("its member has no peer URL"));
   const text = memberToEtcdJson(record);
   // etcd ignores the limit. Quorate members that get the entry through etcd judge it alike.
   return typeof keys.learnersMax === "number" ? `${text.slice(0, -1)},"learnersMax":${keys.learnersMax}}` : text;

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { parseJsonText, withCode } from "@quorate/common";
 import { crc32c } from "@node-rs/crc32";
 import type { EntryId } from "@quorate/mvcc";
 import { RaftpbSnapshot, SnappbSnapshot } from "@quorate/proto";
@@ -13,7 +14,7 @@ export function readV2Snapshot(
   const path = snapshotPath(directory, snapshot);
   try {
     const { crc = 0, data = new Uint8Array(0) } = SnappbSnapshot.decode(readFileSync(path));
-    if (crc32c(data) !== crc >>> 0) throw new Error("its checksum does not fit");
+    if (crc32c(data) !== crc >>> 0) throw withCode("datadir/bad-checksum", new Error("its checksum does not fit"));
     const decoded = RaftpbSnapshot.decode(data);
     const { Root: tree = {}, CurrentIndex: index = 0 } = parseV2Store(decoded.data ?? new Uint8Array(0));
     return {
@@ -32,8 +33,10 @@ export function parseV2Tree(json: Uint8Array): V2Node {
   return parseV2Store(json).Root ?? {};
 }
 
-function parseV2Store(json: Uint8Array): { Root?: V2Node; CurrentIndex?: number } {
-  return JSON.parse(Buffer.from(json).toString() || "{}");
+type V2Json = { Root?: V2Node; CurrentIndex?: number };
+
+function parseV2Store(json: Uint8Array): V2Json {
+  return parseJsonText(Buffer.from(json).toString() || "{}") as V2Json;
 }
 
 export function snapshotPath(directory: string, { index, term }: EntryId): string {

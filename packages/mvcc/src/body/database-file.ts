@@ -1,5 +1,6 @@
 import { close, closeSync, openSync, read, readSync } from "node:fs";
 import { promisify } from "node:util";
+import { withCode } from "@quorate/common";
 
 const readAside = promisify(read);
 
@@ -28,7 +29,7 @@ export class DatabaseFile {
 
   /** Valid in every thread, until `close`. */
   get descriptor(): number {
-    if (this.#isClosed) throw new Error("the database file is closed");
+    if (this.#isClosed) throw withCode("mvcc/closed", new Error("the database file is closed"));
     this.#descriptor ??= openSync(this.#path, "r");
     return this.#descriptor;
   }

@@ -25,11 +25,10 @@ export function identifyDatabase(path: string): FileIdentities {
 export function checkIdentities(files: FileIdentities): void {
   for (const { path, identity } of files) {
     if (!isGone(path, identity)) continue;
-    const error = new Error(
+    const message =
       `${path} or its directory was removed, renamed, replaced or unmounted while it was in use; ` +
-        "put it back before the next start, or else replace the member or restore a snapshot",
-    );
-    throw Object.assign(error, { code: removedCode });
+      "put it back before the next start, or else replace the member or restore a snapshot";
+    throw Object.assign(new Error(message), { code: removedCode });
   }
 }
 

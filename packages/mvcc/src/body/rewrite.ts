@@ -1,3 +1,4 @@
+import { parseJsonText } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
 import { metaChecksumName, readMeta, readState, stateNames } from "./body-state.js";
@@ -231,7 +232,7 @@ export class Rewrite {
   #copyBatch(): Readonly<{ rows: number; copiedBytes: number }> {
     const { listHistory, copyHistory } = this.#sql;
     const listed = listHistory.get(this.#copiedSeq, this.#batchRows) as [string, string];
-    const [seqs, lengths] = listed.map((list) => JSON.parse(list)) as [number[], number[]];
+    const [seqs, lengths] = listed.map((list) => parseJsonText(list)) as [number[], number[]];
     let [rows, bytes, copiedBytes, runAfter] = [0, 0, 0, this.#copiedSeq];
     const copyRun = (): void => {
       if (this.#copiedSeq > runAfter) this.#counts.rows += copyHistory.run(runAfter, this.#copiedSeq).changes;

@@ -1,3 +1,4 @@
+import { withCode } from "@quorate/common";
 import Database from "better-sqlite3";
 import type { DataFormat } from "../mvcc.js";
 import { type MvccFault, MvccError } from "../mvcc-error.js";
@@ -111,7 +112,7 @@ export function openForWriting(settings: WriterSettings): Connection {
  */
 export function openForBuilding(settings: WriterSettings): Connection {
   return withOpenFaults(settings.path, () => {
-    if (fileBytes(settings.path) > 0) throw new Error("there is a file already");
+    if (fileBytes(settings.path) > 0) throw withCode("mvcc/file-exists", new Error("there is a file already"));
     createPrivateFile(settings.path);
     return openForCopy(settings);
   });
@@ -219,7 +220,8 @@ function checkLength(db: Connection, path: string): void {
 function setPragma(db: Connection, name: string, value: number | string): void {
   db.pragma(`${name} = ${value}`);
   const found = db.pragma(name, { simple: true });
-  if (found !== value) throw new Error(`SQLite keeps ${name} at ${found}, asked for ${value}`);
+  if (found !== value)
+    throw withCode("mvcc/setting-refused", new Error(`SQLite keeps ${name} at ${found}, asked for ${value}`));
 }
 
 /** Names the path and the case of whatever SQLite and the file system answer to an attempt to open. */

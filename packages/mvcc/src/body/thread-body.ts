@@ -142,7 +142,7 @@ class StoreThread implements Omit<Body, "opened"> {
 function errorFrom(sent: SentError): Error {
   if (sent.fault !== undefined) return new MvccError(sent.fault);
   const error = Object.assign(
-    new Error(sent.message),
+    withCode("mvcc/thread-failed", new Error(sent.message)),
     sent.code === undefined ? {} : { code: sent.code, errno: sent.errno },
   );
   if (sent.stack !== undefined) error.stack = sent.stack;

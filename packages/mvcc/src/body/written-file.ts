@@ -1,6 +1,7 @@
 import { closeSync, fdatasyncSync, openSync, readSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
+import { withCode } from "@quorate/common";
 
 /** SYNC_FILE_RANGE_WAIT_BEFORE, SYNC_FILE_RANGE_WRITE and SYNC_FILE_RANGE_WAIT_AFTER. */
 const writeAndWait = 7;
@@ -53,7 +54,7 @@ export class WrittenFile {
       if (declined.has(errno)) return;
       if (errno === 0) continue;
       const name = Object.entries(constants.errno).find(([, number]) => number === errno)?.[0];
-      throw new Error(`disk I/O error: sync_file_range failed with ${name ?? errno}`);
+      throw withCode("mvcc/sync-failed", new Error(`disk I/O error: sync_file_range failed with ${name ?? errno}`));
     }
   }
 

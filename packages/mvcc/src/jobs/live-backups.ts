@@ -1,3 +1,4 @@
+import { withCode } from "@quorate/common";
 import { type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { LiveBackup } from "../mvcc.js";
 import { LiveFile, type LiveFileParts } from "./live-file.js";
@@ -44,7 +45,7 @@ export class LiveBackups {
     const file = await this.#holdAfterCheckpoint(stopping);
     if (file === undefined) return void end();
     const deadline = clock.after(heldMsMin + file.sizeBytes / bytesPerMsMin, () =>
-      stopping.abort(new Error("the transfer has delayed checkpoints for too long")),
+      stopping.abort(withCode("mvcc/copy-stalled", new Error("the transfer has delayed checkpoints for too long"))),
     );
     void file.released.then(() => {
       deadline.cancel();
@@ -58,7 +59,7 @@ export class LiveBackups {
     const file = this.#file;
     if (file === undefined || walBytes <= this.#parts.checkpointBytes * (1 + (2 * file.readBytes) / file.sizeBytes))
       return;
-    void this.stop(new Error("too much was written during the transfer"));
+    void this.stop(withCode("mvcc/copy-stalled", new Error("too much was written during the transfer")));
   }
 
   /** Resolves when nothing holds the file any more. */

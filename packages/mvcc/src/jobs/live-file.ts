@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import { assert, type Clock, giveAway, type Pacing, type Revision } from "@quorate/common";
+import { assert, type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
 import { CopyThread, ownCopy } from "../body/copy-thread.js";
 import type { DatabaseFile } from "../body/database-file.js";
 import { checkedPieceBytes } from "../body/files.js";
@@ -77,7 +77,7 @@ export class LiveFile implements LiveBackup {
   }
 
   close(): void {
-    this.#stopping.abort(new Error("the copy was closed while it was read"));
+    this.#stopping.abort(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
   }
 
   async #read(at: number): Promise<Uint8Array> {
@@ -109,5 +109,5 @@ export class LiveFile implements LiveBackup {
 }
 
 function changed(): Error {
-  return new Error("the database file has changed on disk while it was sent");
+  return withCode("mvcc/copy-corrupt", new Error("the database file has changed on disk while it was sent"));
 }

@@ -1,3 +1,5 @@
+import { withCode } from "@quorate/common";
+
 /** A value under the half-open interval from `start` to `end` (undefined: no end). Strings compare as their bytes do. */
 export type Interval = { readonly start: string; readonly end: string | undefined };
 
@@ -175,6 +177,7 @@ function checkNode(node: Node<Interval> | undefined): { height: number; furthest
     (node.left === undefined || compare(node.left.item, node.item) < 0) &&
     (node.right === undefined || compare(node.item, node.right.item) < 0);
   const isBalanced = Math.abs(heights[0] - heights[1]) <= 1 && node.height === 1 + Math.max(...heights);
-  if (!isOrdered || !isBalanced || node.furthest !== furthest) throw new Error("the interval tree is not in order");
+  if (!isOrdered || !isBalanced || node.furthest !== furthest)
+    throw withCode("invariant/broken", new Error("the interval tree is not in order"));
   return { height: node.height, furthest };
 }

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { checkBytes, checkNumber, checkType, type Clock, invalidArgument } from "@quorate/common";
+import { checkBytes, checkNumber, checkType, type Clock, invalidArgument, withCode } from "@quorate/common";
 import { Code } from "../grpc/status.js";
 import { answerWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";
@@ -117,7 +117,7 @@ class Channel implements CallChannel {
       const connection = this.#open();
       if (connection !== undefined) return connection.open(stream, request);
       if (!fresh.isIdle) return await this.#begin(stream, request); // others have taken all the room
-      throw new Error(fresh.refusal);
+      throw withCode("transport/refused", new Error(fresh.refusal));
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       stream.fail({ status: Code.Unavailable, message, wasSent: false });
@@ -140,14 +140,14 @@ class Channel implements CallChannel {
   #attempt(): Promise<CallConnection> {
     const { connect, connectTimeoutMs, answerBytesMax, pings } = this.#options;
     const { describe = describeLoss, answerWindow = answerWindowDefault } = this.#options;
-    if (this.#isClosed) return Promise.reject(new Error(closedHere));
+    if (this.#isClosed) return Promise.reject(withCode("transport/closed", new Error(closedHere)));
     return new Promise((resolve, reject) => {
       const over = new AbortController();
       let connection: CallConnection | undefined;
       const end = (reason: string): void => {
         timer.cancel();
         this.#giveUp = undefined;
-        reject(new Error(reason));
+        reject(withCode("transport/unreachable", new Error(reason)));
         over.abort();
         connection?.fail(reason);
       };
@@ -166,14 +166,19 @@ class Channel implements CallChannel {
           onFull: (reason) => {
             this.#connections.delete(opened);
             timer.cancel();
-            reject(new Error(reason));
+            reject(withCode("transport/unreachable", new Error(reason)));
           },
         });
         connection = opened;
         this.#connections.add(opened);
       };
       const failed = (error: unknown): void => {
-        end(describe({ kind: "failed", error: error instanceof Error ? error : new Error(String(error)) }));
+        end(
+          describe({
+            kind: "failed",
+            error: error instanceof Error ? error : withCode("transport/unreachable", new Error(String(error))),
+          }),
+        );
       };
       connect(over.signal).then(begin, failed);
     });

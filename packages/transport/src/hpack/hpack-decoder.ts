@@ -5,6 +5,7 @@ import { staticEntries, staticLength } from "./static-table.js";
 /** A block that breaks RFC 7541. The tables of both sides differ from here on, so the connection cannot go on. */
 export class HpackError extends Error {
   override readonly name = "HpackError";
+  readonly code = "transport/bad-headers";
 }
 
 const staticFields = staticEntries.map(([name, value]) => new HeaderField(name, value));

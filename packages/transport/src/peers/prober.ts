@@ -1,4 +1,4 @@
-import { type Clock, type Logger, type MemberId, PeerError, type Timer } from "@quorate/common";
+import { type Clock, type Logger, type MemberId, PeerError, type Timer, withCode } from "@quorate/common";
 import { hex } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -45,7 +45,7 @@ export class Prober {
     const startMs = clock.monotonicMs();
     try {
       const answer = await this.ask(this.limits.probeIntervalMs);
-      if (answer.length !== 8) throw new Error("malformed answer to a probe");
+      if (answer.length !== 8) throw withCode("transport/malformed", new Error("malformed answer to a probe"));
       const roundTripMs = clock.monotonicMs() - startMs;
       this.found({
         roundTripMs,

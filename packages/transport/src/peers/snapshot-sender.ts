@@ -8,6 +8,7 @@ import {
   type Random,
   type SnapshotSource,
   type Timer,
+  withCode,
 } from "@quorate/common";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
@@ -149,7 +150,8 @@ export class SnapshotSender {
       }
       free(piece);
     }
-    if (offset !== this.source.sizeBytes) throw new Error(`snapshot of ${offset} bytes, not ${this.source.sizeBytes}`);
+    if (offset !== this.source.sizeBytes)
+      throw withCode("transport/wrong-size", new Error(`snapshot of ${offset} bytes, not ${this.source.sizeBytes}`));
     call.write(encodeSenderFrame({ kind: "end", digestFrom: this.digestFrom, digest: this.hash.digest() }));
     call.end();
   }

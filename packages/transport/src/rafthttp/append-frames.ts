@@ -1,3 +1,4 @@
+import { withCode } from "@quorate/common";
 import { FrameCutter, lengthBytes } from "./frames.js";
 
 /** A whole encoded MsgApp, or only the encoded entries and commit index of one that continues the last. */
@@ -32,7 +33,8 @@ export class AppendCutter {
       this.type = this.frames.exactly(1)?.[0];
       if (this.type === undefined) return undefined;
     }
-    if (this.type > frameType.message) throw new RangeError(`a frame has the unknown type ${this.type}`);
+    if (this.type > frameType.message)
+      throw withCode("transport/malformed", new RangeError(`a frame has the unknown type ${this.type}`));
     const frame = this.type === frameType.message ? this.nextMessage() : this.nextEntries();
     if (frame !== undefined) this.type = undefined;
     return frame;
@@ -51,7 +53,8 @@ export class AppendCutter {
       if (entry === undefined) return undefined;
       this.entries.push(entry);
       this.bytes += lengthBytes + entry.length;
-      if (this.bytes > this.frameBytesMax) throw new RangeError(`a frame exceeds the limit of ${this.frameBytesMax}`);
+      if (this.bytes > this.frameBytesMax)
+        throw withCode("transport/too-large", new RangeError(`a frame exceeds the limit of ${this.frameBytesMax}`));
     }
     const commit = this.frames.number();
     if (commit === undefined) return undefined;

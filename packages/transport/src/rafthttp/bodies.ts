@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import { type Clock, withCode } from "@quorate/common";
 
 /** The chunks of a body. @throws when the sender lets the reader wait for `stallMs`. */
 export async function* withoutStalls(
@@ -10,7 +10,9 @@ export async function* withoutStalls(
   if (chunks === undefined) return;
   for (;;) {
     const { promise, resolve, reject } = deferred<IteratorResult<Uint8Array>>();
-    const timer = clock.after(stallMs, () => reject(new Error(`no data within ${stallMs} ms`)));
+    const timer = clock.after(stallMs, () =>
+      reject(withCode("transport/timeout", new Error(`no data within ${stallMs} ms`))),
+    );
     chunks.next().then(resolve, reject);
     const next = await promise.finally(() => timer.cancel());
     if (next.done === true) return;
@@ -28,7 +30,8 @@ export async function readWhole(
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new RangeError(`the body exceeds the limit of ${bytesMax} bytes`);
+    if (bytes > bytesMax)
+      throw withCode("transport/too-large", new RangeError(`the body exceeds the limit of ${bytesMax} bytes`));
     admit?.(chunk.length);
     chunks.push(chunk);
   }

@@ -1,5 +1,13 @@
 import type { IncomingMessage } from "node:http";
-import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
+import {
+  AssertionError,
+  type MemberId,
+  PeerError,
+  type PeerStatus,
+  type Timer,
+  withCode,
+  parseJsonText,
+} from "@quorate/common";
 import { hex } from "../peers/handshake.js";
 import { logLinkLost, logLinkUp } from "../peers/link-log.js";
 import { Prober, probeAnswer } from "../peers/prober.js";
@@ -93,7 +101,8 @@ export class EtcdLink {
   async request(request: RafthttpRequest): Promise<RafthttpResponse> {
     const { member } = this;
     try {
-      if (++this.requests > this.host.limits.questionsMax) throw new Error("too many requests");
+      if (++this.requests > this.host.limits.questionsMax)
+        throw withCode("transport/refused", new Error("too many requests"));
       return await this.client.request({ ...request, headers: { ...this.host.headers(), ...request.headers } });
     } catch (error) {
       if (error instanceof RequestTimeout) throw new PeerError({ code: "peer/timeout", member });
@@ -123,7 +132,7 @@ export class EtcdLink {
 
   private get client(): HttpClient {
     const client = this.clients[this.urlPlace % this.clients.length];
-    if (client === undefined) throw new Error("the peer has no URL");
+    if (client === undefined) throw withCode("transport/unreachable", new Error("the peer has no URL"));
     return client;
   }
 
@@ -169,7 +178,7 @@ export class EtcdLink {
         this.read(messages, new FrameCutter(limits.messageBytesMax), (message) => message),
         this.read(appends, new AppendCutter(limits.messageBytesMax), owner.appendExpander(this.member)),
       ]);
-      throw new Error("the stream has ended");
+      throw withCode("transport/closed", new Error("the stream has ended"));
     } finally {
       for (const response of responses) response.destroy();
     }
@@ -190,7 +199,10 @@ export class EtcdLink {
     if (statusCode === 200 && isOwnCluster) return response;
     if (statusCode === 410 && isOwnCluster && !this.isClosed) this.host.owner.wasRemoved(this.member);
     const isMismatch = cluster !== undefined && !isOwnCluster;
-    throw new Error(isMismatch ? "cluster ID mismatch" : `the stream was refused with status ${statusCode}`);
+    throw withCode(
+      "transport/unexpected-status",
+      new Error(isMismatch ? "cluster ID mismatch" : `the stream was refused with status ${statusCode}`),
+    );
   }
 
   private async read<Frame>(
@@ -252,8 +264,8 @@ export class EtcdLink {
 
   private async probe(timeoutMs: number): Promise<Uint8Array> {
     const { body } = await this.request({ method: "GET", path: "/raft/probing", timeoutMs });
-    const wallMs = Date.parse((JSON.parse(Buffer.from(body).toString()) as { Now: string }).Now);
-    if (Number.isNaN(wallMs)) throw new Error("malformed response to a probe");
+    const wallMs = Date.parse((parseJsonText(Buffer.from(body).toString()) as { Now: string }).Now);
+    if (Number.isNaN(wallMs)) throw withCode("transport/malformed", new Error("malformed response to a probe"));
     return probeAnswer({ wallMs: () => wallMs });
   }
 
@@ -272,9 +284,10 @@ export class EtcdLink {
 }
 
 function programOf(response: RafthttpResponse): PeerProgram {
-  if (response.status !== 200) throw new Error(`/version has status ${response.status}`);
-  const { etcdserver, etcdcluster } = JSON.parse(Buffer.from(response.body).toString()) as Record<string, unknown>;
-  if (typeof etcdserver !== "string") throw new Error("/version names no version");
+  if (response.status !== 200)
+    throw withCode("transport/unexpected-status", new Error(`/version has status ${response.status}`));
+  const { etcdserver, etcdcluster } = parseJsonText(Buffer.from(response.body).toString()) as Record<string, unknown>;
+  if (typeof etcdserver !== "string") throw withCode("transport/malformed", new Error("/version names no version"));
   const quorate = response.header(quorateHeader);
   return {
     kind: quorate === undefined ? "etcd" : "quorate",

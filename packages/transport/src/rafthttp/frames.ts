@@ -1,3 +1,5 @@
+import { withCode } from "@quorate/common";
+
 /** Each message of a stream follows its length, in 8 bytes, big endian. */
 export const lengthBytes = 8;
 
@@ -36,7 +38,10 @@ export class FrameCutter {
       const length = this.number();
       if (length === undefined) return undefined;
       if (length > this.messageBytesMax) {
-        throw new RangeError(`a message of ${length} bytes exceeds the limit of ${this.messageBytesMax}`);
+        throw withCode(
+          "transport/too-large",
+          new RangeError(`a message of ${length} bytes exceeds the limit of ${this.messageBytesMax}`),
+        );
       }
       this.length = Number(length);
     }

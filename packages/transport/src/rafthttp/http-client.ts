@@ -1,7 +1,7 @@
 import type { Agent, IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { authorityOf, type Clock } from "@quorate/common";
+import { authorityOf, type Clock, withCode } from "@quorate/common";
 import { openSocket } from "../calls/open-socket.js";
 import { nodeHttp } from "../http/node-http.js";
 import { type PeerTls, peerTarget } from "../peers/peer-client.js";
@@ -25,7 +25,9 @@ export type RafthttpRequest = Readonly<{
 export type RafthttpResponse = Readonly<{ status: number; header(name: string): string | undefined; body: Uint8Array }>;
 
 /** No response came in time. */
-export class RequestTimeout extends Error {}
+export class RequestTimeout extends Error {
+  readonly code = "transport/timeout";
+}
 
 /** Makes requests to one peer URL. It never repeats one, since etcd would apply a repeated proposal twice. */
 export class HttpClient {
@@ -64,7 +66,7 @@ export class HttpClient {
   /** Resolves with the head of the response. The caller reads or destroys its body. */
   open({ method, path, headers, body, timeoutMs }: RafthttpRequest): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      if (this.isClosed) throw new Error("the link is closed");
+      if (this.isClosed) throw withCode("transport/closed", new Error("the link is closed"));
       const length = body instanceof Uint8Array ? { "content-length": String(body.length) } : {};
       const request = nodeHttp().request({
         agent: this.agent,
@@ -92,7 +94,7 @@ export class HttpClient {
       const progress = async function* (): AsyncGenerator<Uint8Array> {
         for await (const chunk of body) {
           timer.cancel();
-          if (isAnswered || request.destroyed) throw new Error("the upload was cut off");
+          if (isAnswered || request.destroyed) throw withCode("transport/closed", new Error("the upload was cut off"));
           timer = arm();
           yield chunk;
         }
@@ -124,6 +126,6 @@ export class HttpClient {
     const socket = await openSocket(place, tls && { ...tls, protocol: "http/1.1" }, signal, route);
     if (!this.isClosed) return socket.setNoDelay(true);
     socket.destroy();
-    throw new Error("the link is closed");
+    throw withCode("transport/closed", new Error("the link is closed"));
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/common";
+import { type Clock, type Timer, withCode } from "@quorate/common";
 import type { PeerLimits } from "../peers/peer-limits.js";
 import { lengthPrefix } from "./frames.js";
 
@@ -55,7 +55,7 @@ export class OutboundStream {
     this.isEnded = true;
     this.timer?.cancel();
     this.queue = [];
-    this.controller?.error(new Error("the stream was closed"));
+    this.controller?.error(withCode("transport/closed", new Error("the stream was closed")));
     this.wake?.();
     this.options.ended();
   }

@@ -1,4 +1,4 @@
-import { AssertionError, type MemberId } from "@quorate/common";
+import { AssertionError, type MemberId, withCode } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
 import { readWhole, withoutStalls } from "./bodies.js";
 import type { EtcdLink, StreamKind } from "./etcd-link.js";
@@ -22,6 +22,7 @@ export interface Links {
 
 /** An error response. 403 and 410 are reserved for removed members: etcd exits when it gets one. */
 class Refusal extends Error {
+  readonly code = "transport/refused";
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -172,7 +173,7 @@ export class RaftRoutes {
     };
     try {
       if (Number(call.headers.get("content-length")) > bytesMax) {
-        throw new RangeError(`the body exceeds the limit of ${bytesMax} bytes`);
+        throw withCode("transport/too-large", new RangeError(`the body exceeds the limit of ${bytesMax} bytes`));
       }
       return await readWhole(withoutStalls(call.body, limits.keepAliveTimeoutMs, clock), bytesMax, admit);
     } catch (error) {
@@ -201,7 +202,7 @@ async function splitSnapshot(
   }
   for (;;) {
     const next = await chunks.next();
-    if (next.done === true) throw new Error("unexpected EOF");
+    if (next.done === true) throw withCode("transport/malformed", new Error("unexpected EOF"));
     frames.push(next.value);
     const message = frames.next();
     if (message !== undefined) return { message, file: file() };

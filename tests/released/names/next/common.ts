@@ -19,3 +19,6 @@ export {
   systemCodeOf,
   withCode,
 } from "@quorate/common";
+export {
+  parseJsonText,
+} from "@quorate/common";

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { withCode } from "../../coded-error.js";
 import { type AsnType, fromBER } from "asn1js";
 
 /** An ASN.1 element with its exact bytes, which the library's typed classes do not keep. */
@@ -9,7 +10,7 @@ export const tags = { boolean: 1, integer: 2, bits: 3, octets: 4, oid: 6, sequen
 /** @throws if the bytes do not begin with an ASN.1 element. */
 export function decode(bytes: Uint8Array): { element: Element; node: AsnType } {
   const { offset, result } = fromBER(new Uint8Array(bytes));
-  if (offset === -1) throw new Error(result.error);
+  if (offset === -1) throw withCode("tls/malformed-certificate", new Error(result.error));
   return { element: elementOf(result), node: result };
 }
 

@@ -1,3 +1,4 @@
+import { withCode } from "../../coded-error.js";
 import { AsnParser } from "@peculiar/asn1-schema";
 import { BasicConstraints, ExtendedKeyUsage, type Extension } from "@peculiar/asn1-x509";
 import { decode, type Element, isDer, isMinimalInteger, isSmallOid, shapeOf, tags } from "./der.js";
@@ -89,7 +90,7 @@ export function readExtensions(extensions: readonly Extension[]): Extensions {
     const bytes = new Uint8Array(extnValue.buffer);
     const value = syntax === undefined ? undefined : tryDecode(bytes);
     if (seen.has(id) || (syntax !== undefined && (value === undefined || !syntax(value.element)))) {
-      if (id in restricting) throw new Error(`invalid extension ${id}`);
+      if (id in restricting) throw withCode("tls/malformed-certificate", new Error(`invalid extension ${id}`));
       malformed.push(id);
     } else if (value !== undefined) {
       values.set(id, value);

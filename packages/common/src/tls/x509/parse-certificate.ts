@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { withCode } from "../../coded-error.js";
 import { AsnParser } from "@peculiar/asn1-schema";
 import { Certificate } from "@peculiar/asn1-x509";
 import { classifyKey, classifySignature, isRsaSignature, type KeyClass, type SignatureClass } from "./algorithms.js";
@@ -42,7 +43,7 @@ function parse(certificate: X509Certificate): ParsedCertificate {
   const fields = tbs?.children ?? [];
   const [serial, algorithm, issuer, validity, subject, key, ...rest] = fields.slice(fields[0]?.tag === 0xa0 ? 1 : 0);
   if (!serial || !algorithm || !outerAlgorithm || !issuer || !validity || !subject || !key) {
-    throw new Error("a field is missing");
+    throw withCode("tls/malformed-certificate", new Error("a field is missing"));
   }
   const extensions = readExtensions(body.extensions ?? []);
   const extensionIds =

@@ -25,7 +25,8 @@ export type MvccFault =
     }
   /** A record that a store cannot hold, or not at this place. */
   | { code: "mvcc/bad-record"; revision: Revision; change: number; reason: string }
-  | { code: "mvcc/io"; path: string; reason: string }
+  /** `isIncomplete` is as for "mvcc/no-space". */
+  | { code: "mvcc/io"; path: string; reason: string; isIncomplete?: boolean }
   /** The disk lacks the free space for the operation. What is in the store stays, and is served. `isIncomplete`: `reason` says what was done and what was not. */
   | { code: "mvcc/no-space"; path: string; reason: string; isIncomplete?: boolean }
   /** Another program has held a lock on the database for too long. */

@@ -264,7 +264,7 @@ export function publicError(fault: Fault): PublicError {
     fault.code === "server/repair-refused" ||
     fault.code === "server/bad-usage-request" ||
     fault.code === "mvcc/corrupt" ||
-    (fault.code === "mvcc/no-space" && fault.isIncomplete === true) ||
+    ((fault.code === "mvcc/no-space" || fault.code === "mvcc/io") && fault.isIncomplete === true) ||
     fault.code === "server/migrating" ||
     fault.code === "server/migration-not-ready";
   return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;

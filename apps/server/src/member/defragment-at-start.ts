@@ -1,5 +1,5 @@
 import { type Clock, formatGoBytes, formatGoDuration, type Logger } from "@quorate/common";
-import { isPassing, type Mvcc } from "@quorate/mvcc";
+import { isPassing, type Mvcc, MvccError } from "@quorate/mvcc";
 
 const mebibyte = 1024 * 1024;
 
@@ -7,8 +7,8 @@ type Store = Pick<Mvcc, "size" | "defragment" | "whenCompacted">;
 type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 
 /**
- * Defragments the database before the member serves, if that frees enough. A lack of space does not
- * keep the member from starting.
+ * Defragments the database before the member serves, if that frees enough. Neither a lack of space
+ * nor a file that is a mount point keeps the member from starting.
  * @param megabytes what has to be free at least, in MiB; 0 never defragments.
  */
 export async function defragmentAtStart(mvcc: Store, megabytes: number, ports: Ports): Promise<void> {
@@ -16,7 +16,9 @@ export async function defragmentAtStart(mvcc: Store, megabytes: number, ports: P
   try {
     await defragmentIfWorth(mvcc, megabytes, ports);
   } catch (error) {
-    if (!isPassing(error)) throw error;
+    const isIncomplete =
+      error instanceof MvccError && error.fault.code === "mvcc/io" && error.fault.isIncomplete === true;
+    if (!isIncomplete && !isPassing(error)) throw error;
     ports.logger.warn("failed to defragment", { error: error.message });
   }
 }

@@ -40,6 +40,11 @@ describe("defragmentAtStart", () => {
     await expect(run(3 * mebibyte, 3, failure("mvcc/corrupt"))).rejects.toThrow("mvcc/corrupt");
   });
 
+  it("lets the member start with a file that cannot be replaced", async () => {
+    const failure = new MvccError({ code: "mvcc/io", path: "db", reason: "", isIncomplete: true });
+    expect((await run(3 * mebibyte, 3, failure)).said).toEqual(["failed to defragment"]);
+  });
+
   it("does nothing when it is switched off", async () => {
     expect(await run(9 * mebibyte, 0)).toEqual({ defragmentations: 0, said: [] });
   });

@@ -55,7 +55,7 @@ export class CompactionRewrite {
     if (bytesMin > 0 && size.pages > this.#pagesMax) return undefined;
     const state = this.#state === "copying" ? this.#rewriter.advance(db, size, removal.rows) : file.replace();
     if (state.kind === "busy") this.#busyRetries++;
-    this.#state = state.kind === "no-space" || state.kind === "failed" ? undefined : state.kind;
+    this.#state = ["no-space", "mount-point", "failed"].includes(state.kind) ? undefined : state.kind;
     return state;
   }
 

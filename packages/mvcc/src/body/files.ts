@@ -8,6 +8,7 @@ import {
   fdatasync,
   fdatasyncSync,
   fsyncSync,
+  linkSync,
   open,
   openSync,
   read,
@@ -166,6 +167,19 @@ export function backupPath(path: string, number: number): string {
 /** The name of the file that a defragmentation writes. It is that of a backup, so that earlier releases remove it too. */
 export function rewritePath(path: string): string {
   return `${path}${backupMark}defrag`;
+}
+
+/** No rename can replace a mount point. Device numbers do not show every bind mount, but no hard link can cross one. */
+export function isMountPoint(path: string): boolean {
+  const link = `${path}${backupMark}link`;
+  try {
+    linkSync(path, link);
+    return false;
+  } catch (error) {
+    return (error as { code?: unknown }).code === "EXDEV";
+  } finally {
+    removeFile(link);
+  }
 }
 
 /** Removes what backups and defragmentations left behind when a process ended in the middle of one. */

@@ -58,10 +58,12 @@ export function inUseBytesOf({ pages, freePages, slackPages = 0, pageBytes }: Bo
 /**
  * Where the rewrite of the file stands. `copied`: only newer changes are missing. `busy`: nothing is, but a
  * reader has held the checkpoint back. After `no-space` and `failed` the new file is gone.
+ * `mount-point`: the file cannot be replaced, so nothing was begun.
  */
 export type RewriteState = Readonly<
   | { kind: "copying" | "copied" | "busy" | "complete" }
   | { kind: "no-space"; neededBytes: number }
+  | { kind: "mount-point" }
   | { kind: "failed"; fault: MvccFault }
 >;
 

@@ -1,5 +1,5 @@
 import { failureFault, failureKindOf, withSystemCause } from "./failures.js";
-import { holdFilesNow, realPathOf, replaceFile, rewritePath } from "./files.js";
+import { holdFilesNow, isMountPoint, realPathOf, replaceFile, rewritePath } from "./files.js";
 import { type BodySize, inUseBytesOf, type RewriteState } from "./jobs.js";
 import { type OmittedRows, Rewrite } from "./rewrite.js";
 import type { Connection } from "./schema.js";
@@ -88,6 +88,8 @@ export class Rewriter {
     const noSpace = { kind: "no-space", neededBytes: bytes + reserveBytes } as const;
     try {
       const target = this.#running?.target ?? realPathOf(this.#path);
+      // The rename would tell too late: SQLite's log is gone by then.
+      if (this.#running === undefined && isMountPoint(target)) return { kind: "mount-point" };
       const neededBytes = this.#running === undefined ? noSpace.neededBytes : reserveBytes;
       if (this.#hasGivenUp || this.#freeBytes(target) < neededBytes) {
         this.end();

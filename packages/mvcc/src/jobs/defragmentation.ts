@@ -42,11 +42,13 @@ export interface DefragmentationOwner {
 type Plan<Result> = Generator<() => BodyJob | undefined, Result, BodyResult>;
 
 /** How a rewrite has ended. `hasBegun`: the space ran out on the way. */
-type Outcome = Readonly<{ kind: "replaced" } | { kind: "no-space"; neededBytes: number; hasBegun: boolean }>;
+type Outcome = Readonly<{ kind: "replaced" }> | Obstacle;
+type Obstacle = Readonly<{ kind: "mount-point" } | { kind: "no-space"; neededBytes: number; hasBegun: boolean }>;
 
 /**
  * One defragmentation: it rewrites the database into a new file, which then takes its place. Without
  * space for that, it shrinks the file in place until there is enough, or nothing more can be freed.
+ * A file that is a mount point is only shrunk in place.
  * @see docs/decisions/0051-defragmentation.md
  */
 export class Defragmentation implements BackgroundTask {
@@ -110,14 +112,14 @@ export class Defragmentation implements BackgroundTask {
     let mayTry = true;
     for (const { job, take } of this.#shrinkingJobs()) {
       if (outcome.kind === "replaced") return;
-      mayTry &&= !outcome.hasBegun;
+      mayTry &&= outcome.kind === "no-space" && !outcome.hasBegun;
       const result = yield () => (this.#isAlone() ? job : undefined);
       take?.(result);
       yield* this.#trim();
       if (mayTry) outcome = yield* this.#rewrite();
     }
     if (!mayTry) outcome = yield* this.#rewrite();
-    if (outcome.kind === "no-space") throw this.#noSpace(pagesBefore, outcome.neededBytes);
+    if (outcome.kind !== "replaced") throw this.#incomplete(pagesBefore, outcome);
   }
 
   *#rewrite(): Plan<Outcome> {
@@ -139,6 +141,7 @@ export class Defragmentation implements BackgroundTask {
     pins.isRewriting = false;
     pins.endClaim();
     if (state.kind === "failed") throw new MvccError(state.fault);
+    if (state.kind === "mount-point") return state;
     if (state.kind === "no-space") return { ...state, hasBegun };
     yield () => ({ kind: "end-rewrite" });
     return { kind: "replaced" };
@@ -210,12 +213,18 @@ export class Defragmentation implements BackgroundTask {
     return false;
   }
 
-  #noSpace(pagesBefore: number, neededBytes: number): MvccError {
+  #incomplete(pagesBefore: number, obstacle: Obstacle): MvccError {
     const size = this.#parts.size();
     const freedBytes = Math.max(0, pagesBefore - size.pages) * size.pageBytes;
     const leftBytes = size.pages * size.pageBytes - inUseBytesOf(size);
+    if (obstacle.kind === "mount-point") {
+      const reason =
+        `the defragmentation freed ${formatGoBytes(freedBytes)}, but cannot replace the database file, which is a mount point; ` +
+        `mount its directory instead to free ${formatGoBytes(leftBytes)} more and to erase compacted values`;
+      return new MvccError({ code: "mvcc/io", path: this.#parts.path, reason, isIncomplete: true });
+    }
     const reason =
-      `the defragmentation freed ${formatGoBytes(freedBytes)}, but needs ${formatGoBytes(neededBytes)} of free disk space ` +
+      `the defragmentation freed ${formatGoBytes(freedBytes)}, but needs ${formatGoBytes(obstacle.neededBytes)} of free disk space ` +
       `to free ${formatGoBytes(leftBytes)} more and to erase compacted values`;
     return new MvccError({ code: "mvcc/no-space", path: this.#parts.path, reason, isIncomplete: true });
   }

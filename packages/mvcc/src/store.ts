@@ -249,6 +249,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       scheduler: this.#scheduler,
       pins: this.#pins,
       checkpointBytes: settings.checkpointBytes,
+      checkFailed: (cause) => this.#reportIfCorrupt(new MvccError(failureFault(parts.path, cause), { cause }), "copy"),
     });
     this.#turns = new RewriteTurns(ports);
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
@@ -761,10 +762,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #takeFailed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError {
     const { path, ports } = this.#parts;
     const error = new MvccError(failureFault(path, cause), { cause });
-    if (error.fault.code === "mvcc/corrupt") {
-      if (ports.damaged !== undefined) ports.damaged(error);
-      else ports.logger.error("the database is corrupt", { path, job: kind, error: error.fault.reason });
-    }
+    this.#reportIfCorrupt(error, kind);
     if (consequence !== "again") return error;
     if (this.#failing.size === 0) {
       ports.logger.warn("the database cannot be written; trying again", { path, job: kind, error: cause.message });
@@ -775,6 +773,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (error.fault.code === "mvcc/no-space") this.#defragmentations.noteDiskFull();
     this.#flusher.refuse(error);
     return error;
+  }
+
+  #reportIfCorrupt(error: MvccError, job: BodyJob["kind"] | "copy"): void {
+    if (error.fault.code !== "mvcc/corrupt") return;
+    const { path, ports } = this.#parts;
+    if (ports.damaged !== undefined) ports.damaged(error);
+    else ports.logger.error("the database is corrupt", { path, job, error: error.fault.reason });
   }
 
   /** The reader moves on after every job, so that it never holds a checkpoint back. */
@@ -789,6 +794,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
     if (result.rewrite?.kind === "complete") this.#reconnect();
     else this.#parts.reader.refresh();
+    if (result.rewrite?.kind === "failed") this.#reportIfCorrupt(new MvccError(result.rewrite.fault), kind);
   }
 
   #reconnect(): void {

@@ -33,7 +33,7 @@ const inPlace = { compactionRewriteBytes: 1e12 };
 async function overwritten(options: Partial<MvccOptions> = {}, share = 0.7) {
   const path = `${scratchDirectory()}/db`;
   const clock = new ManualClock();
-  const hooks = { between: (): unknown => undefined, freeBytes: 1e12 };
+  const hooks = { between: (): unknown => undefined, freeBytes: 1e12, damaged: vi.fn() };
   const scheduleWrite: MvccPorts["scheduleWrite"] = (run, fail) =>
     setImmediate(() => {
       const error = hooks.between();
@@ -44,6 +44,7 @@ async function overwritten(options: Partial<MvccOptions> = {}, share = 0.7) {
   const ports = buildPorts({
     clock: options.storeThread ? realClock : clock,
     scheduleWrite,
+    damaged: hooks.damaged,
     freeBytes: () => hooks.freeBytes,
   });
   const store = mustOpen({ path, compactionSleepMs: 0, compactionRewriteBytes: 10_000, ...options }, ports);
@@ -188,6 +189,14 @@ describe("a compaction", () => {
     await compact();
     expect([rounds > 0, isReplaced(), isRewriting(path)]).toEqual([true, false, false]);
     await store.scrub();
+    await store.close();
+  });
+
+  it("reports corruption that only its rewrite meets", async () => {
+    const { path, store, hooks, compact } = await overwritten();
+    new Database(path).exec("UPDATE latest SET version = 99").close();
+    await compact();
+    expect(hooks.damaged.mock.calls).toMatchObject([[{ fault: { code: "mvcc/corrupt", kind: "inconsistent", path } }]]);
     await store.close();
   });
 

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { checkDatabase, type LiveBackup, type Mvcc, type MvccOptions } from "../src/index.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, everything, put, remove } from "./support/write.js";
@@ -68,6 +68,16 @@ describe.each([true, false])("a live backup (with threads: %s)", (storeThread) =
     const chunks: Uint8Array[] = [];
     await expect(readInto(chunks, backup)).rejects.toThrow(when === "before" ? "checksum" : "has changed on disk");
     expect(Buffer.concat(chunks).length).toBeLessThan(backup.sizeBytes);
+  });
+
+  it("reports a corrupt map of pages, which a copy would not read", async () => {
+    const damaged = vi.fn();
+    const store = await filled({ storeThread }, buildPorts({ clock: realClock, damaged }));
+    await store.checkpoint();
+    const { path } = store.mirrorPlace;
+    writeFileSync(path, readFileSync(path).fill(2, 4096 + 500, 4096 + 501));
+    await (await mustHold(store)).released;
+    expect(damaged.mock.calls).toMatchObject([[{ fault: { code: "mvcc/corrupt", path } }]]);
   });
 
   it("ends when its store closes", async () => {

@@ -13,6 +13,7 @@ export type LiveFileParts = Readonly<{
   file: () => DatabaseFile;
   clock: Clock;
   pacing: Pacing | undefined;
+  checkFailed: (cause: unknown) => void;
 }>;
 
 /** Two bytes of SQLite's header: 2 for a file with a log, and 1 for one that is complete by itself. */
@@ -57,7 +58,12 @@ export class LiveFile implements LiveBackup {
     const request = { checked: parts.path, descriptor, sizeBytes: this.sizeBytes, pacing: parts.pacing?.memory };
     this.#verifiedChecksums = this.#check(request, begun).finally(begun);
     this.verified = this.#verifiedChecksums.then(() => {});
-    this.released = this.verified.catch((error: unknown) => stopping.abort(error)).then(() => closed.promise);
+    const fail = (error: unknown): void => {
+      if (error === stopping.signal.reason) return;
+      stopping.abort(error);
+      parts.checkFailed(error);
+    };
+    this.released = this.verified.catch(fail).then(() => closed.promise);
   }
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {

@@ -177,7 +177,8 @@ export class HistoryRun {
   }
 
   #open(): [Mvcc, ReadChecks] {
-    const store = openMvcc(this.#options, buildPorts({ clock: this.#options.storeThread ? realClock : this.#clock }));
+    const ports = buildPorts({ clock: this.#options.storeThread ? realClock : this.#clock });
+    const store = openMvcc(this.#options, { ...ports, damaged: ports.fatal });
     const reads = new ReadChecks(store, this.model, this.#options);
     reads.opened();
     return [store, reads];

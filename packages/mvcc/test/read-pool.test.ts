@@ -1,10 +1,11 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { FileGuard } from "../src/body/file-guard.js";
 import { type PieceRequest, PieceReader } from "../src/body/piece-reader.js";
-import type { FromReader } from "../src/body/read-thread.js";
+import { type FromReader, startReadThread } from "../src/body/read-thread.js";
 import type { BodyReader } from "../src/body/reader.js";
 import { openWhole } from "../src/body/schema.js";
 import { ReadPool } from "../src/read/read-pool.js";
-import { bytes, ManualClock, mustOpen, removeScratch } from "./support/open.js";
+import { bytes, ManualClock, mustOpen, removeScratch, scratchDirectory } from "./support/open.js";
 import { put } from "./support/write.js";
 
 afterEach(removeScratch);
@@ -12,6 +13,7 @@ afterEach(removeScratch);
 class FakeThread {
   readonly queue: { request: PieceRequest; done(answer: FromReader): void }[] = [];
   isClosed = false;
+  hasExited = false;
 
   get pending(): number {
     return this.queue.length;
@@ -50,6 +52,36 @@ describe("the pool of reader threads", () => {
     clock.advance(30_000);
     pool.prefetch([bytes("a")]);
     expect(threads.map(({ isClosed }) => isClosed)).toEqual(Array(count).fill(true));
+  });
+
+  it("replaces a thread that has died, after a pause", async () => {
+    const clock = new ManualClock();
+    const reader = {} as BodyReader;
+    const missing = { path: `${scratchDirectory()}/db`, guard: new FileGuard().memory };
+    const next = new FakeThread();
+    const startThread = vi
+      .fn()
+      .mockReturnValueOnce(startReadThread(missing, reader, () => {}))
+      .mockReturnValue(next);
+    const pool = new ReadPool({ reader, startThread, clock }, { bytes: 1000, threads: 1 });
+    const read = () => pool.read({ kind: "lengths", rows: [1] }, 1);
+    await new Promise<void>((resolve) => read().wait?.(resolve));
+    expect(read().wait).toBeUndefined();
+    clock.advance(5000);
+    read();
+    expect(next.pending).toBe(1);
+    await pool.close();
+  });
+
+  it("replaces a prefetching thread that has died", () => {
+    const { pool, clock, threads } = open();
+    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    for (let i = 0; i < 3; i++) {
+      pool.prefetch([bytes("a")]);
+      for (const thread of threads) thread.hasExited = true;
+      clock.advance(5000);
+    }
+    expect(threads.map(({ pending }) => pending)).toEqual([1, 1]);
   });
 
   it("prefetches a bounded number of keys during a preload", async () => {

@@ -16,6 +16,7 @@ export type FromReader = Readonly<{ piece: Piece; workMs: number }> | undefined;
 export interface ReadThread {
   /** Requests without an answer. */
   readonly pending: number;
+  readonly hasExited?: boolean;
   /** `done` is called exactly once, and never synchronously. */
   read(request: PieceRequest, done: (answer: FromReader) => void): void;
   /** @see TransactionCount.whenEnded */
@@ -48,6 +49,9 @@ export function startReadThread(start: ReaderStart, reader: BodyReader, failed: 
   return {
     get pending() {
       return waiting.length;
+    },
+    get hasExited() {
+      return hasExited;
     },
     read(request, done) {
       if (hasExited) return void exited.promise.then(() => done(undefined));

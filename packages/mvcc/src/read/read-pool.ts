@@ -23,6 +23,8 @@ type Slot = { bytes: number; piece: Piece | undefined; readAtMs: number | undefi
 const staleMs = 500;
 /** Threads end after one to two such intervals without a request. */
 const idleMs = 15_000;
+/** No thread starts for this long after one has died, because the cause may last. */
+const restartMs = 5000;
 /** More threads than this only help to overlap reads from the disk. */
 const cachedThreadsMax = 2;
 /** A thread that takes longer for each record, several times in a row, is waiting for the disk. */
@@ -43,7 +45,7 @@ const recordCostBytes = 256 * 1024;
 export class ReadPool {
   readonly #parts: Parts;
   readonly #limits: Readonly<{ bytes: number; threads: number }>;
-  readonly #threads: ReadThread[] = [];
+  #threads: ReadThread[] = [];
   readonly #slots = new Set<Slot>();
   #bytes = 0;
   #preloading: Preloading | undefined;
@@ -52,6 +54,7 @@ export class ReadPool {
   /** A thread of its own, because a prefetch is useless behind the pieces of a list. */
   #prefetcher: ReadThread | undefined;
   #idleTimer: Timer | undefined;
+  #noStartUntilMs = Number.NEGATIVE_INFINITY;
   #wasUsed = false;
   #isClosed = false;
   #ended: Promise<unknown> = Promise.resolve();
@@ -126,6 +129,7 @@ export class ReadPool {
     for (const key of keys) if (first.push(latin1FromBytes(key)) === prefetchesMax) break;
     if (first.length === 0) return;
     this.#noteUse();
+    this.#dropDeadThreads();
     this.#prefetcher ??= this.#tryStartThread();
     this.#prefetcher?.read({ kind: "latest", keys: first }, () => {});
   }
@@ -182,6 +186,7 @@ export class ReadPool {
   #chooseThread(): ReadThread | undefined {
     if (this.#isClosed) return undefined;
     this.#noteUse();
+    this.#dropDeadThreads();
     const threads = this.#threads;
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
     const isUseful = threads.length < cachedThreadsMax || this.#isDiskSlow;
@@ -191,7 +196,16 @@ export class ReadPool {
     return started ?? best;
   }
 
+  /** A dead thread has nothing pending, so it would be chosen for every read. */
+  #dropDeadThreads(): void {
+    if (!this.#prefetcher?.hasExited && !this.#threads.some(({ hasExited }) => hasExited)) return;
+    this.#threads = this.#threads.filter(({ hasExited }) => !hasExited);
+    if (this.#prefetcher?.hasExited) this.#prefetcher = undefined;
+    this.#noStartUntilMs = this.#parts.clock.monotonicMs() + restartMs;
+  }
+
   #tryStartThread(): ReadThread | undefined {
+    if (this.#parts.clock.monotonicMs() < this.#noStartUntilMs) return undefined;
     try {
       return this.#parts.startThread();
     } catch {

@@ -156,6 +156,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
   #file: DatabaseFile;
+  #oldFileFreed: Promise<void> | undefined;
   #revision: Revision;
   #compacted: Revision | undefined;
   #applied: EntryId;
@@ -615,6 +616,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
     await this.#defragmentations.request(compacted, parent);
+    await this.#oldFileFreed;
   }
 
   /** @see MvccOptions.preloadBytes */
@@ -792,6 +794,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#live.noteSize(result.size);
     this.#flusher.noteSize(result.size, kind);
     if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
+    if (result.rewrite?.kind === "copied") this.#file.hold();
     if (result.rewrite?.kind === "complete") this.#reconnect();
     else this.#parts.reader.refresh();
     if (result.rewrite?.kind === "failed") this.#reportIfCorrupt(new MvccError(result.rewrite.fault), kind);
@@ -799,13 +802,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   #reconnect(): void {
     this.readPool.endThreads();
-    void this.#file.close();
-    this.#file = new DatabaseFile(this.#parts);
     try {
       this.#parts.reader.reconnect(this.#parts.connect());
     } catch (error) {
       this.#parts.fatal(error as Error);
     }
+    this.#oldFileFreed = this.#file.close();
+    this.#file = new DatabaseFile(this.#parts);
   }
 
   #setSize(size: BodySize): void {

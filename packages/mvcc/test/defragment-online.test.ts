@@ -5,7 +5,8 @@ import { setTimeout } from "node:timers/promises";
 import { awaitSteps, type LeaseId } from "@quorate/common";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { DatabaseFile } from "../src/body/database-file.js";
 import { schemaOf } from "../src/body/schema.js";
 import { Mirror, type Mvcc, type MvccOptions, type MvccPorts } from "../src/index.js";
 import { contentOf, entriesOf, filesBeside, fragment, putAll, removeAll } from "./support/fragment.js";
@@ -240,6 +241,16 @@ describe("a defragmentation", () => {
     await reopened.close();
   });
 
+  it("verifies the index of leases slice by slice", async () => {
+    const { path, store, hooks } = await stepped({}, many);
+    new Database(path).unsafeMode(true).exec(strayLeaseEntry).close();
+    let slices = 0;
+    hooks.between = () => isRewriting(path) && slices++;
+    await expect(store.defragment()).rejects.toThrow("the index of leases");
+    expect(slices).toBe(2); // The keys come first.
+    await store.close();
+  });
+
   it("keeps a symbolic link and the file's mode", async () => {
     const [link, target] = [`${scratchDirectory()}/db`, `${scratchDirectory()}/db`];
     writeFileSync(target, "");
@@ -298,6 +309,27 @@ describe("a defragmentation in the store thread", () => {
     expect(Buffer.concat(read).equals(expected)).toBe(true);
     expect(await contentOf(store)).toEqual(await contentOf(twin));
     await Promise.all([store.close(), twin.close()]);
+  });
+
+  it.runIf(process.platform === "linux")("lets writes go on while the old file is freed", async () => {
+    const { path, store } = await fragmented({ storeThread: true });
+    const holders = () => openFiles().filter((name) => name === `${path} (deleted)`).length;
+    const { close } = DatabaseFile.prototype;
+    const closing = vi.spyOn(DatabaseFile.prototype, "close").mockImplementationOnce(async function (
+      this: DatabaseFile,
+    ) {
+      for (const value of ["1", "2"]) {
+        await setTimeout();
+        put(store, "meanwhile", value);
+        await store.flush();
+      }
+      await vi.waitUntil(() => holders() === 1, { timeout: 30_000 });
+      await close.call(this);
+    });
+    onTestFinished(() => closing.mockRestore());
+    await store.defragment();
+    expect([closing.mock.settledResults[0]?.type, holders()]).toEqual(["fulfilled", 0]);
+    await store.close();
   });
 
   it("makes an idle mirror release the old file, and follow the new one", async () => {

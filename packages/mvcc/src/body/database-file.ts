@@ -34,6 +34,15 @@ export class DatabaseFile {
     return this.#descriptor;
   }
 
+  /** Opens it before it is replaced. Its space is then freed by `close`, which blocks no thread of the store. */
+  hold(): void {
+    try {
+      void this.descriptor;
+    } catch {
+      // The last connection frees the space instead.
+    }
+  }
+
   /** Defined while the whole file is being preloaded. */
   get preloading(): Preloading | undefined {
     return this.#preloading;

@@ -129,12 +129,10 @@ export async function holdFiles(paths: readonly string[]): Promise<() => void> {
   return () => held.forEach(letGo);
 }
 
-/** As `holdFiles`, for the store thread. The returned function waits until the space is free. */
+/** As `holdFiles`, for the store thread. */
 export function holdFilesNow(paths: readonly string[]): () => void {
   const held = paths.map(hold);
-  return () => {
-    for (const file of held) if (file !== undefined) closeSync(file);
-  };
+  return () => held.forEach(letGo);
 }
 
 const rewrittenBytes = 4_194_304;

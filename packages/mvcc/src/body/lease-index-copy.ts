@@ -54,6 +54,12 @@ export class LeaseIndexCopy {
       `INSERT OR FAIL INTO main.leased SELECT lease, key FROM (SELECT lease, key FROM source.latest ${indexed} ${next}) e
        WHERE EXISTS (SELECT 1 FROM main.latest l WHERE l.key = e.key AND l.lease = e.lease)`,
     );
+    // The plus sign makes the lease come from the table.
+    const findStray = this.#source.prepare(
+      `SELECT 1 FROM (SELECT lease, key FROM latest ${indexed} ${next}) e
+       WHERE NOT EXISTS (SELECT 1 FROM latest l WHERE l.key = e.key AND +l.lease = e.lease)`,
+    );
+    if (!isBefore(beforeAll, last)) throw inconsistency(this.#source.name, differs);
     for (let after = beforeAll; isBefore(after, last); yield) {
       const [key, lease] = after;
       const count = takeSlice(entries.iterate(lease, key, sliceRows), (entry: Entry) => {
@@ -61,7 +67,10 @@ export class LeaseIndexCopy {
         after = entry;
       });
       if (count === 0) return;
-      this.#missing -= copyEntries.run(lease, key, count).changes;
+      const copied = copyEntries.run(lease, key, count).changes;
+      if (copied < count && findStray.get(lease, key, count) !== undefined)
+        throw inconsistency(this.#source.name, differs);
+      this.#missing -= copied;
     }
   }
 
@@ -79,10 +88,7 @@ export class LeaseIndexCopy {
   /** Makes the table an index. A wrong index in the source may have led to wrong data, so it must not vanish unreported. */
   finish(): void {
     const copy = this.#copy;
-    const inSource = this.#source.prepare(`SELECT count(*) FROM latest ${indexed}`).pluck().get();
-    if (this.#missing !== 0 || inSource !== copy.prepare("SELECT count(*) FROM main.leased").pluck().get()) {
-      throw inconsistency(this.#source.name, differs);
-    }
+    if (this.#missing !== 0) throw inconsistency(this.#source.name, differs);
     copy.unsafeMode(true).pragma("writable_schema = ON");
     copy
       .prepare("UPDATE main.sqlite_schema SET type = 'index', tbl_name = 'latest', sql = ? WHERE name = 'leased'")

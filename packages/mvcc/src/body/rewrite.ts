@@ -3,7 +3,6 @@ import type { Statement } from "better-sqlite3";
 import { keyOf } from "../record/record.js";
 import { metaChecksumName, readMeta, readState, stateNames } from "./body-state.js";
 import { inconsistency } from "./corruption.js";
-import { verifyLeaseIndex } from "./cross-check.js";
 import { createFileLike, fileBytes, removeFile, syncFile } from "./files.js";
 import { HistoryScan } from "./history-scan.js";
 import type { BodyState } from "./jobs.js";
@@ -67,8 +66,6 @@ export class Rewrite {
     this.#omitted = omitted;
     this.path = paths.to;
     this.#source = source;
-    // The new file gets an index of its own, which would hide that revocations have missed keys.
-    verifyLeaseIndex(source, "main");
     this.#start = readState(source);
     const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
     let copy: Connection | undefined;

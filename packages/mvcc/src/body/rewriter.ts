@@ -51,7 +51,8 @@ export class Rewriter {
   replace(): void {
     const { rewrite, target } = this.#running as { rewrite: Rewrite; target: string };
     // Whoever closes a removed file last waits until its space is freed. That must not be the main thread.
-    this.#closeOldFiles = holdFilesNow([target, `${target}-wal`]);
+    // The store's `DatabaseFile` holds the database itself.
+    this.#closeOldFiles = holdFilesNow([`${target}-wal`]);
     replaceFile({ path: target, by: rewrite.path });
     this.#running = undefined;
   }
@@ -63,7 +64,7 @@ export class Rewriter {
     this.#hasGivenUp = true;
   }
 
-  /** Frees the space of an unfinished file, or of the one that was replaced. */
+  /** Frees the space of an unfinished file, or of the replaced one's log. */
   end(): void {
     const [running, closeOldFiles] = [this.#running, this.#closeOldFiles];
     this.#running = this.#closeOldFiles = undefined;

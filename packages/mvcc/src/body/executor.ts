@@ -4,7 +4,7 @@ import { CompactionRewrite } from "./compaction-rewrite.js";
 import { fitSlice } from "./compaction-space.js";
 import { Compactor } from "./compactor.js";
 import { Converter } from "./converter.js";
-import { failureKindOf, withSystemCause } from "./failures.js";
+import { consequences, failureKindOf, withSystemCause } from "./failures.js";
 import { FileGuard } from "./file-guard.js";
 import { checkIdentities, type FileIdentities, identifyDatabase } from "./file-identity.js";
 import { freeBytesBeside, realPathOf } from "./files.js";
@@ -20,6 +20,10 @@ import { upgradeFormat } from "./upgrade.js";
 import { UsageScan } from "./usage-scan.js";
 import { WriteBack } from "./write-back.js";
 import { BodyWriter } from "./writer.js";
+import { WrittenFile } from "./written-file.js";
+
+/** Where the index of SQLite's log counts the checkpointed frames. @see https://sqlite.org/walformat.html, `nBackfill`. */
+const checkpointedFramesAt = 96;
 
 /** What a job answers, before size and time are added. */
 type Outcome = Omit<BodyResult, "size" | "workMs">;
@@ -44,6 +48,7 @@ export class BodyExecutor {
   readonly #compactionRewrite: CompactionRewrite;
   #db: Connection;
   #writeBack: WriteBack | undefined;
+  #logIndex: WrittenFile | undefined;
   #writer: BodyWriter;
   #compactor: Compactor;
   #converter: Converter | undefined;
@@ -86,11 +91,12 @@ export class BodyExecutor {
       return { ...outcome, size: this.#writer.size(), workMs: performance.now() - start };
     } catch (error) {
       if (!this.#db.open) throw error;
+      const cause = withSystemCause(this.#path, error);
+      if (consequences[job.kind][failureKindOf(cause)] === "stop") this.#forgetCheckpoints();
       this.#rollBack();
       // What the compactor remembers may be ahead of the file, which has gone back to the state before the job.
       this.#compactor = new Compactor(this.#db);
       if (job.kind === "hash") this.#hasher = undefined;
-      const cause = withSystemCause(this.#path, error);
       this.#compactionRewrite.end();
       // The store's own writes need the space more.
       if (failureKindOf(cause) === "no-space") this.#rewriter.giveUp();
@@ -107,7 +113,21 @@ export class BodyExecutor {
   #closeFile(): void {
     this.#db.close();
     this.#writeBack?.close();
-    this.#writeBack = undefined;
+    this.#logIndex?.close();
+    this.#writeBack = this.#logIndex = undefined;
+  }
+
+  /**
+   * An incomplete checkpoint counts pages as copied without a sync, and a failed sync may have lost them. The next
+   * start would keep that count if another program has the database open.
+   */
+  #forgetCheckpoints(): void {
+    try {
+      this.#logIndex ??= new WrittenFile(`${realPathOf(this.#path)}-shm`);
+      this.#logIndex.clearUint32(checkpointedFramesAt);
+    } catch {
+      // The caller reports the failure that came first.
+    }
   }
 
   #execute(job: BodyJob): Outcome {

@@ -1,4 +1,4 @@
-import { closeSync, fdatasyncSync, openSync, readSync } from "node:fs";
+import { closeSync, fdatasyncSync, openSync, readSync, writeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
 import { withCode } from "@quorate/common";
@@ -66,6 +66,10 @@ export class WrittenFile {
   readUint32(position: number): number {
     readSync(this.#descriptor, this.#word, 0, 4, position);
     return this.#word.readUInt32BE();
+  }
+
+  clearUint32(position: number): void {
+    writeSync(this.#descriptor, this.#word.fill(0), 0, 4, position);
   }
 
   close(): void {

@@ -1,8 +1,10 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Pacing } from "@quorate/common";
 import Database from "better-sqlite3";
 import fc from "fast-check";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { BodyExecutor } from "../../src/body/executor.js";
 import { type ByteRange, stepLimits, stepsOfPages } from "../../src/body/write-back.js";
 import { WrittenFile } from "../../src/body/written-file.js";
@@ -105,6 +107,39 @@ it("recovers the pages that a failed sync has lost, although the store was close
   expect(await contentOf(reopened)).toEqual(expected);
   await reopened.close();
 });
+
+it.each(["before", "after"])(
+  "recovers lost pages when another process closes the file %s the restart",
+  async (when) => {
+    const path = `${scratchDirectory()}/db`;
+    const store = mustOpen({ path }, buildPorts({ fatal: () => {} }));
+    putAll(store, entries);
+    const expected = await contentOf(store);
+    const script = `const db = require("better-sqlite3")(process.argv[1]);
+    console.log(db.pragma("user_version"));
+    process.stdin.resume().on("end", () => db.close());`;
+    const other = spawn(process.execPath, ["-e", script, path], { cwd: import.meta.dirname });
+    onTestFinished(() => void other.kill());
+    await once(other.stdout, "data");
+    const { run } = BodyExecutor.prototype;
+    vi.spyOn(BodyExecutor.prototype, "run").mockImplementationOnce(function (this: BodyExecutor) {
+      return run.call(this, { kind: "write-back", isBeforeCheckpoint: true });
+    });
+    vi.spyOn(WrittenFile.prototype, "writeBack")
+      .mockReturnValueOnce()
+      .mockImplementationOnce(() => {
+        writeFileSync(path, readFileSync(path).fill(0, 1_000_000, 1_100_000));
+        throw new Error("disk I/O error");
+      });
+    await expect(store.checkpoint()).rejects.toThrow("disk I/O error");
+    await store.close();
+    if (when === "before") await Promise.all([once(other, "exit"), other.stdin.end()]);
+    const reopened = mustOpen({ path });
+    await reopened.checkpoint();
+    expect(await contentOf(reopened)).toEqual(expected);
+    await reopened.close();
+  },
+);
 
 it("reports a corrupt table of slack, and still checkpoints", async () => {
   const path = `${scratchDirectory()}/db`;

@@ -311,6 +311,7 @@ describe("a defragmentation in the store thread", () => {
     await Promise.all([store.close(), twin.close()]);
   });
 
+  // Only Linux lists the open files.
   it.runIf(process.platform === "linux")("lets writes go on while the old file is freed", async () => {
     const { path, store } = await fragmented({ storeThread: true });
     const holders = () => openFiles().filter((name) => name === `${path} (deleted)`).length;

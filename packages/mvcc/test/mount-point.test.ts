@@ -11,6 +11,7 @@ const mounting = ["--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" "
 const program = `${import.meta.dirname}/mounted-store.ts`;
 const canMount = spawnSync("unshare", [...mounting, program, "true"]).status === 0;
 
+// It needs mount namespaces.
 it.runIf(canMount)("compacts and shrinks a mounted file in place, says why, and goes on", async () => {
   const path = `${scratchDirectory()}/db`;
   const store = mustOpen({ path });

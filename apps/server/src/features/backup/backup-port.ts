@@ -1,3 +1,4 @@
+import type { Tracer } from "@opentelemetry/api";
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { BackupCondition } from "@quorate/proto";
@@ -11,6 +12,7 @@ export type BackupSource = Readonly<{
   log: MemoryLog;
   copies: Pick<CopyGate, "backup">;
   departures: DepartureLog;
+  tracer?: Tracer | undefined;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */
   catchUp(): Promise<boolean>;

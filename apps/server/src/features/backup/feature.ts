@@ -38,6 +38,7 @@ export function openBackupFeature(
     leadership,
     catchUp: () => witness.catchUp(),
     ask,
+    tracer: kernel.ports.tracer,
     damaged: kernel.ports.damaged,
   });
   if (backup !== undefined) {

@@ -1,3 +1,4 @@
+import type { Span } from "@opentelemetry/api";
 import { isDamage } from "@quorate/mvcc";
 import { ArchiveWriter, hasObject, type RecordedHash, restoredFromKey } from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
@@ -6,6 +7,7 @@ import { ArchiveCheck } from "./archive-check.js";
 import { type BackupContext, learn, reporter } from "./backup-context.js";
 import { isChange } from "./is-change.js";
 import { RetriedJob } from "./retried-job.js";
+import { withSpan } from "./with-span.js";
 
 /** A change waits for this share of the allowed lag. The rest is for an election and the upload. */
 const waitShare = 0.2;
@@ -50,8 +52,12 @@ export class Uploader {
 
   /** Starts what is due. */
   tick(): void {
+    const { tracer } = this.#context.source;
     const writer = this.#writer;
-    if (writer === undefined) return void this.#logJob.attempt((signal, progressed) => this.#open(signal, progressed));
+    if (writer === undefined)
+      return void this.#logJob.attempt((signal, progressed) =>
+        withSpan(tracer, "core.backup-open", () => this.#open(signal, progressed)),
+      );
     if (this.#check.isLost) return this.#leave();
     this.#remember(writer);
     if (!this.#isDraining && !writer.needsBase) this.#check.tick(writer);
@@ -59,9 +65,13 @@ export class Uploader {
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
     if (this.#isBaseDue(writer))
-      this.#baseJob.attempt((signal, progressed) => this.#writeBase(writer, signal, progressed));
+      this.#baseJob.attempt((signal, progressed) =>
+        withSpan(tracer, "core.backup-base", (span) => this.#writeBase(writer, signal, progressed, span)),
+      );
     else if (!this.#isDraining && (this.#nowMs() >= this.#pruneDueMs || this.#pruneJob.error !== undefined)) {
-      this.#pruneJob.attempt((signal) => this.#prune(writer, signal));
+      this.#pruneJob.attempt((signal) =>
+        withSpan(tracer, "core.backup-retention", (span) => this.#prune(writer, signal, span)),
+      );
     }
   }
 
@@ -122,7 +132,9 @@ export class Uploader {
 
   /** The segments of a backlog follow each other at once. One per tick would be slower than a bulk load. */
   #uploadLog(writer: ArchiveWriter): void {
-    const attempt = this.#logJob.attempt((signal) => this.#append(writer, signal));
+    const attempt = this.#logJob.attempt((signal) =>
+      withSpan(this.#context.source.tracer, "core.backup-log", (span) => this.#append(writer, signal, span)),
+    );
     void attempt?.then(() => {
       const hasBacklog = this.#context.journal.bytesAfter(writer.last?.index ?? 0) >= flushBytes;
       if (hasBacklog && writer === this.#writer && this.#isLogDue(writer)) this.#uploadLog(writer);
@@ -197,7 +209,7 @@ export class Uploader {
     );
   }
 
-  async #append(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+  async #append(writer: ArchiveWriter, signal: AbortSignal, span?: Span): Promise<void> {
     const { journal, log, totals, known, source, ports } = this.#context;
     const { last } = writer;
     await this.#check.requireEnd(writer, signal);
@@ -207,6 +219,7 @@ export class Uploader {
     const isHashed = this.#isDraining && source.state.mvcc.size().totalBytes <= quickHashBytesMax;
     const hash = isHashed ? await this.#hash() : undefined;
     const { bytes } = await writer.append({ ...batch, hashes: hash && [hash] }, signal);
+    span?.setAttributes({ "backup.bytes": bytes, "mvcc.revision": writer.last?.revision });
     totals.segments++;
     totals.bytes += bytes;
     journal.release(writer.last?.index ?? 0);
@@ -243,7 +256,7 @@ export class Uploader {
     return hasChanged && Math.abs(ports.clock.wallMs() - base.timeMs) >= options.baseEveryMs;
   }
 
-  async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void): Promise<void> {
+  async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void, span?: Span): Promise<void> {
     const { source, ports, totals, known } = this.#context;
     const requested = this.#basesRequested;
     await this.#check.requireEnd(writer, signal);
@@ -273,6 +286,7 @@ export class Uploader {
         { index: applied.index, revision, timeMs, hash, chunks: chunks() },
         signal,
       );
+      span?.setAttributes({ "backup.bytes": bytes, "mvcc.revision": revision });
       totals.bases++;
       totals.bytes += bytes;
       if (known.gap?.beforeRevision === 0 && !writer.needsBase) known.gap.beforeRevision = revision;
@@ -286,11 +300,12 @@ export class Uploader {
   }
 
   /** Applies the retention limits. The listing also shows gaps that lost objects have left. */
-  async #prune(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+  async #prune(writer: ArchiveWriter, signal: AbortSignal, span?: Span): Promise<void> {
     const { ports, options, known } = this.#context;
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
     await this.#check.requireEnd(writer, signal);
     const { removed } = await writer.prune(options.retention, signal);
+    span?.setAttribute("backup.deleted", removed);
     const restMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
     this.#pruneDueMs = Math.min(this.#pruneDueMs, this.#nowMs() + restMs);
     if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });

@@ -4,7 +4,7 @@ import { type MethodDescriptor, services } from "../../../packages/proto/dist/in
 import { Code } from "../../../packages/transport/dist/index.js";
 import { code, codeList, paragraphs, type Sections, sortedEntries, table } from "../markdown.ts";
 import type { Repository } from "../repository.ts";
-import { limitsTable } from "./limits.ts";
+import { limitsTable, snapshotLimitsTable } from "./limits.ts";
 
 export function apiSections(repository: Repository): Sections {
   return {
@@ -16,6 +16,7 @@ export function apiSections(repository: Repository): Sections {
     ),
     errors: errorTable(),
     limits: limitsTable(repository),
+    snapshots: snapshotLimitsTable(repository),
   };
 }
 

@@ -1,4 +1,5 @@
 import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
+import { divideMemory } from "../../../apps/server/dist/config/memory-budget.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
 import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
 import { type Fault, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
@@ -8,12 +9,7 @@ import type { Repository } from "../repository.ts";
 
 /** The limits that a client can reach, with the values that the code has for them. */
 export function limitsTable(repository: Repository): string {
-  // Most limits are private constants of the module that enforces them.
-  const constant = (path: string, name: string): number => {
-    const digits = new RegExp(`\\b${name}(?: =|:) ([\\d_]+)[;,]`).exec(repository.read(path))?.[1];
-    if (digits === undefined) throw new Error(`${path} has no number named ${name}; update ${import.meta.filename}`);
-    return Number(digits.replaceAll("_", ""));
-  };
+  const constant = constantsOf(repository);
   const server = (path: string, name: string): number => constant(`apps/server/src/${path}.ts`, name);
   const overloaded = error("server/too-many-requests");
   return table(
@@ -50,6 +46,12 @@ export function limitsTable(repository: Repository): string {
         bytes(server("core/respond/response-memory", "sortPassesMax") * responseBoundsMax.sortBytes),
         "ResourceExhausted; set a limit, or request keys only or key order",
       ],
+      ["Concurrent large sorts", count(server("core/respond/pacer", "costlyMax")), "Further ones wait"],
+      [
+        "Result that one sort holds under a limit of 256 MiB (less beside other sorts)",
+        `${Math.floor(divideMemory(2 ** 28, { frontThreads: 0 }).sortBytes / 2 / 2 ** 20)} MiB`,
+        "Up to two scans for each such part",
+      ],
       [
         "Keys in a `LeaseTimeToLive` response (less under a small `--memory-limit`)",
         bytes(responseBoundsMax.leaseKeysBytes),
@@ -85,6 +87,41 @@ export function limitsTable(repository: Repository): string {
       ],
     ],
   );
+}
+
+/** What happens to the snapshots of slow or numerous clients. */
+export function snapshotLimitsTable(repository: Repository): string {
+  const constant = constantsOf(repository);
+  const seconds = (path: string, name: string): string => `${constant(`packages/mvcc/src/${path}.ts`, name) / 1000} s`;
+  const freeBytes = constant("packages/mvcc/src/body/files.ts", "overflowFreeBytesMin");
+  const waiting = constant("apps/server/src/features/maintenance/snapshot-copies.ts", "waitingMax");
+  return table(
+    ["Condition", "Result"],
+    [
+      [
+        `A compaction has waited ${seconds("body/copy-stream", "awaitedMsMax")} for a slow client`,
+        `The rest goes to a temporary file, if ${bytes(freeBytes)} stays free. Otherwise ${seconds("body/copy-stream", "stalledMsMax")} without a read end the stream`,
+      ],
+      [`That file leaves less than ${bytes(freeBytes / 2)} free`, "The stream ends"],
+      [
+        `Copies have delayed a compaction by ${seconds("jobs/rewrite-turns", "starvedMs")}`,
+        `New snapshots wait for it, up to ${seconds("jobs/rewrite-turns", "turnMsMax")}`,
+      ],
+      [
+        "More snapshots than the [memory limit allows](../sizing.md#shares), or `--format=sqlite`",
+        `They go through temporary files, one at a time; at most ${waiting} wait`,
+      ],
+    ],
+  );
+}
+
+/** Most limits are private constants of the module that enforces them: a number, or a product of numbers. */
+function constantsOf(repository: Repository): (path: string, name: string) => number {
+  return (path, name) => {
+    const text = new RegExp(`\\b${name}(?: =|:) ([\\d_]+(?: \\* [\\d_]+)*)[;,]`).exec(repository.read(path))?.[1];
+    if (text === undefined) throw new Error(`${path} has no number named ${name}; update ${import.meta.filename}`);
+    return text.split(" * ").reduce((product, digits) => product * Number(digits.replaceAll("_", "")), 1);
+  };
 }
 
 function error(fault: Fault["code"]): string {

@@ -19,6 +19,4 @@ export {
   systemCodeOf,
   withCode,
 } from "@quorate/common";
-export {
-  parseJsonText,
-} from "@quorate/common";
+export { parseJsonText } from "@quorate/common";

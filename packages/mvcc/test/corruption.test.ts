@@ -32,6 +32,9 @@ function flip(path: string, text: string): void {
   writeFileSync(path, file);
 }
 
+const redefine = (from: string, to: string): string =>
+  `PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, '${from}', '${to}'); PRAGMA writable_schema = RESET`;
+
 async function everyAnswer(store: Mvcc): Promise<string> {
   const lines = (records: readonly Uint8Array[]) => records.map((record) => Buffer.from(record).toString("latin1"));
   const { changes } = store.history(revision(1), { revisionsMax: 1e6, bytesMax: 1e9 });
@@ -89,10 +92,17 @@ describe("a flipped bit", () => {
       "DELETE FROM history WHERE seq = 20",
       (store: Mvcc) => store.history(revision(10), { revisionsMax: 99, bytesMax: 1e9 }),
     ],
+    [
+      "the type of a record",
+      `${redefine("record BLOB", "record ANY")};
+       UPDATE history SET record = CAST(record AS TEXT) WHERE seq IN (SELECT seq FROM versions) AND length(record) < 99;
+       ${redefine("record ANY", "record BLOB")}`,
+      (store: Mvcc) => store.scrub(),
+    ],
     ["entries for old versions", "DELETE FROM versions WHERE seq > 300", (store: Mvcc) => store.backup()],
   ])("that changes %s is refused", async (_, sql, read) => {
     const path = await build();
-    new Database(path).exec(sql).close();
+    new Database(path).unsafeMode(true).exec(sql).close();
     let store: Mvcc | undefined;
     await expect(async () => {
       store = open(path);

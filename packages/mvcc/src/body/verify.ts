@@ -135,7 +135,10 @@ function* verifySignposts(db: Connection): Slices<void> {
       const [key, main, seq, rowMain, record] = row as SignpostRow;
       if (!areBytes(key)) throw inconsistency(db.name, "an entry in the index of old versions has no key");
       const order = Buffer.compare(key, after[0]) || main - after[1] || seq - after[2];
-      const isRight = record === null ? main < compactedPlusOne : rowMain === main && equalBytes(keyOf(record), key);
+      const isRight =
+        record === null
+          ? main < compactedPlusOne
+          : rowMain === main && areBytes(record) && equalBytes(keyOf(record), key);
       if (!isRight || !(order > 0))
         throw inconsistency(db.name, "the index of old versions differs from the history", key);
       after = [key, main, seq];

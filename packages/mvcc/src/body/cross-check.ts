@@ -9,10 +9,10 @@ import { prepareProbe, seqOfRevision } from "./seq-search.js";
 const prime = 0x7fff_ffff;
 
 /** Call it in a transaction. It reads no values. @throws MvccError "mvcc/corrupt", or SQLite's error. */
-export function crossCheck(db: Connection): void {
+export function crossCheck(db: Connection, { rowsPerStatement } = { rowsPerStatement: 16_384 }): void {
   verifyFences(db);
   verifyLeaseIndex(db, "main");
-  verifyAgainstHistory(db);
+  verifyAgainstHistory(db, rowsPerStatement);
 }
 
 /**
@@ -49,21 +49,12 @@ function verifyFences(db: Connection): void {
  * After the compaction revision the history has every row. Each put there is either superseded by exactly
  * one row, or it is the one that `latest` names. That is compared by the number and the sum of these rows.
  */
-function verifyAgainstHistory(db: Connection): void {
+function verifyAgainstHistory(db: Connection, rowsPerStatement: number): void {
   const { historyRows, compactedPlusOne, lastSeq, revision } = readState(db);
   const probe = prepareProbe(db);
   const first = probe(seqOfRevision({ lastSeq, lastRevision: revision }, compactedPlusOne, probe))?.seq ?? lastSeq + 1;
   const number = (sql: string): number => db.prepare(sql).pluck().get() as number;
-  const isPut = `kind <> ${rowKind.deletion} AND NOT ${isBlankSql}`;
-  const [kept, signed, live, liveSum] = db
-    .prepare(
-      `SELECT count(*), total(kind <> ${rowKind.put}), total((${isPut}) - (ifnull(previous, 0) >= ${first})),
-         ifnull(sum(iif(${isPut}, seq % ${prime}, 0) - iif(previous >= ${first}, previous % ${prime}, 0)), 0) % ${prime}
-       FROM history WHERE seq >= ${first}`,
-    )
-    .raw()
-    .get() as [number, number, number, number];
-  const rows = kept + number(`SELECT count(*) FROM history WHERE seq < ${first}`);
+  const { rows, kept, signed, live, liveSum } = tallyHistory(db, first, rowsPerStatement);
   if (rows !== historyRows) throw inconsistency(db.name, `there are ${rows} changes, and ${historyRows} are counted`);
   if (kept !== lastSeq + 1 - first) throw inconsistency(db.name, "the history has lost or gained changes");
   if (signed !== number(`SELECT count(*) FROM versions WHERE main >= ${compactedPlusOne}`)) {
@@ -74,4 +65,32 @@ function verifyAgainstHistory(db: Connection): void {
     .raw()
     .get() as [number, number];
   if (keys !== live || keySum !== liveSum) throw inconsistency(db.name, "the index of keys differs from the history");
+}
+
+/** Counts all rows, and sums up those from `first` on. A thread can be stopped only between two statements. */
+function tallyHistory(db: Connection, first: number, rowsPerStatement: number) {
+  const isPut = `kind <> ${rowKind.deletion} AND NOT ${isBlankSql}`;
+  const next = db.prepare("SELECT min(seq) FROM history WHERE seq >= ?").pluck();
+  const older = db.prepare("SELECT count(*) FROM history WHERE seq >= ? AND seq < ?").pluck();
+  const newer = db
+    .prepare(
+      `SELECT count(*), total(kind <> ${rowKind.put}), total((${isPut}) - (ifnull(previous, 0) >= ${first})),
+         ifnull(sum(iif(${isPut}, seq % ${prime}, 0) - iif(previous >= ${first}, previous % ${prime}, 0)), 0) % ${prime}
+       FROM history WHERE seq >= ? AND seq < ?`,
+    )
+    .raw();
+  const tally = { rows: 0, kept: 0, signed: 0, live: 0, liveSum: 0 };
+  for (let to = Number.NEGATIVE_INFINITY; ; ) {
+    const from = next.get(to) as number | null;
+    if (from === null) return tally;
+    if (from < to || !Number.isSafeInteger(from))
+      throw inconsistency(db.name, "the rows of the history are out of order");
+    to = from + rowsPerStatement;
+    const [kept, signed, live, liveSum] = newer.get(Math.max(from, first), to) as [number, number, number, number];
+    tally.rows += kept + (older.get(from, Math.min(to, first)) as number);
+    tally.kept += kept;
+    tally.signed += signed;
+    tally.live += live;
+    tally.liveSum = (tally.liveSum + liveSum + prime) % prime;
+  }
 }

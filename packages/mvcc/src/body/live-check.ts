@@ -1,6 +1,8 @@
 import { crc32c } from "@node-rs/crc32";
+import { crossCheck } from "./cross-check.js";
 import { readPiece } from "./database-file.js";
 import { checkedPieceBytes } from "./files.js";
+import { arePagesSound } from "./page-walk.js";
 import { type Connection, openForReading } from "./schema.js";
 import { ThreadPace } from "./thread-pace.js";
 import { verifyRows, verifyStructure } from "./verify.js";
@@ -48,7 +50,9 @@ export function checkLiveFile(request: LiveCheckRequest, begun: () => void): rea
       pace.rest();
     }
     for (const _ of verifyRows(db, { decodes: false })) pace.rest();
-    verifyStructure(db);
+    // Only SQLite declares pages corrupt, and it names the cause.
+    if (arePagesSound(db, request, () => pace.rest())) crossCheck(db);
+    else verifyStructure(db);
     return checksums;
   } finally {
     db.close();

@@ -85,11 +85,11 @@ const nativeCopyBytesMin = 256;
 /**
  * Into memory that threads share, `set` copies byte by byte unless source and target happen to lie
  * alike: twelve times the time of a plain copy. Whoever fills a batch holds its lock, so a plain copy
- * is safe.
+ * is safe. `Buffer.copy` does as `set` in later versions of Node, while `fill` copies its pattern in one piece.
  */
 function copyData(bytes: Uint8Array, at: number, data: Uint8Array): void {
   if (data.length < nativeCopyBytesMin) bytes.set(data, at);
-  else Buffer.prototype.copy.call(data, bytes, at);
+  else Buffer.prototype.fill.call(bytes, data, at, at + data.length);
 }
 
 /** What the record at the front of a batch says. */

@@ -2,6 +2,7 @@ import type { Statement } from "better-sqlite3";
 import { varintLength, writeVarint } from "@quorate/common";
 import { bytesFromLatin1 } from "../record/key-range.js";
 import { corruption } from "./corruption.js";
+import { isStandIn, join, joinedRecord } from "./large-records.js";
 import { isCompressedAt, originalAt, RecordDecoder } from "./record-decoder.js";
 import { trailer } from "./record-encoder.js";
 import { rowSqlOf } from "./row-checksums.js";
@@ -26,6 +27,9 @@ export type Piece = Readonly<{ lengths: readonly number[]; bytes?: Uint8Array<Ar
 
 /** The tag of `RangeResponse.kvs`. */
 const kvsTag = 0x12;
+/** The rows of a JSON array, in its order. A statement for each would cost as much as reading them. */
+const listedRows = "json_each(?) j LEFT JOIN history h ON h.seq = j.value";
+const missing = "an index names a record that is missing";
 
 /** The bytes that a record takes in a piece. */
 export function framedLength(recordBytes: number): number {
@@ -37,15 +41,17 @@ export class PieceReader {
   readonly #db: Connection;
   readonly #decoder: RecordDecoder;
   readonly #record: Statement;
+  readonly #joined: Statement;
   readonly #index: Statement;
   readonly #latest: Statement;
   /** Prepared once the file has format 2. */
-  #length: Statement | undefined;
+  #sizes: Statement | undefined;
 
   constructor(db: Connection) {
     this.#db = db;
     this.#decoder = new RecordDecoder(db.name, { acceptsUnchecked: false });
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
+    this.#joined = db.prepare(`SELECT ${join(joinedRecord({ size: "NULL" }, "1"))} FROM ${listedRows}`).pluck();
     this.#latest = db.prepare(
       `SELECT substr(record, -1) FROM latest l JOIN history h ON h.seq = l.seq WHERE key = ${givenValue}`,
     );
@@ -58,8 +64,7 @@ export class PieceReader {
   read(request: PieceRequest, file: Readonly<{ acceptsUnchecked: boolean }>): Piece {
     this.#decoder.acceptsUnchecked = file.acceptsUnchecked;
     if (request.kind === "records") return this.#records(request.rows, request.bytesMax);
-    if (request.kind === "lengths")
-      return { lengths: request.rows.map((row) => (row < 0 ? -row : this.#lengthOf(row))) };
+    if (request.kind === "lengths") return { lengths: this.#lengths(request.rows) };
     if (request.kind === "latest") for (const key of request.keys) this.#latest.get(bytesFromLatin1(key));
     else this.#index.get(bytesFromLatin1(request.start), request.keys);
     return { lengths: [] };
@@ -68,9 +73,20 @@ export class PieceReader {
   #records(rows: readonly number[], bytesMax: number): Piece {
     const found: (Fetched | undefined)[] = [];
     const lengths: number[] = [];
+    const seqs = rows.filter((row) => row > 0);
+    const joined = (this.#joined.get(JSON.stringify(seqs)) as Uint8Array | null) ?? new Uint8Array(0);
+    const { starts, ends } = this.#decoder.split(joined);
+    if (starts.length !== seqs.length) throw corruption(this.#db.name, missing);
+    let taken = 0;
+    const next = (seq: number): Fetched => {
+      const start = starts[taken] as number;
+      const end = (ends[taken++] as number) - start;
+      const stored = new Uint8Array(joined.buffer, joined.byteOffset + start, (starts[taken] ?? joined.length) - start);
+      return isStandIn(stored) ? this.#fetch(seq) : fetchedOf(stored, end);
+    };
     let total = 0;
     for (const row of rows) {
-      const fetched = row < 0 ? undefined : this.#fetch(row);
+      const fetched = row < 0 ? undefined : next(row);
       const length = fetched?.length ?? -row;
       found.push(fetched);
       lengths.push(length);
@@ -85,41 +101,52 @@ export class PieceReader {
       const fetched = found[i];
       if (fetched === undefined) continue;
       this.#decoder.decodeInto(fetched.stored, fetched.end, bytes.subarray(end - length, end));
-      release(fetched);
+      if (fetched.stored.buffer !== joined.buffer) release(fetched.stored);
     }
+    release(joined);
     return { lengths, bytes };
   }
 
   #fetch(seq: number): Fetched {
     const stored = this.#record.get(seq);
-    if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, "an index names a record that is missing");
-    const end = this.#decoder.verify(stored);
-    return { stored, end, length: isCompressedAt(stored, end) ? originalAt(stored, end).bytes : end };
+    if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, missing);
+    return fetchedOf(stored, this.#decoder.verify(stored));
   }
 
   /**
    * Reads no value. `typeof` and `octet_length` need only the row's first page, while `size` lies behind the
    * record. If the record itself is corrupt, reading it fails later.
    */
-  #lengthOf(seq: number): number {
-    if (this.#decoder.acceptsUnchecked) return release(this.#fetch(seq));
-    this.#length ??= this.#db
+  #lengths(rows: readonly number[]): number[] {
+    if (this.#decoder.acceptsUnchecked) return rows.map((row) => this.#lengthOf(row, undefined));
+    this.#sizes ??= this.#db
       .prepare(
-        `SELECT CASE WHEN typeof(size) = 'null' THEN octet_length(record) - ${trailer.plainBytes}
-                     WHEN ${rowSqlOf(2).isSound} THEN size END
-         FROM history h WHERE seq = ? AND typeof(checksum) = 'integer'`,
+        `SELECT json_group_array(CASE WHEN typeof(checksum) <> 'integer' THEN NULL
+           WHEN typeof(size) = 'null' THEN octet_length(record) - ${trailer.plainBytes}
+           WHEN typeof(size) = 'integer' AND ${rowSqlOf(2).isSound} THEN size END) FROM ${listedRows}`,
       )
       .pluck();
-    const length = this.#length.get(seq);
-    return typeof length === "number" && length > 0 ? length : release(this.#fetch(seq));
+    const sizes = JSON.parse(this.#sizes.get(JSON.stringify(rows)) as string) as unknown[];
+    return rows.map((row, i) => this.#lengthOf(row, sizes[i]));
+  }
+
+  #lengthOf(row: number, size: unknown): number {
+    if (row < 0) return -row;
+    if (typeof size === "number" && size > 0) return size;
+    const { stored, length } = this.#fetch(row);
+    release(stored);
+    return length;
   }
 }
 
 /** A verified record as it is stored, where its trailer begins, and its original length. */
 type Fetched = Readonly<{ stored: Uint8Array; end: number; length: number }>;
 
-/** Frees the stored bytes at once, which is cheaper than collecting them. @returns the record's length. */
-function release({ stored, length }: Fetched): number {
+function fetchedOf(stored: Uint8Array, end: number): Fetched {
+  return { stored, end, length: isCompressedAt(stored, end) ? originalAt(stored, end).bytes : end };
+}
+
+/** Frees stored bytes at once, which is cheaper than collecting them. */
+function release(stored: Uint8Array): void {
   if (stored.buffer instanceof ArrayBuffer && stored.buffer.byteLength === stored.length) stored.buffer.transfer(0);
-  return length;
 }

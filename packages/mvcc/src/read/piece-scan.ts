@@ -123,13 +123,16 @@ export class PieceScan {
 
   #pieceRows(): number {
     if (!this.#options.needsValues()) return locatedKeysMax;
-    return Math.ceil(this.#parts.pace.memory.stepBytes() / this.recordBytes);
+    const { pool, pace } = this.#parts;
+    const { length } = this.#located;
+    const pieces = Math.ceil((length * this.recordBytes) / (1.25 * pool.pieceBytes(pace.memory.stepBytes())));
+    return Math.ceil(length / pieces);
   }
 
   #request(rows: readonly Row[]): Requested {
     const { pool, pace } = this.#parts;
     const numbers = rows.map((row) => (row instanceof Uint8Array ? -row.length : row.seq));
-    const bytesMax = 1.5 * pace.memory.stepBytes();
+    const bytesMax = 1.5 * pool.pieceBytes(pace.memory.stepBytes());
     const pending = this.#options.needsValues()
       ? pool.read({ kind: "records", rows: numbers, bytesMax }, Math.max(bytesMax, this.recordBytes))
       : pool.read({ kind: "lengths", rows: numbers }, requestBytes);

@@ -35,6 +35,7 @@ const slowMs = 1000;
 const slowPreloadBytes = 16 * 1024 * 1024;
 /** Bounds the keys in one prefetch, and the prefetches that wait. Further ones would come too late. */
 const prefetchesMax = 16;
+const largePieces = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
 /** A disk reads about this much in order while it would fetch one large record. */
 const recordCostBytes = 256 * 1024;
 
@@ -67,6 +68,12 @@ export class ReadPool {
   /** Reading ahead may use half of the memory. The rest is for pieces that are needed now. */
   get mayReadAhead(): boolean {
     return this.#makeRoom(this.#limits.bytes / 2);
+  }
+
+  /** Each piece costs two messages and a step, so it takes several steps' bytes, unless small steps show that memory is short. */
+  pieceBytes(stepBytes: number): number {
+    if (stepBytes < largePieces.stepBytesMin) return stepBytes;
+    return Math.max(stepBytes, Math.min(largePieces.steps * stepBytes, largePieces.share * this.#limits.bytes));
   }
 
   notePreload(preloading: Preloading | undefined): void {

@@ -10,6 +10,9 @@ import { noSavings, type Savings } from "./savings.js";
 import { type Connection, rowKind } from "./schema.js";
 import { KeyList, type SortedKeys } from "./sorted-keys.js";
 
+/** With their index pages, so many bytes of records fill about one step of the write-back. */
+const stepBytes = 768 * 1024;
+
 /**
  * Writes changes into the tables of keys and records. When a row is refused, the whole transaction is taken back. So SQLite
  * need not keep copies of pages to take back a single statement, which `OR FAIL` tells it.
@@ -43,24 +46,27 @@ export class ChangeWriter {
   /**
    * Call it in a transaction.
    * @param firstSeq belongs to the first of the changes.
+   * @param step is called before each `stepBytes` of stored records.
    * @returns what compression has saved.
    */
-  write(changes: PackedChanges, firstSeq: number): Savings {
+  write(changes: PackedChanges, firstSeq: number, step: () => void = () => {}): Savings {
     this.#keys.clear();
-    const savings = this.#appendHistory(changes, firstSeq);
+    const savings = this.#appendHistory(changes, firstSeq, step);
     this.#writeKeys(changes, this.#keys.sorted(), firstSeq);
     return savings;
   }
 
-  #appendHistory(changes: PackedChanges, firstSeq: number): Savings {
+  #appendHistory(changes: PackedChanges, firstSeq: number, step: () => void): Savings {
     const [rows, encoder] = [this.#history, this.#encoder];
-    for (let place = 0; place < changes.length; place++) {
+    for (let place = 0, untilStep = 0; place < changes.length; place++) {
+      for (; untilStep <= 0; untilStep += stepBytes) step();
       changes.moveTo(place);
       const { run, recordStart, recordEnd } = changes;
       this.#keys.add(run, keyStartOf(run, recordStart), keyEndOf(run, recordStart));
       encoder?.encode(run, recordStart, recordEnd);
       if (encoder === undefined) rows.row(run, recordStart, recordEnd);
       else rows.row(encoder.bytes, encoder.start, encoder.end);
+      untilStep -= encoder === undefined ? recordEnd - recordStart : encoder.end - encoder.start;
       rows.count(firstSeq + place);
       rows.count(changes.main);
       rows.count(changes.sub);

@@ -133,7 +133,10 @@ export class BodyExecutor {
   #execute(job: BodyJob): Outcome {
     switch (job.kind) {
       case "flush":
-        return { fenceEdits: this.#writer.flush(job), runs: job.runs };
+        return {
+          fenceEdits: this.#writer.flush(job, job.writesBack ? this.#openWriteBack().logStepper() : undefined),
+          runs: job.runs,
+        };
       case "roll-back":
         if (this.#db.inTransaction) this.#rollBack();
         return {};
@@ -196,13 +199,17 @@ export class BodyExecutor {
     this.#writer = new BodyWriter(this.#db);
   }
 
-  #sendToDisk({ isBeforeCheckpoint }: BodyJob & { kind: "write-back" }): Outcome {
+  #openWriteBack(): WriteBack {
     this.#writeBack ??= new WriteBack(this.#db, realPathOf(this.#path));
-    this.#writeBack.writeLog();
+    return this.#writeBack;
+  }
+
+  #sendToDisk({ isBeforeCheckpoint }: BodyJob & { kind: "write-back" }): Outcome {
+    this.#openWriteBack().writeLog();
     if (!isBeforeCheckpoint) return {};
     // The commit that `writeDatabase` needs. It changes one page, without which the file is still complete.
     this.#writer.inTransaction(() => this.#writer.writeSlack(this.#writer.size().slackPages));
-    this.#writeBack.writeDatabase();
+    this.#openWriteBack().writeDatabase();
     return {};
   }
 

@@ -71,6 +71,8 @@ export type RewriteState = Readonly<
 export type BodyJob =
   | {
       kind: "flush";
+      /** Sends what earlier flushes have left in SQLite's log to the disk meanwhile. */
+      writesBack?: boolean;
       /** Packed changes, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];

@@ -46,6 +46,8 @@ export class WriteBack {
   readonly #path: string;
   #file: WrittenFile | undefined;
   #log: WrittenFile | undefined;
+  /** The last step of the log that has been started. */
+  #started: ByteRange | undefined;
 
   /** @param path the real path of the file that `db` has open. */
   constructor(db: Connection, path: string) {
@@ -59,6 +61,26 @@ export class WriteBack {
     this.#log ??= WrittenFile.openIfPossible(`${this.#path}-wal`);
     const { log, checkpointed } = this.#checkpoint("NOOP");
     this.#log?.writeBack(stepsOfRange([this.#frameAt(checkpointed), this.#frameAt(log)]));
+    this.#started = [this.#frameAt(log) - 1, this.#frameAt(log)];
+  }
+
+  /**
+   * Call it outside a transaction. @returns a function that waits for the last step of the log, and starts the next.
+   * A flush calls it as it goes, so that the disk writes the earlier flushes meanwhile.
+   */
+  logStepper(): () => void {
+    this.#log ??= WrittenFile.openIfPossible(`${this.#path}-wal`);
+    const { log, checkpointed } = this.#checkpoint("NOOP");
+    const isNewLog = log === checkpointed || (this.#started?.[1] ?? 0) > this.#frameAt(log);
+    if (isNewLog) this.#started = undefined;
+    const steps = stepsOfRange([this.#started?.[1] ?? this.#frameAt(checkpointed), this.#frameAt(log)]);
+    return () => {
+      const { value: step, done } = steps.next();
+      if (done === true) return;
+      if (this.#started !== undefined) this.#log?.writeBack([this.#started]);
+      this.#log?.writeBack([step], "start");
+      this.#started = step;
+    };
   }
 
   /**

@@ -70,14 +70,14 @@ export class BodyWriter {
   }
 
   /** Writes runs of changes that follow each other, and what goes with them, in one transaction. */
-  flush(job: FlushedChanges): FenceEdits {
+  flush(job: FlushedChanges, step?: () => void): FenceEdits {
     const { bucketChanges, state } = job;
     const changes = new PackedChanges(job.runs);
     const firstSeq = this.#end.lastSeq + 1;
     assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
-      const savings = writer?.write(changes, firstSeq) ?? noSavings;
+      const savings = writer?.write(changes, firstSeq, step) ?? noSavings;
       let { bucketRows } = this.state;
       for (const change of bucketChanges) bucketRows += this.#changeBucket(change);
       this.writeState(this.#format === 1 || bucketChanges.length === 0 ? state : { ...state, bucketRows });

@@ -3,14 +3,14 @@ import { createRequire } from "node:module";
 import { constants } from "node:os";
 import { withCode } from "@quorate/common";
 
-/** SYNC_FILE_RANGE_WAIT_BEFORE, SYNC_FILE_RANGE_WRITE and SYNC_FILE_RANGE_WAIT_AFTER. */
-const writeAndWait = 7;
+/** SYNC_FILE_RANGE_WRITE, and that with SYNC_FILE_RANGE_WAIT_BEFORE and SYNC_FILE_RANGE_WAIT_AFTER. */
+const modes = { start: 2, complete: 7 } as const;
 const { EINTR, EINVAL, ENOSYS, ENOTSUP, EPERM, ESPIPE } = constants.errno;
 /** The kernel, a sandbox or the file system has declined the call. No write has failed. */
 const declined: ReadonlySet<number> = new Set([EINTR, EINVAL, ENOSYS, ENOTSUP, EPERM, ESPIPE]);
 
 /** @returns 0 or the error number. */
-type WriteRange = (descriptor: number, from: number, length: number) => number;
+type WriteRange = (descriptor: number, from: number, length: number, flags: number) => number;
 
 let writeRange: WriteRange | undefined;
 
@@ -18,7 +18,7 @@ function loadWriteRange(): WriteRange {
   try {
     const koffi = createRequire(import.meta.url)("koffi") as typeof import("koffi");
     const call = koffi.load(null).func("int sync_file_range(int, int64_t, int64_t, unsigned int)");
-    return (descriptor, from, length) => (call(descriptor, from, length, writeAndWait) === 0 ? 0 : koffi.errno());
+    return (descriptor, from, length, flags) => (call(descriptor, from, length, flags) === 0 ? 0 : koffi.errno());
   } catch {
     return () => ENOSYS; // This is not Linux, or the optional package is missing.
   }
@@ -47,10 +47,10 @@ export class WrittenFile {
    * Writes the dirty pages of one range after the other to the disk, where the system can. That does not make them durable.
    * @throws when a write has failed, which is as final as a failed sync.
    */
-  writeBack(ranges: Iterable<readonly [from: number, to: number]>): void {
+  writeBack(ranges: Iterable<readonly [from: number, to: number]>, mode: keyof typeof modes = "complete"): void {
     writeRange ??= loadWriteRange();
     for (const [from, to] of ranges) {
-      const errno = writeRange(this.#descriptor, from, to - from);
+      const errno = writeRange(this.#descriptor, from, to - from, modes[mode]);
       if (declined.has(errno)) return;
       if (errno === 0) continue;
       const name = Object.entries(constants.errno).find(([, number]) => number === errno)?.[0];

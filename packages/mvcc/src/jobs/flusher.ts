@@ -186,11 +186,8 @@ export class Flusher {
     if (isAsked && !this.#isPausing && !this.#isFileHeld()) return this.#checkpoint({ isRequired: true });
     if (this.#periodic.next === "flush" && this.#head.isEmpty) this.#periodic.flushed();
     if (this.#periodic.next === "checkpoint") return this.#checkpoint({ isRequired: false });
-    if (this.#settings.writesBack && this.#logBytes - this.#writtenBack.log >= logWriteBackBytes) {
-      return this.#writeBack({ isBeforeCheckpoint: false });
-    }
     if (this.#periodic.next === "flush" || this.#needsFlush()) return this.#flush();
-    return undefined;
+    return this.#needsLogWriteBack ? this.#writeBack({ isBeforeCheckpoint: false }) : undefined;
   }
 
   /** Nothing will be written any more: those who wait are told why. */
@@ -217,6 +214,10 @@ export class Flusher {
     this.#timer = undefined;
   }
 
+  get #needsLogWriteBack(): boolean {
+    return this.#settings.writesBack && this.#logBytes - this.#writtenBack.log >= logWriteBackBytes;
+  }
+
   #needsFlush(): boolean {
     const waits = (waiter: Waiter): boolean => waiter.index > this.flushed.index;
     if (this.#flushWaiters.some(waits) || this.#durableWaiters.some(waits)) return true;
@@ -234,6 +235,7 @@ export class Flusher {
     const bytes = runs.reduce((sum, run) => sum + run.length, 0);
     const job: BodyJob = {
       kind: "flush",
+      writesBack: this.#settings.writesBack,
       runs,
       bucketChanges: layers.flatMap((layer) => layer.bucketChanges),
       state: {
@@ -253,7 +255,8 @@ export class Flusher {
       this.#state = { ...this.#state, flushed: applied, lastSeq };
       this.#listener.flushed(layers, result);
       this.#head.dropOldest(layers, result.runs ?? []);
-      this.#isDue = this.#isDue && this.#head.layers.length > 1;
+      // Under a load that fills the head, the store thread must not idle until it has filled again.
+      this.#isDue = (this.#isDue || this.#drainWaiters.length > 0) && this.#head.layers.length > 1;
       this.#flushWaiters = settle(this.#flushWaiters, applied.index);
       this.#periodic.flushed();
       this.#tellDrained();

@@ -6,7 +6,7 @@ import Database from "better-sqlite3";
 import fc from "fast-check";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { BodyExecutor } from "../../src/body/executor.js";
-import { type ByteRange, stepLimits, stepsOfPages } from "../../src/body/write-back.js";
+import { type ByteRange, stepLimits, stepsOfPages, WriteBack } from "../../src/body/write-back.js";
 import { WrittenFile } from "../../src/body/written-file.js";
 import { MvccTelemetry } from "../../src/jobs/telemetry.js";
 import { contentOf, entriesOf, putAll } from "../support/fragment.js";
@@ -59,6 +59,28 @@ it("writes the pages of a checkpoint back, and leaves its completion and sync to
   reader.close();
   expect(executor.run({ kind: "checkpoint" }).isComplete).toBe(true);
   executor.close();
+});
+
+it("keeps one step of the log in flight during flushes, and begins again with the log", () => {
+  const path = `${scratchDirectory()}/db`;
+  const db = new Database(path).exec("PRAGMA journal_mode = WAL; CREATE TABLE a AS SELECT randomblob(2500000)");
+  const writeBack = new WriteBack(db, path);
+  const calls: string[] = [];
+  vi.spyOn(WrittenFile.prototype, "writeBack").mockImplementation(([range], mode = "complete") => {
+    calls.push(`${mode} ${Math.floor((range?.[0] ?? -1) / stepLimits.bytes)}`);
+  });
+  const flush = (steps: number) => {
+    const step = writeBack.logStepper();
+    for (let i = 0; i < steps; i++) step();
+    return calls.splice(0).join();
+  };
+  expect([flush(2), flush(5)]).toEqual(["start 0,complete 0,start 1", "complete 1,start 2"]);
+  db.pragma("wal_checkpoint");
+  expect(flush(1)).toBe("");
+  db.exec("CREATE TABLE b AS SELECT randomblob(500000)");
+  expect(flush(2)).toBe("start 0");
+  db.close();
+  writeBack.close();
 });
 
 it("precedes the large checkpoints of a paced store, also in a new file", async () => {

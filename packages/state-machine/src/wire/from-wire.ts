@@ -49,7 +49,10 @@ const byKey = { order: "none", target: "key" } as const;
 export function rangeQueryFromWire(request: RangeRequest): RangeQuery {
   return {
     // Most ask for one key: what is empty need not be copied.
-    range: keyRangeFromWire(request.key.slice(), request.rangeEnd.length === 0 ? noBytes : request.rangeEnd.slice()),
+    range: keyRangeFromWire(
+      new Uint8Array(request.key),
+      request.rangeEnd.length === 0 ? noBytes : request.rangeEnd.slice(),
+    ),
     revision: requestedRevision(request.revision),
     limit: requestedBound(request.limit),
     sort: sortFromWire(request),

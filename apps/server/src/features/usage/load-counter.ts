@@ -9,7 +9,7 @@ import { LoadTable, type Row } from "./load-table.js";
 type Subject = ToCore | string | undefined;
 
 export const rowsMax = 512;
-/** In each period, this many events of a client, and of all clients, count exactly. A request has about three. */
+/** In each period, this many events of a client, and of all clients, count exactly. A request has up to three. */
 const exactEvents = { client: 300, all: 1200 } as const;
 /** Beyond those, an event is sampled with its share of the period's requests, bytes and time so far, times this. */
 const samplingFactor = 24;

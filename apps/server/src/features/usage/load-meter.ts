@@ -14,9 +14,15 @@ import { countsAt, LoadTable, type Row } from "./load-table.js";
  * process or its disk has stalled, which is not the fault of the client that happened to be served.
  */
 const stepMsMax = 80;
+const uncountedWatchersMax = 4096;
 
-type Call = ToCore & Readonly<{ caller: Caller }>;
-type OpenWatchers = { readonly clients: LoadTable; readonly prefixes: LoadTable; count: number };
+type Call = ToCore & Readonly<{ caller: Caller; serial: number }>;
+type OpenWatchers = {
+  readonly clients: LoadTable;
+  readonly prefixes: LoadTable;
+  count: number /** Those with events that have not been counted yet. */;
+  readonly uncounted: CountedWatcher[];
+};
 
 /** Turns the kernel's messages and work into counts. */
 export class LoadMeter implements FlowObserver {
@@ -24,18 +30,28 @@ export class LoadMeter implements FlowObserver {
   readonly #counter = new LoadCounter();
   /** The calls and watch streams that the API layer has open. */
   readonly #calls = new IdMap<Call>();
+  /**
+   * The latest call, which is not among `#calls`, and its load so far. Most gets end before the next call
+   * arrives, so they are counted in one piece and never looked up.
+   */
+  #latest: Call | undefined;
+  #latestFlow: Flow;
+  readonly #latestLoad = { sentBytes: 0, timeMs: 0, isOpen: false };
   readonly #streams = new Map<number, Flow>();
   readonly #watchers: OpenWatchers = {
     clients: new LoadTable(rowsMax),
     prefixes: new LoadTable(rowsMax, parentOfPrefix),
     count: 0,
+    uncounted: [],
   };
 
   constructor(flows: Flows) {
     this.#flows = flows;
+    this.#latestFlow = flows.internal;
   }
 
   received(request: ToCore): void {
+    this.#countLatest();
     switch (request.kind) {
       case "watch-open":
         return void this.#streams.set(request.stream, this.#flows.of(request.caller));
@@ -46,16 +62,25 @@ export class LoadMeter implements FlowObserver {
       case "cancel":
         return void this.#calls.delete(request.serial);
     }
-    if (!("caller" in request) || request.caller?.connection === undefined) return;
-    const flow = this.#flows.of(request.caller);
-    this.#calls.set(request.serial, request as Call);
-    this.#countRequest(flow, request);
+    const { caller } = request as Partial<Call>;
+    if (caller?.connection === undefined) return;
+    this.#latest = request as Call;
+    this.#latestFlow = this.#flows.of(caller);
+    this.#latestLoad.isOpen = true;
   }
 
   sent(response: FromCore): void {
     const { kind } = response;
     if (kind === "watch" || kind === "state") return;
     const { serial } = response;
+    if (serial === this.#latest?.serial) {
+      if (kind === "reply") {
+        this.#latestLoad.isOpen = false;
+        this.#latestLoad.sentBytes = lengthOf(response.parts);
+        return;
+      }
+      this.#countLatest();
+    }
     if (kind === "fail") return void (this.#calls.delete(serial) || this.#streams.delete(serial));
     const call = this.#calls.get(serial);
     if (call === undefined) return;
@@ -66,7 +91,9 @@ export class LoadMeter implements FlowObserver {
   readonly worked = ({ flow, request }: Account, ms: number): void => {
     if (flow === this.#flows.internal) return;
     const isPlausible = ms <= stepMsMax || (request?.kind === "propose" && request.coversRange === true);
-    this.#counter.add(flow, request, 0, 0, 0, isPlausible ? ms : stepMsMax);
+    const timeMs = isPlausible ? ms : stepMsMax;
+    if (request !== undefined && request === this.#latest) this.#latestLoad.timeMs += timeMs;
+    else this.#counter.add(flow, request, 0, 0, 0, timeMs);
   };
 
   watcherAdded(flow: Flow, range: KeyRange): WatcherObserver | undefined {
@@ -75,6 +102,8 @@ export class LoadMeter implements FlowObserver {
 
   /** The load since the last call, with the watchers that are open now. */
   take(): Period {
+    this.#countLatest();
+    countEvents(this.#watchers);
     const period = this.#counter.take();
     period.total.watchers = this.#watchers.count;
     for (const table of ["clients", "prefixes"] as const) {
@@ -83,9 +112,23 @@ export class LoadMeter implements FlowObserver {
     return period;
   }
 
+  #countLatest(): void {
+    const call = this.#latest;
+    if (call === undefined) return;
+    const load = this.#latestLoad;
+    this.#counter.add(this.#latestFlow, call, 1, bytesOf(call), load.sentBytes, load.timeMs);
+    if (load.isOpen) this.#calls.set(call.serial, call);
+    this.#latest = undefined;
+    load.sentBytes = load.timeMs = 0;
+  }
+
   #countRequest(flow: Flow, request: ToCore): void {
     if (flow !== this.#flows.internal) this.#counter.add(flow, request, 1, bytesOf(request), 0, 0);
   }
+}
+
+function countEvents({ uncounted }: OpenWatchers): void {
+  for (const watcher of uncounted.splice(0)) watcher.count();
 }
 
 class CountedWatcher implements WatcherObserver {
@@ -94,6 +137,7 @@ class CountedWatcher implements WatcherObserver {
   readonly #flow: Flow;
   readonly #client: Row;
   readonly #prefix: Row;
+  #sentBytes = 0;
 
   constructor(counter: LoadCounter, open: OpenWatchers, flow: Flow, range: KeyRange) {
     this.#counter = counter;
@@ -107,7 +151,14 @@ class CountedWatcher implements WatcherObserver {
   }
 
   sent(bytes: number): void {
-    this.#counter.add(this.#flow, this.#prefix.key, 0, 0, bytes, 0);
+    const isListed = this.#sentBytes > 0;
+    this.#sentBytes += bytes;
+    if (!isListed && this.#open.uncounted.push(this) >= uncountedWatchersMax) countEvents(this.#open);
+  }
+
+  count(): void {
+    this.#counter.add(this.#flow, this.#prefix.key, 0, 0, this.#sentBytes, 0);
+    this.#sentBytes = 0;
   }
 
   removed(): void {

@@ -65,7 +65,7 @@ function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf
   ];
 }
 
-function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
+function writeWaits({ path, parts, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
   const own = parts.find(({ member }) => member === self);
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
@@ -88,13 +88,14 @@ function writeWaits({ parts, startMs, endMs }: KeptRequest, self: MemberId, name
   const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
   const appliedMs = pieceNamed(own, "core.watch")?.startMs ?? apply.endMs;
   const name = nameOf(self);
+  const compacting = { what: `removing compacted revisions on member ${name}`, members: [] };
   return [
     ...waits,
     { startMs: committedMs, endMs: knownMs, ...between(leader.member, self, nameOf) },
     { startMs: knownMs, endMs: apply.startMs, what: `waiting for earlier entries on member ${name}`, members: [] },
     { startMs: apply.startMs, endMs: appliedMs, what: `applying it on member ${name}`, members: [] },
     { startMs: appliedMs, endMs: apply.endMs, what: `delivering watch events on member ${name}`, members: [] },
-    { startMs: apply.endMs, endMs, ...busy },
+    { startMs: apply.endMs, endMs, ...(path.endsWith("/Compact") ? compacting : busy) },
   ];
 }
 

@@ -57,7 +57,7 @@ export function openRequestParts(
   const access = new Access(state, (path) => features.routeOf(path).permission);
   const admission = new Admission({ access, progress, requests, core }, options);
   const writes = new WriteQueue(
-    { scheduler, waits, requests, log, progress, proposals, propose: core.propose },
+    { scheduler, waits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
     options,
     ports,
   );

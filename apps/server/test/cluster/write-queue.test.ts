@@ -38,3 +38,43 @@ it.each([
   await cluster.advance(300);
   expect([lost.isOver, new Set(calls.map(({ status }) => status?.code))]).toEqual([false, new Set([0])]);
 });
+
+it("proposes a lone client's burst at once, after it has kept the member busy", async () => {
+  const { harness, follower, flood } = await start();
+  const queuedOfBurst = async () => {
+    flood(150);
+    const { queuedWrites } = harness.member(follower).core.load();
+    await harness.cluster.advance(500);
+    return queuedWrites;
+  };
+  expect(await queuedOfBurst()).toBeGreaterThan(100);
+  await queuedOfBurst();
+  expect(await queuedOfBurst()).toBe(0);
+});
+
+it.each(["drains", "stays stalled"])(
+  "holds a flood back before the write buffer is full, which then %s",
+  async (end) => {
+    const harness = await mustStart({ options: { headBytesMax: 400_000, scheduling: { writeWindowMs: 0.05 } } });
+    const leader = await harness.led();
+    const { databaseDisk } = harness.cluster.machine(leader);
+    const other = harness.founders.find((id) => id !== leader) as MemberId;
+    const queued = () => harness.member(leader).core.load().queuedWrites;
+    databaseDisk.set("stalled");
+    const calls = Array.from({ length: 60 }, () =>
+      harness.begin(leader, "KV/Put", { key: "p", value: "x".repeat(10_000) }),
+    );
+    await harness.cluster.advance(500);
+    expect(queued()).toBe(25);
+    await harness.must(other, "KV/Put", { key: "q" });
+    expect((await harness.must(leader, "KV/Range", { key: "q" })).count).toBe(1n);
+    expect(queued()).toBe(25);
+    if (end === "stays stalled") {
+      await harness.cluster.advance(1800);
+      expect(queued()).toBeLessThan(25);
+    }
+    databaseDisk.set("healthy");
+    await harness.cluster.advance(500);
+    expect(new Set(calls.map(({ status }) => status?.code))).toEqual(new Set([0]));
+  },
+);

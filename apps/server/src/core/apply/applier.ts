@@ -125,8 +125,8 @@ export class Applier {
     this.#queue = new ApplyQueue(
       {
         apply: (entry, nowMs) => this.#apply(entry, nowMs),
-        finished: (ms, nowMs) => {
-          if (this.#finishedWrite !== undefined) parts.writes.applied(this.#finishedWrite, ms, nowMs);
+        finished: (ms, nowMs, busyMs) => {
+          if (this.#finishedWrite !== undefined) parts.writes.applied(this.#finishedWrite, ms, nowMs, busyMs);
           this.#finishedWrite = undefined;
         },
         damaged: (error) => this.#damaged(error),

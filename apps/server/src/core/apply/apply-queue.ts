@@ -12,8 +12,8 @@ type Budget = Pick<Scheduler, "mayApply" | "applied" | "continueApply">;
 export interface ApplyTarget {
   /** @returns the steps that are left of an entry which takes more than one. */
   apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined;
-  /** An entry has been applied, and has had the thread for `ms` in all its steps. */
-  finished(ms: number, nowMs: number): void;
+  /** An entry has been applied, and has had the thread for `ms` in all its steps. The queue was last empty `busyMs` ago. */
+  finished(ms: number, nowMs: number, busyMs: number): void;
   /** False while the store's head is full: apply has to wait for the disk. */
   hasRoom(): boolean;
   /** Runs `run` once there may be room again. */
@@ -37,6 +37,7 @@ export class ApplyQueue {
   /** The steps of the entry at `#next`, once it has begun. */
   #steps: WaitingSteps<void> | undefined;
   #entryMs = 0;
+  #busySinceMs: number | undefined;
   #isWaiting = false;
   #isStopped = false;
 
@@ -54,6 +55,7 @@ export class ApplyQueue {
   /** Takes a run of entries. They are applied now, unless earlier ones still wait. */
   push(entries: readonly Entry[]): void {
     if (this.backlog === 0) {
+      this.#busySinceMs = undefined;
       this.#queue = entries as Entry[];
       this.#next = 0;
     } else {
@@ -99,6 +101,8 @@ export class ApplyQueue {
     this.#isWaiting = false;
     if (this.#isStopped) return;
     let nowMs = this.#clock.monotonicMs();
+    this.#busySinceMs ??= nowMs;
+    const busySinceMs = this.#busySinceMs;
     let last: Entry | undefined;
     // An entry that was waiting may have been committed by the store, and nothing may see that before its last step.
     let mustStep = this.#steps !== undefined;
@@ -112,7 +116,7 @@ export class ApplyQueue {
       this.#entryMs += nowMs - startMs;
       this.#budget.applied(Math.max(nowMs - startMs, isDone ? 0 : stepMsMin));
       if (!isDone) continue;
-      this.#target.finished(this.#entryMs, nowMs);
+      this.#target.finished(this.#entryMs, nowMs, nowMs - busySinceMs);
       this.#entryMs = 0;
       this.#next++;
       last = entry;

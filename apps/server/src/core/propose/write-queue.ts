@@ -1,4 +1,5 @@
 import { type Clock, IdMap } from "@quorate/common";
+import type { Mvcc } from "@quorate/mvcc";
 import type { ToCore } from "../contract/core-link.js";
 import { type CoreOptions, schedulingOf } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
@@ -7,7 +8,9 @@ import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
 import type { Flow } from "../schedule/flows.js";
 import type { QueueWaits } from "../schedule/queue-waits.js";
 import type { Scheduler } from "../schedule/scheduler.js";
+import { BufferHold } from "./buffer-hold.js";
 import type { Proposals } from "./proposals.js";
+import { WriteBalance } from "./write-balance.js";
 import { WriteWindow } from "./write-window.js";
 
 export type WriteRequest = Extract<ToCore, { kind: "propose" }>;
@@ -32,6 +35,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: Requests;
+  mvcc: Pick<Mvcc, "headBytes" | "onHeadDrained">;
   log: Readonly<{ lastIndex: number }>;
   progress: Pick<Progress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;
@@ -54,6 +58,10 @@ const outlierFactor = 8;
 const inFlightMax = { window: 1600, waiting: 4800 };
 /** A flow that has not written for so long is sparse. Between two fillings of the window, such flows may add its minimum to it. */
 const sparseMs = 50;
+/** The most that the apply of single keys counts there. Rare writes run cold code, and would look too expensive. */
+const bypassShare = 1 / 8;
+/** In minimum windows: the least window while no writer is light, and the work in a period that it takes to know that. */
+const even = { window: 32, work: 4 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -71,7 +79,10 @@ export class WriteQueue implements RequestOwner {
   readonly #clock: Clock;
   readonly #queue: FairQueue<Write>;
   readonly #tickets = new IdMap<Ticket<Write>>();
-  readonly #window: WriteWindow;
+  readonly #narrow: WriteWindow;
+  readonly #wide: WriteWindow;
+  readonly #balance: WriteBalance;
+  readonly #hold: BufferHold;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
   /** It holds what the leader would otherwise have taken into its log, or deferred. */
@@ -86,10 +97,12 @@ export class WriteQueue implements RequestOwner {
   #bypassedMs = 0;
   #queuedBytes = 0;
   #isResuming = false;
+  /** The index of the last of these writes that was applied. */
+  #lastIndex = 0;
 
   constructor(
     parts: Parts,
-    options: Pick<CoreOptions, "raft" | "limits" | "memory" | "scheduling">,
+    options: Pick<CoreOptions, "raft" | "limits" | "memory" | "store" | "scheduling">,
     ports: { clock: Clock },
   ) {
     this.#parts = parts;
@@ -97,7 +110,11 @@ export class WriteQueue implements RequestOwner {
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
     parts.scheduler.writes = this.#queue;
-    this.#window = new WriteWindow(this.#windowMsMin);
+    this.#narrow = new WriteWindow(this.#windowMsMin);
+    this.#wide = new WriteWindow(this.#windowMsMin, even.window);
+    this.#balance = new WriteBalance(even.work * this.#windowMsMin);
+    const bufferBytes = options.store.headBytesMax ?? options.memory?.writeBufferBytes ?? Number.POSITIVE_INFINITY;
+    this.#hold = new BufferHold(parts.mvcc, bufferBytes, () => this.#fillLater());
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
     this.#queuedBytesMax = this.#bytesMax + (options.memory?.deferredBytes ?? 0);
     this.#heartbeatMs = options.raft.heartbeatMs;
@@ -125,8 +142,8 @@ export class WriteQueue implements RequestOwner {
     };
     const isSparse = nowMs - flow.wroteAtMs >= sparseMs;
     flow.wroteAtMs = nowMs;
-    if ((this.#queue.size === 0 && this.#isOpen(nowMs)) || (isSparse && this.#takeBypass(write)))
-      return void this.#propose(write, nowMs);
+    if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
+    if ((isSparse || this.#isHeld(nowMs)) && this.#takeBypass(write)) return void this.#propose(write, nowMs);
     if (propose === undefined) {
       if (this.#isFullFor(flow)) return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
       this.#parts.requests.enter(request.serial, this);
@@ -143,16 +160,19 @@ export class WriteQueue implements RequestOwner {
   }
 
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
-  applied(write: Write, applyMs: number, nowMs: number): void {
+  applied(write: Write, applyMs: number, nowMs: number, applyBusyMs: number): void {
     const { flow, request } = write;
     const plausibleMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, entryMs));
     if (request.coversRange !== true) flow.keyWriteMs += (plausibleMs - flow.keyWriteMs) * weight.key;
     else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
+    const { index } = this.#parts.progress.applied;
+    const remoteEntries = index - 1 - Math.max(this.#lastIndex, write.appliedIndex);
+    this.#lastIndex = index;
+    this.#balance.count(flow, write.costMs, remoteEntries * entryMs, nowMs);
     // The last write of a batch has waited longest, as one behind it would.
     if (write.next?.proposedMs !== write.proposedMs) {
-      const entries = this.#parts.progress.applied.index - write.appliedIndex;
-      this.#window.sample(write, nowMs, entries, this.#queue.size > 0);
+      this.#window.sample(write, nowMs, index - write.appliedIndex, this.#queue.size > 0, applyBusyMs);
     }
     while (this.#oldest !== undefined && this.#oldest !== write) this.#releaseOldest();
     if (this.#oldest === write) this.#releaseOldest();
@@ -165,6 +185,10 @@ export class WriteQueue implements RequestOwner {
     this.#fill();
   }
 
+  get #window(): WriteWindow {
+    return this.#balance.isEven ? this.#wide : this.#narrow;
+  }
+
   #fill(): void {
     if (this.#queue.size === 0) return void this.#queue.peek();
     const { requests, waits } = this.#parts;
@@ -173,7 +197,8 @@ export class WriteQueue implements RequestOwner {
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
       if (!this.#isOpen(nowMs)) return;
       const write = ticket.item;
-      if (refusedMs >= this.#windowMsMin) return this.#resumeLater(write.flow);
+      // Refused writes do not fill the window, so a long run of them is divided over iterations.
+      if (refusedMs >= this.#windowMsMin) return this.#fillLater();
       this.cancel(write.request.serial);
       if (write.propose === undefined) requests.leave(write.request.serial);
       waits.record(write, write.sinceMs, nowMs);
@@ -209,7 +234,11 @@ export class WriteQueue implements RequestOwner {
 
   /** An occasional small write need not wait for the next batch, which would double its latency. */
   #takeBypass(write: Write): boolean {
-    const bypassedMs = this.#bypassedMs + this.#costOf(write);
+    const { request } = write;
+    const costMsMax = request.coversRange
+      ? Number.POSITIVE_INFINITY
+      : transferMs(request) + bypassShare * this.#windowMsMin;
+    const bypassedMs = this.#bypassedMs + Math.min(this.#costOf(write), costMsMax);
     if (bypassedMs > this.#windowMsMin || this.#queue.sizeOf(write.flow) > 0) return false;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
     this.#bypassedMs = bypassedMs;
@@ -229,6 +258,7 @@ export class WriteQueue implements RequestOwner {
    * The bytes stay well below those at which Raft refuses proposals.
    */
   #isOpen(nowMs: number): boolean {
+    if (this.#isHeld(nowMs)) return false;
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return this.#mayBeLost(nowMs);
     const excessMs = this.#inFlightMs - this.#window.sizeMs;
@@ -238,6 +268,10 @@ export class WriteQueue implements RequestOwner {
     const allowedMs = ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
     if (this.#inFlightCount < inFlightMax.window) return excessMs < allowedMs;
     return this.#inFlightCount < inFlightMax.waiting && this.#inFlightMs < allowedMs;
+  }
+
+  #isHeld(nowMs: number): boolean {
+    return this.#hold.holds(this.#inFlightBytes, nowMs);
   }
 
   /** The log is idle, or has moved on without the writes in flight. One more write per heartbeat finds out. */
@@ -272,9 +306,9 @@ export class WriteQueue implements RequestOwner {
     return Math.max(rangeWriteMs, rangeShare.min * this.#windowMsMin);
   }
 
-  /** Refused writes do not fill the window, so a long run of them is divided over iterations. */
-  #resumeLater(flow: Flow): void {
-    if (this.#isResuming) return;
+  #fillLater(): void {
+    const flow = this.#queue.peek()?.item.flow;
+    if (this.#isResuming || flow === undefined) return;
     this.#isResuming = true;
     const run = (): void => {
       this.#isResuming = false;

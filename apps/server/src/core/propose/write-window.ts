@@ -1,6 +1,8 @@
 /** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
 const growthMax = 128;
 const slack = 40;
+/** In multiples of the least size: how long a committed write should wait for apply. */
+const applySlack = 20;
 /** The base latency is valid for this many times itself, and at least for the second time. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
@@ -14,15 +16,18 @@ const baseEntries = 256;
  */
 export class WriteWindow {
   readonly #minMs: number;
+  readonly #unitMs: number;
   #sizeMs: number;
   #baseLatencyMs = 0;
   #baseUntilMs = Number.NEGATIVE_INFINITY;
   #isMeasuringBase = false;
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(minMs: number) {
-    this.#minMs = minMs;
-    this.#sizeMs = minMs;
+  /** @param units the least size, in minimum windows. */
+  constructor(unitMs: number, units = 1) {
+    this.#unitMs = unitMs;
+    this.#minMs = units * unitMs;
+    this.#sizeMs = this.#minMs;
   }
 
   get sizeMs(): number {
@@ -34,18 +39,21 @@ export class WriteWindow {
    * @param write `aheadMs` is the work that was in flight when it was proposed.
    * @param entries of all members that were applied while it was in flight.
    * @param isLimiting other writes wait for the window. Otherwise its size does not matter, and stays.
+   * @param applyBusyMs how long apply has had a backlog. A larger window would only add to that.
    */
   sample(
     write: Readonly<{ proposedMs: number; aheadMs: number; costMs: number }>,
     nowMs: number,
     entries: number,
     isLimiting: boolean,
+    applyBusyMs = 0,
   ): void {
     const latencyMs = nowMs - write.proposedMs;
     const isBase = nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs;
     if (isBase || latencyMs < this.#baseLatencyMs) {
       // Flooded members would otherwise take each other's queues for the base, and all windows would grow.
-      this.#baseLatencyMs = isBase ? latencyMs * Math.min(1, baseEntries / entries) : latencyMs;
+      const entriesMax = (baseEntries * this.#minMs) / this.#unitMs;
+      this.#baseLatencyMs = isBase ? latencyMs * Math.min(1, entriesMax / entries) : latencyMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);
     }
     // Writes in a window that was narrowed for a measurement say nothing about its usual size.
@@ -54,12 +62,14 @@ export class WriteWindow {
     if (!isLimiting || this.#isMeasuringBase || write.proposedMs < this.#adjustedMs) return;
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
-    const ratio = (2 * this.#baseLatencyMs + slack * this.#minMs) / latencyMs;
+    const latencyRatio = (2 * this.#baseLatencyMs + slack * this.#unitMs) / latencyMs;
+    const ratio = Math.min(latencyRatio, (applySlack * this.#minMs) / applyBusyMs);
     // If even the minimum is too slow, a rare fast write has set the base.
-    if (ratio < 1 && this.#sizeMs === this.#minMs) this.#baseLatencyMs += (latencyMs / 2 - this.#baseLatencyMs) / 4;
+    if (latencyRatio < 1 && this.#sizeMs === this.#minMs)
+      this.#baseLatencyMs += (latencyMs / 2 - this.#baseLatencyMs) / 4;
     // A fast write justifies growth only beyond the work that was in flight with it.
     const grownMs = Math.min((write.aheadMs + write.costMs) * ratio, 2 * this.#sizeMs);
     const sizeMs = ratio < 1 ? this.#sizeMs * Math.max(ratio, 0.5) : Math.max(this.#sizeMs, grownMs);
-    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#minMs));
+    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#unitMs));
   }
 }

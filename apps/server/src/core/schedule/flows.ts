@@ -17,6 +17,8 @@ export type Flow = {
   rangeWriteMs: number | undefined;
   /** When its last write arrived. */
   wroteAtMs: number;
+  /** Belongs to the `WriteBalance`. */
+  periodWriteMs: number;
   /** Belongs to the `FlowObserver`, which finds its counters here without a lookup. */
   usage: unknown;
 };
@@ -59,7 +61,8 @@ export class Flows {
     if (token === latest.token || token === undefined || !auth.isEnabled) return latest;
     const user = auth.identify(token)?.user;
     if (user === undefined) return latest;
-    const flow = user === latest.name ? { ...latest, token } : createFlow(latest.connection, user, token);
+    const flow =
+      user === latest.name ? { ...latest, token, periodWriteMs: 0 } : createFlow(latest.connection, user, token);
     this.#flows.set(connection, flow);
     this.#lastFlow = flow;
     return flow;
@@ -89,6 +92,7 @@ export function createFlow(connection: ClientConnection, name = connection.certi
     keyWriteMs: 0,
     rangeWriteMs: undefined,
     wroteAtMs: Number.NEGATIVE_INFINITY,
+    periodWriteMs: 0,
     usage: undefined,
   };
 }

@@ -27,14 +27,16 @@ export type Queued = Readonly<{ task: Task; sinceMs: number }>;
 const quantumShare = 1 / 16;
 /** Nothing is free, also under a simulated clock. */
 const taskMsMin = 0.001;
-/** The part of the budget that clients get even if apply has used all of it. */
+/** When apply has used up the budget, clients still get this part of its time. */
 const clientShareMin = 0.25;
 /** Queueing a get costs a third of serving it, so those of a task that has begun may take up to this many budgets. */
 const joinedBudgets = 2;
+/** Every write and linearizable read waits for apply. On a busy CPU, one preemption would use up a single budget. */
+const applyBudgets = 4;
 
 /**
  * Divides the main thread among apply and clients, with one budget per event loop iteration. Raft's messages and
- * ticks, lease renewals and probes do not queue here, so they wait for about one budget at most.
+ * ticks, lease renewals and probes do not queue here, so they wait for a few budgets at most.
  *
  * Apply draws on the budget first. Client work runs at once while there is budget and nobody waits; otherwise it
  * runs at the end of this or a later iteration, in fair order. docs/decisions/0055-fair-scheduling.md has the reasons.
@@ -148,7 +150,7 @@ export class Scheduler {
   }
 
   get mayApply(): boolean {
-    return this.#applyMs < this.#options.budgetMs;
+    return this.#applyMs < applyBudgets * this.#options.budgetMs;
   }
 
   /** Counts time that apply has spent. */
@@ -165,8 +167,12 @@ export class Scheduler {
   }
 
   get #hasClientBudget(): boolean {
+    return this.#clientMs < Math.max(this.#options.budgetMs - this.#applyMs, this.#clientMsMin);
+  }
+
+  get #clientMsMin(): number {
     const { budgetMs } = this.#options;
-    return this.#clientMs < Math.max(budgetMs - this.#applyMs, budgetMs * clientShareMin);
+    return Math.min(budgetMs, clientShareMin * Math.max(budgetMs, this.#applyMs));
   }
 
   #switchTo(next: Account | undefined, msMin: number): void {
@@ -213,7 +219,7 @@ export class Scheduler {
 
   /** The queue gets its minimum even when work that does not queue has used the whole budget. */
   #runQueued(): void {
-    const guaranteedUntilMs = this.#clientMs + this.#options.budgetMs * clientShareMin;
+    const guaranteedUntilMs = this.#clientMs + this.#clientMsMin;
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
       if (this.#clientMs >= guaranteedUntilMs && !this.#hasClientBudget) return;
       const { task, sinceMs } = ticket.item;

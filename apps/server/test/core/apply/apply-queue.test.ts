@@ -54,9 +54,9 @@ describe("ApplyQueue", () => {
   it("lets others have the thread behind a slow run, and keeps the order", () => {
     const { queue, turns, applied, runs } = buildQueue({ costMs: 1 });
     queue.push(buildEntries(1, 200));
-    expect(applied).toHaveLength(4);
+    expect(applied).toHaveLength(16);
     queue.push(buildEntries(201, 10));
-    expect(applied).toHaveLength(4);
+    expect(applied).toHaveLength(16);
     while (turns.length > 0) turns.shift()?.();
     expect(applied).toEqual(buildEntries(1, 210).map((entry) => entry.index));
     expect(runs.at(-1)).toBe(210);

@@ -48,6 +48,15 @@ describe("WriteWindow", () => {
     expect(longestMs).toBeLessThan(60);
   });
 
+  it("keeps the backlog of apply short, however long the base latency is", () => {
+    const window = new WriteWindow(0.5);
+    for (let nowMs = 0; nowMs < 2000; nowMs += 100) {
+      const { sizeMs } = window;
+      window.sample({ proposedMs: nowMs, aheadMs: sizeMs, costMs: 0 }, nowMs + 100, 50, true, 4 * sizeMs);
+    }
+    expect(4 * window.sizeMs).toBeCloseTo(10);
+  });
+
   it("does not grow while no write waits", () => {
     const { window, flood } = build();
     flood(200, 1, false);

@@ -97,7 +97,7 @@ describe("Scheduler", () => {
     };
     scheduler.continueApply(apply);
     for (let i = 0; i < 100; i++) loop(() => flowOf("a"), 0.5);
-    expect(iterate(100)).toBe(5);
+    expect(iterate(100)).toBe(16 + 4);
     expect(share("a")).toBe(0.2);
   });
 

@@ -89,6 +89,20 @@ describe("a trace that a member remembers", () => {
     expect(tree).toEqual(treeOf(exported).filter((line) => !omitted.test(line)));
   });
 
+  it("attributes the wait of a physical compaction to the compaction", async () => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    await harness.must(leader, "KV/Put", { key: "a" });
+    const { databaseDisk } = harness.cluster.machine(leader);
+    databaseDisk.set("stalled");
+    const compaction = harness.begin(leader, "KV/Compact", { revision: 2n, physical: true });
+    await harness.cluster.advance(500);
+    databaseDisk.set("healthy");
+    await harness.cluster.until(() => compaction.isOver);
+    const { traces } = await tracesAt(harness, leader, { method: "etcdserverpb.KV/Compact" });
+    expect(traces[0]?.explanation).toContain(`ms removing compacted revisions on member m${leader}`);
+  });
+
   it("is found from every member, and says which disk a majority has waited for", async () => {
     const harness = await mustStart();
     const leader = await harness.led();

@@ -30,6 +30,7 @@ it.each([
   const { harness, follower, flood } = await start(bytesMax);
   const { cluster } = harness;
   cluster.network.setFaults({ ...calmNetwork, dropChance: 1 });
+  flood(3); // A connection's first few writes may pass the window.
   const lost = harness.begin(follower, "KV/Put", { key: "large", value: "x".repeat(1_000_000) });
   await cluster.advance(5);
   cluster.network.setFaults(calmNetwork);

@@ -229,6 +229,14 @@ describe("a busy member", () => {
     await harness.must("KV/Put", { key: "q" }, other);
   });
 
+  it("lets a few writes pass the queue after a pause, also when they arrive together", async () => {
+    const harness = await start();
+    for (let i = 0; i < 100; i++) harness.begin("KV/Put", { key: "p" }, noisy);
+    const before = harness.member.core.load().queuedWrites;
+    for (let i = 0; i < 6; i++) harness.begin("KV/Put", { key: "q" }, other);
+    expect(harness.member.core.load().queuedWrites - before).toBe(2);
+  });
+
   it.each([20, 2000])("widens the write window when a sync takes %i ms", async (slowMs) => {
     let syncMs = 0;
     const harness = await start({ syncMs: () => syncMs, options: { scheduling: { writeWindowMs: 0.5 } } });

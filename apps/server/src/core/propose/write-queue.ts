@@ -58,6 +58,8 @@ const outlierFactor = 8;
 const inFlightMax = { window: 1600, waiting: 4800 };
 /** A flow that has not written for so long is sparse. Between two fillings of the window, such flows may add its minimum to it. */
 const sparseMs = 50;
+/** A longer pause is good for up to so many writes, since a busy member reads them together. */
+const sparseBurst = 4;
 /** The most that the apply of single keys counts there. Rare writes run cold code, and would look too expensive. */
 const bypassShare = 1 / 8;
 /** In minimum windows: the least window while no writer is light, and the work in a period that it takes to know that. */
@@ -141,7 +143,7 @@ export class WriteQueue implements RequestOwner {
       next: undefined,
     };
     const isSparse = nowMs - flow.wroteAtMs >= sparseMs;
-    flow.wroteAtMs = nowMs;
+    flow.wroteAtMs = Math.min(nowMs, Math.max(flow.wroteAtMs, nowMs - sparseBurst * sparseMs) + sparseMs);
     if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
     if ((isSparse || this.#isHeld(nowMs)) && this.#takeBypass(write)) return void this.#propose(write, nowMs);
     if (propose === undefined) {

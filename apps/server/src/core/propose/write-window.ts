@@ -1,11 +1,13 @@
 /** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
 const growthMax = 128;
-const slack = 40;
+const slack = 20;
 /** In multiples of the least size: how long a committed write should wait for apply. */
 const applySlack = 20;
 /** The base latency is valid for this many times itself, and at least for the second time. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
+/** Under load, a busy CPU lengthens even the shortest pipeline. So one measurement raises a recent base by this factor at most. */
+const baseRiseMax = 1.25;
 /** The minimum windows of all members hold about so many entries. */
 const baseEntries = 256;
 
@@ -53,7 +55,9 @@ export class WriteWindow {
     if (isBase || latencyMs < this.#baseLatencyMs) {
       // Flooded members would otherwise take each other's queues for the base, and all windows would grow.
       const entriesMax = (baseEntries * this.#minMs) / this.#unitMs;
-      this.#baseLatencyMs = isBase ? latencyMs * Math.min(1, entriesMax / entries) : latencyMs;
+      const measuredMs = isBase ? latencyMs * Math.min(1, entriesMax / entries) : latencyMs;
+      const isSuspect = isLimiting && nowMs < this.#baseUntilMs + baseAgeMsMin;
+      this.#baseLatencyMs = isSuspect ? Math.min(measuredMs, baseRiseMax * this.#baseLatencyMs) : measuredMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);
     }
     // Writes in a window that was narrowed for a measurement say nothing about its usual size.

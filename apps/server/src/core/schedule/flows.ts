@@ -15,7 +15,7 @@ export type Flow = {
   /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
   keyWriteMs: number;
   rangeWriteMs: number | undefined;
-  /** When its last write arrived. */
+  /** When its last write arrived, or earlier if that followed a pause. */
   wroteAtMs: number;
   /** Belongs to the `WriteBalance`. */
   periodWriteMs: number;

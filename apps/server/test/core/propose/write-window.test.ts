@@ -22,7 +22,7 @@ function build() {
 describe("WriteWindow", () => {
   it("keeps the pipeline short during a long flood, however slow the CPU is", () => {
     const { flood } = build();
-    expect(flood(1, 1).max).toBeCloseTo(23, 0);
+    expect(flood(1, 1).max).toBeCloseTo(13, 0);
     expect(flood(1, 20).max).toBeLessThan(60);
   });
 
@@ -30,7 +30,7 @@ describe("WriteWindow", () => {
     const { flood } = build();
     flood(1, 1);
     expect(flood(200, 1).median).toBeCloseTo(200 + 64);
-    expect(flood(1, 1).max).toBeCloseTo(23, 0);
+    expect(flood(1, 1).max).toBeCloseTo(13, 0);
   });
 
   it("keeps the pipeline short when three members are flooded", () => {
@@ -55,6 +55,15 @@ describe("WriteWindow", () => {
       window.sample({ proposedMs: nowMs, aheadMs: sizeMs, costMs: 0 }, nowMs + 100, 50, true, 4 * sizeMs);
     }
     expect(4 * window.sizeMs).toBeCloseTo(10);
+  });
+
+  it("does not take one slow measurement under load for the base latency", () => {
+    const window = new WriteWindow(0.5);
+    const sample = (nowMs: number, latencyMs: number, isLimiting: boolean) =>
+      window.sample({ proposedMs: nowMs - latencyMs, aheadMs: 0.5, costMs: 0 }, nowMs, 50, isLimiting);
+    sample(0, 4, false);
+    sample(1100, 50, true);
+    expect(window.sizeMs).toBe(0.5);
   });
 
   it("does not grow while no write waits", () => {

@@ -69,6 +69,10 @@ const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
 /** While apply is idle, the window grows by its minimum for each such time that the oldest write has waited. */
 const waitStepMs = 32;
+/** In parts of the request timeout: the wait after which a write is overdue, and how long the queue then counts as such. */
+const overdue = { after: 1 / 4, lasts: 1 / 16 };
+/** With more in flight, bandwidth is the likely limit, and a larger window would only delay the other clients. */
+const overdueBytesMax = 2 * 1024 * 1024;
 
 /**
  * Queues the writes of this member's clients fairly, and proposes only as many as fit into the `WriteWindow`.
@@ -99,6 +103,7 @@ export class WriteQueue implements RequestOwner {
   #bypassedMs = 0;
   #queuedBytes = 0;
   #isResuming = false;
+  #overdueUntilMs = Number.NEGATIVE_INFINITY;
   /** The index of the last of these writes that was applied. */
   #lastIndex = 0;
 
@@ -174,7 +179,8 @@ export class WriteQueue implements RequestOwner {
     this.#balance.count(flow, write.costMs, remoteEntries * entryMs, nowMs);
     // The last write of a batch has waited longest, as one behind it would.
     if (write.next?.proposedMs !== write.proposedMs) {
-      this.#window.sample(write, nowMs, index - write.appliedIndex, this.#queue.size > 0, applyBusyMs);
+      const isOverdue = write.proposedMs < this.#overdueUntilMs;
+      this.#window.sample(write, nowMs, index - write.appliedIndex, this.#queue.size > 0, applyBusyMs, isOverdue);
     }
     while (this.#oldest !== undefined && this.#oldest !== write) this.#releaseOldest();
     if (this.#oldest === write) this.#releaseOldest();
@@ -206,6 +212,9 @@ export class WriteQueue implements RequestOwner {
       waits.record(write, write.sinceMs, nowMs);
       if (!this.#propose(write, nowMs)) refusedMs += write.costMs;
       this.#queue.charge(ticket, write.costMs);
+      if (this.#inFlightBytes > overdueBytesMax) this.#overdueUntilMs = Number.NEGATIVE_INFINITY;
+      else if (nowMs - write.sinceMs >= overdue.after * this.#lostAfterMs)
+        this.#overdueUntilMs = nowMs + overdue.lasts * this.#lostAfterMs;
     }
   }
 

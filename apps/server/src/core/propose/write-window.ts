@@ -3,6 +3,8 @@ const growthMax = 128;
 const slack = 20;
 /** In multiples of the least size: how long a committed write should wait for apply. */
 const applySlack = 20;
+/** While queued writes are overdue, the window grows until apply takes this part of a write's latency. */
+const overdue = { applyShare: 1 / 2, growthMax: 8 * growthMax };
 /** The base latency is valid for this many times itself, and at least for the second time. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
@@ -42,6 +44,7 @@ export class WriteWindow {
    * @param entries of all members that were applied while it was in flight.
    * @param isLimiting other writes wait for the window. Otherwise its size does not matter, and stays.
    * @param applyBusyMs how long apply has had a backlog. A larger window would only add to that.
+   * @param isOverdue queued writes risk their timeout, which is worse than a longer pipeline.
    */
   sample(
     write: Readonly<{ proposedMs: number; aheadMs: number; costMs: number }>,
@@ -49,6 +52,7 @@ export class WriteWindow {
     entries: number,
     isLimiting: boolean,
     applyBusyMs = 0,
+    isOverdue = false,
   ): void {
     const latencyMs = nowMs - write.proposedMs;
     const isBase = nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs;
@@ -62,18 +66,20 @@ export class WriteWindow {
     }
     // Writes in a window that was narrowed for a measurement say nothing about its usual size.
     if (this.#isMeasuringBase) this.#adjustedMs = nowMs;
-    this.#isMeasuringBase = isLimiting && nowMs >= this.#baseUntilMs;
+    this.#isMeasuringBase = isLimiting && !isOverdue && nowMs >= this.#baseUntilMs;
     if (!isLimiting || this.#isMeasuringBase || write.proposedMs < this.#adjustedMs) return;
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
     const latencyRatio = (2 * this.#baseLatencyMs + slack * this.#unitMs) / latencyMs;
-    const ratio = Math.min(latencyRatio, (applySlack * this.#minMs) / applyBusyMs);
+    const usualRatio = Math.min(latencyRatio, (applySlack * this.#minMs) / applyBusyMs);
+    const overdueRatio = isOverdue && latencyMs > 0 ? (overdue.applyShare * latencyMs) / applyBusyMs : 0;
+    const ratio = Math.max(usualRatio, overdueRatio);
     // If even the minimum is too slow, a rare fast write has set the base.
     if (latencyRatio < 1 && this.#sizeMs === this.#minMs)
       this.#baseLatencyMs += (latencyMs / 2 - this.#baseLatencyMs) / 4;
     // A fast write justifies growth only beyond the work that was in flight with it.
     const grownMs = Math.min((write.aheadMs + write.costMs) * ratio, 2 * this.#sizeMs);
     const sizeMs = ratio < 1 ? this.#sizeMs * Math.max(ratio, 0.5) : Math.max(this.#sizeMs, grownMs);
-    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, growthMax * this.#unitMs));
+    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, (isOverdue ? overdue.growthMax : growthMax) * this.#unitMs));
   }
 }

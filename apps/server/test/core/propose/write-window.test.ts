@@ -66,6 +66,15 @@ describe("WriteWindow", () => {
     expect(window.sizeMs).toBe(0.5);
   });
 
+  it("lets apply take half of the latency while queued writes are overdue", () => {
+    const window = new WriteWindow(0.5);
+    for (let nowMs = 0; nowMs < 90_000; nowMs += 1000) {
+      const { sizeMs } = window;
+      window.sample({ proposedMs: nowMs, aheadMs: sizeMs, costMs: 0 }, nowMs + 1000, 50, true, 4 * sizeMs, true);
+    }
+    expect(4 * window.sizeMs).toBeCloseTo(500);
+  });
+
   it("does not grow while no write waits", () => {
     const { window, flood } = build();
     flood(200, 1, false);

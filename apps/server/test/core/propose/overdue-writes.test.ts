@@ -1,0 +1,58 @@
+import { expect, it } from "vitest";
+import { type Write, WriteQueue, type WriteRequest } from "../../../src/core/propose/write-queue.js";
+import { createFlow } from "../../../src/core/schedule/flows.js";
+
+const requestTimeoutMs = 7000;
+
+/** A burst beside a light writer, in rounds of a sync and an apply. A simulated cluster's apply takes no time. */
+function runBurst(given: { writes: number; bytes: number; applyMs: number; syncMs: (writes: number) => number }) {
+  const [scheduler, applied] = [{ recentMs: 0, writesLeft() {} }, { index: 0 }];
+  const proposed: number[] = [];
+  const parts = {
+    scheduler,
+    waits: { record() {} },
+    requests: { enter() {}, leave() {} },
+    mvcc: { headBytes: () => 0 },
+    log: { lastIndex: 0 },
+    progress: { backlog: 0, applied },
+    propose: ({ serial }: WriteRequest) => proposed.push(serial) > 0,
+  };
+  const options = { raft: { heartbeatMs: 100 }, limits: { requestTimeoutMs }, store: {} };
+  const clock = { monotonicMs: () => scheduler.recentMs };
+  const queue = new WriteQueue(parts as never, options as never, { clock } as never);
+  let serial = 0;
+  const writer = (id: number, entry: Uint8Array) => {
+    const flow = createFlow({ id, address: "a", certificateName: "", userAgent: "" });
+    return () => queue.add(flow, { kind: "propose", serial: ++serial, entry } as WriteRequest);
+  };
+  const [heavy, light] = [writer(1, new Uint8Array(given.bytes)), writer(2, new Uint8Array(1))];
+  for (let i = 0; i < given.writes; i++) heavy();
+  let largestBatch = 0;
+  while (proposed.length > 0) {
+    light();
+    const batch = proposed.splice(0).map((one) => queue.find(one) as Write);
+    const writes = batch.filter(({ flow }) => flow.connection.id === 1).length;
+    largestBatch = Math.max(largestBatch, writes);
+    scheduler.recentMs += given.syncMs(writes);
+    const syncedMs = scheduler.recentMs;
+    for (const write of batch) {
+      const applyMs = write.flow.connection.id === 1 ? given.applyMs : 0;
+      scheduler.recentMs += applyMs;
+      applied.index++;
+      queue.applied(write, applyMs, scheduler.recentMs, scheduler.recentMs - syncedMs);
+    }
+    queue.advance();
+  }
+  expect(queue.size).toBe(0);
+  return { tookMs: scheduler.recentMs, largestBatch };
+}
+
+it("does not idle behind a slow disk until queued writes time out", () => {
+  const { tookMs } = runBurst({ writes: 2000, bytes: 100, applyMs: 0.5, syncMs: () => 100 });
+  expect(tookMs).toBeLessThan(requestTimeoutMs);
+});
+
+it("keeps the pipeline short when overdue writes wait for bandwidth", () => {
+  const { largestBatch } = runBurst({ writes: 150, bytes: 1e6, applyMs: 0.5, syncMs: (writes) => 1 + 40 * writes });
+  expect(largestBatch).toBeLessThanOrEqual(4);
+});

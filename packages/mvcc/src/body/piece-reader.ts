@@ -1,5 +1,5 @@
 import type { Statement } from "better-sqlite3";
-import { varintLength, writeVarint } from "@quorate/common";
+import { parseJsonText, varintLength, writeVarint } from "@quorate/common";
 import { bytesFromLatin1 } from "../record/key-range.js";
 import { corruption } from "./corruption.js";
 import { isStandIn, join, joinedRecord } from "./large-records.js";
@@ -126,7 +126,7 @@ export class PieceReader {
            WHEN typeof(size) = 'integer' AND ${rowSqlOf(2).isSound} THEN size END) FROM ${listedRows}`,
       )
       .pluck();
-    const sizes = JSON.parse(this.#sizes.get(JSON.stringify(rows)) as string) as unknown[];
+    const sizes = parseJsonText(this.#sizes.get(JSON.stringify(rows)) as string) as unknown[];
     return rows.map((row, i) => this.#lengthOf(row, sizes[i]));
   }
 

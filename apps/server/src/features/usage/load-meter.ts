@@ -28,8 +28,10 @@ type OpenWatchers = {
 export class LoadMeter implements FlowObserver {
   readonly #flows: Flows;
   readonly #counter = new LoadCounter();
-  /** The calls and watch streams that the API layer has open. */
+  /** The calls that the API layer has open, except for writes. */
   readonly #calls = new IdMap<Call>();
+  /** The last response that belonged to none of those. The work of a write is reported right after its response. */
+  readonly #writeResponse = { serial: 0, bytes: 0 };
   /**
    * The latest call, which is not among `#calls`, and its load so far. Most gets end before the next call
    * arrives, so they are counted in one piece and never looked up.
@@ -73,27 +75,36 @@ export class LoadMeter implements FlowObserver {
     const { kind } = response;
     if (kind === "watch" || kind === "state") return;
     const { serial } = response;
-    if (serial === this.#latest?.serial) {
-      if (kind === "reply") {
-        this.#latestLoad.isOpen = false;
-        this.#latestLoad.sentBytes = lengthOf(response.parts);
-        return;
-      }
-      this.#countLatest();
+    const isLatest = serial === this.#latest?.serial;
+    if (kind === "fail") {
+      if (isLatest) this.#latestLoad.isOpen = false;
+      else if (!this.#calls.delete(serial)) this.#streams.delete(serial);
+      return;
     }
-    if (kind === "fail") return void (this.#calls.delete(serial) || this.#streams.delete(serial));
+    const bytes = lengthOf(response.parts);
+    const isLast = kind === "reply" || (kind === "chunk" ? response.last : response.restBytes === 0);
+    if (isLatest) {
+      this.#latestLoad.isOpen = !isLast;
+      this.#latestLoad.sentBytes += bytes;
+      return;
+    }
     const call = this.#calls.get(serial);
-    if (call === undefined) return;
-    if (kind === "reply" || (kind === "chunk" ? response.last : response.restBytes === 0)) this.#calls.delete(serial);
-    this.#counter.add(this.#flows.of(call.caller), call, 0, 0, lengthOf(response.parts), 0);
+    if (call === undefined) {
+      const last = this.#writeResponse;
+      last.bytes = last.serial === serial ? last.bytes + bytes : bytes;
+      last.serial = serial;
+      return;
+    }
+    if (isLast) this.#calls.delete(serial);
+    this.#counter.add(this.#flows.of(call.caller), call, 0, 0, bytes, 0);
   }
 
   readonly worked = ({ flow, request }: Account, ms: number): void => {
     if (flow === this.#flows.internal) return;
-    const isPlausible = ms <= stepMsMax || (request?.kind === "propose" && request.coversRange === true);
-    const timeMs = isPlausible ? ms : stepMsMax;
+    const isWrite = request?.kind === "propose";
+    const timeMs = ms <= stepMsMax || (isWrite && request.coversRange === true) ? ms : stepMsMax;
     if (request !== undefined && request === this.#latest) this.#latestLoad.timeMs += timeMs;
-    else this.#counter.add(flow, request, 0, 0, 0, timeMs);
+    else this.#counter.add(flow, request, 0, 0, isWrite ? this.#takeResponseBytes(request.serial) : 0, timeMs);
   };
 
   watcherAdded(flow: Flow, range: KeyRange): WatcherObserver | undefined {
@@ -117,9 +128,17 @@ export class LoadMeter implements FlowObserver {
     if (call === undefined) return;
     const load = this.#latestLoad;
     this.#counter.add(this.#latestFlow, call, 1, bytesOf(call), load.sentBytes, load.timeMs);
-    if (load.isOpen) this.#calls.set(call.serial, call);
+    if (load.isOpen && call.kind !== "propose") this.#calls.set(call.serial, call);
     this.#latest = undefined;
     load.sentBytes = load.timeMs = 0;
+  }
+
+  #takeResponseBytes(serial: number): number {
+    const last = this.#writeResponse;
+    if (last.serial !== serial) return 0;
+    const { bytes } = last;
+    last.bytes = 0;
+    return bytes;
   }
 
   #countRequest(flow: Flow, request: ToCore): void {

@@ -72,6 +72,25 @@ describe("Top", () => {
     expect(loadOf(await top({ windowSeconds: 1 }), "watcher")).toBeUndefined();
   });
 
+  it("gives each client the response bytes of its own writes when they overlap", async () => {
+    const { harness, leader, call, top } = await started(3);
+    const value = Array.from({ length: 3000 }, (_, i) => i * 7919).join();
+    for (let n = 0; n < 100; n++) await call("KV/Put", { key: `old/${n}`, value });
+    const [large, small] = [from("large"), from("small")];
+    const begun = [
+      harness.begin(leader, "KV/DeleteRange", { key: "old/", rangeEnd: "old0", prevKv: true }, large),
+      ...[1, 2, 3].map((n) => harness.begin(leader, "KV/Put", { key: `new/${n}`, value }, small)),
+      harness.begin(leader, "KV/Put", { key: "new/1", prevKv: true }, from("last")),
+    ];
+    await harness.cluster.until(() => begun.every(({ isOver }) => isOver));
+    const bytes = begun.map(({ message }) => BigInt(message?.length ?? 0));
+    const report = await top();
+    expect(bytes[0]).toBeGreaterThan(2_000_000n);
+    expect(loadOf(report, "large")?.sentBytes).toBe(bytes[0]);
+    expect(loadOf(report, "small")?.sentBytes).toBe(bytes.slice(1, 4).reduce((sum, one) => sum + one));
+    expect(loadOf(report, "last")?.sentBytes).toBe(bytes[4]);
+  });
+
   it.each([300, 1500])("counts each of %i watchers once when their prefixes are merged", async (count) => {
     const { harness, leader, call, top } = await started(1);
     const watch = harness.stream(leader, "/etcdserverpb.Watch/Watch", undefined, from("watcher"));

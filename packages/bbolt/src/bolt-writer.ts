@@ -2,7 +2,7 @@ import { assert, checkBytes } from "@quorate/common";
 import { BoltError } from "./bolt-error.js";
 import { keyBytesMax, valueBytesMax, writeMeta } from "./layout.js";
 import { type BoltSink, PageOutput } from "./page-output.js";
-import { TreeBuilder } from "./tree-builder.js";
+import { type DeferredValue, TreeBuilder } from "./tree-builder.js";
 
 export type { BoltSink } from "./page-output.js";
 
@@ -63,9 +63,9 @@ export class BoltWriter {
    * @throws BoltError "bolt/bad-entry" for one that the format cannot hold, or that does not come
    * behind the last one.
    */
-  put(key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Uint8Array | DeferredValue): void {
     checkBytes(key, "key");
-    checkBytes(value, "value");
+    if (typeof (value as Partial<DeferredValue> | undefined)?.writeTo !== "function") checkBytes(value, "value");
     assert(this.#open.length > 1, "an entry belongs to a bucket");
     const { tree } = this.#top;
     checkKey(key, tree.lastKey);

@@ -10,7 +10,10 @@ import {
 } from "./layout.js";
 import type { PageOutput } from "./page-output.js";
 
-type Leaf = Readonly<{ key: Uint8Array; value: Uint8Array; isBucket: boolean }>;
+/** A value that is produced in its page, which saves a copy. `writeTo` fills exactly `length` bytes. */
+export type DeferredValue = Readonly<{ length: number; writeTo(target: Uint8Array): void }>;
+
+type Leaf = Readonly<{ key: Uint8Array; value: Uint8Array | DeferredValue; isBucket: boolean }>;
 type Branch = Readonly<{ key: Uint8Array; child: number }>;
 /** The page of a level that is being filled. */
 type Draft<Element> = { elements: Element[]; bytes: number };
@@ -152,9 +155,11 @@ function fillLeaf(room: Buffer, place: { id: number; overflow: number }, element
     room.writeUInt32LE(key.length, element + 8);
     room.writeUInt32LE(value.length, element + 12);
     room.set(key, content);
-    room.set(value, content + key.length);
+    content += key.length;
+    if ("writeTo" in value) value.writeTo(room.subarray(content, content + value.length));
+    else room.set(value, content);
     element += elementBytes;
-    content += key.length + value.length;
+    content += value.length;
   }
 }
 

@@ -48,7 +48,7 @@ function streamEtcdFile(database: OwnDatabase, request: CopyRequest): void {
     const write = (position: number, chunks: readonly Uint8Array[]): void => {
       if (position > 0) for (const chunk of chunks) output.write(chunk);
     };
-    writeBuckets(viewForEtcd(database), new BoltWriter({ write }));
+    writeBuckets(viewForEtcd(database), new BoltWriter({ write }), database.deferredRecords());
   } finally {
     output.close();
   }

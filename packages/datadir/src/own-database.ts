@@ -1,3 +1,4 @@
+import type { DeferredValue } from "@quorate/bbolt";
 import { type DatabaseFacts, DatabaseReader } from "@quorate/mvcc";
 import { StoredLease } from "@quorate/proto";
 import { confStateFromJson, confStateToEtcdJson } from "./conf-state-json.js";
@@ -49,6 +50,11 @@ export class OwnDatabase implements EtcdDatabase {
   /** The same entries, but records are zeros of their length. It does not read them. */
   outline(): EtcdDatabase {
     return { names: this.names, entries: (bucket) => (bucket === "key" ? this.#blankRecords() : this.entries(bucket)) };
+  }
+
+  /** The entries of the bucket `key`, for a `BoltWriter`. Compressed records are decompressed straight into its pages. */
+  *deferredRecords(): Generator<readonly [Uint8Array, Uint8Array | DeferredValue]> {
+    for (const stored of this.#reader.deferredRecords()) yield [recordKey(stored), stored.record];
   }
 
   close(): void {

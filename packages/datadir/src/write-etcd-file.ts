@@ -1,4 +1,4 @@
-import { BoltFile, BoltWriter } from "@quorate/bbolt";
+import { BoltFile, BoltWriter, type DeferredValue } from "@quorate/bbolt";
 import type { EtcdDatabase } from "./etcd-database.js";
 
 /**
@@ -14,11 +14,18 @@ export function writeEtcdFile(database: EtcdDatabase, path: string): void {
   }
 }
 
-/** Gives a new writer all buckets, and finishes it. */
-export function writeBuckets(database: EtcdDatabase, writer: BoltWriter): { bytes: number } {
+/**
+ * Gives a new writer all buckets, and finishes it.
+ * @param records replaces the database's own entries of the bucket `key`.
+ */
+export function writeBuckets(
+  database: EtcdDatabase,
+  writer: BoltWriter,
+  records?: Iterable<readonly [key: Uint8Array, value: Uint8Array | DeferredValue]>,
+): { bytes: number } {
   for (const name of database.names) {
     writer.beginBucket(name);
-    for (const [key, value] of database.entries(name)) writer.put(key, value);
+    for (const [key, value] of (name === "key" && records) || database.entries(name)) writer.put(key, value);
     writer.endBucket();
   }
   return writer.finish();

@@ -1,7 +1,7 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { readState } from "../body/body-state.js";
 import { HistoryScan } from "../body/history-scan.js";
-import { isCompressedAt } from "../body/record-decoder.js";
+import { isCompressedAt, originalAt } from "../body/record-decoder.js";
 import { trailer } from "../body/record-encoder.js";
 import {
   type Connection,
@@ -31,6 +31,9 @@ const noRecord = new Uint8Array(0);
  * transaction stays open then, so the writer's checkpoints are not held back.
  */
 type ReaderOptions = Readonly<{ isFrozen?: boolean | undefined }>;
+
+/** `target` must have exactly `length` bytes. */
+type DeferredRecord = Readonly<{ length: number; writeTo(target: Uint8Array): void }>;
 
 /**
  * One state of a database file, which others may go on writing to. Reading it takes no more memory
@@ -79,16 +82,33 @@ export class DatabaseReader {
 
   /** All changes that are kept, in order. @throws MvccError "mvcc/corrupt". */
   *records(): Generator<StoredRecord> {
-    const scan = this.#scan;
     const slab = new ByteSlab(slabBytes);
+    for (const { main, sub, isDeletion, record: given } of this.deferredRecords()) {
+      const record = given instanceof Uint8Array ? given : slab.take(given.length);
+      if (!(given instanceof Uint8Array)) {
+        given.writeTo(record);
+        noteGarbage(record.length);
+      }
+      yield { main, sub, isDeletion, record };
+    }
+  }
+
+  /** The same, but a compressed record is decompressed only by its `writeTo`, into the caller's memory. That throws likewise. */
+  *deferredRecords(): Generator<Omit<StoredRecord, "record"> & Readonly<{ record: Uint8Array | DeferredRecord }>> {
+    const scan = this.#scan;
     let count = 0;
     for (let fromSeq = -1, next = 0; next > fromSeq; ) {
       fromSeq = next;
       for (const { seq, main, sub, kind, bytes, start, end } of scan.slice(fromSeq, this.#history.endSeq, sliceRows)) {
-        const isCompressed = isCompressedAt(bytes, end);
-        const record = isCompressed ? scan.decoder.decompress(bytes, start, end, slab) : bytes.subarray(start, end);
-        if (isCompressed) noteGarbage(record.length);
-        yield { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
+        const isDeletion = kind === rowKind.deletion;
+        if (isCompressedAt(bytes, end)) {
+          const writeTo = (target: Uint8Array): void =>
+            scan.decoder.decodeInto(bytes.subarray(start), end - start, target);
+          yield { main, sub, isDeletion, record: { length: originalAt(bytes, end).bytes, writeTo } };
+        } else {
+          const record = bytes.subarray(start, end);
+          yield { main, sub, isDeletion, record: isBlank(record) ? noRecord : record };
+        }
         next = seq + 1;
         count++;
       }

@@ -1,0 +1,1 @@
+export type { DeferredValue } from "@quorate/bbolt";

@@ -6,19 +6,18 @@ import { Server, quorateBinary } from "./server.mjs";
 
 const probe = pathToFileURL(join(import.meta.dirname, "probe.mjs")).href;
 
-/** A member of Quorate, not yet started, that answers `askProbe`. */
-export function serverWithProbe() {
-  const server = new Server("quorate", quorateBinary);
-  server.probePath = join(server.directory, "probe");
-  server.environment = { NODE_OPTIONS: `--import ${probe}`, QUORATE_BENCH_PROBE: server.probePath };
+/** Members of Quorate, not yet started, that answer `askProbe`. */
+export function serverWithProbe(members = 1) {
+  const server = new Server("quorate", quorateBinary, { members });
+  server.environment = { NODE_OPTIONS: `--import ${probe}`, QUORATE_BENCH_PROBE: join(server.directory, "probe") };
   return server;
 }
 
 /** @param question one of probe.mjs's commands. */
-export function askProbe(server, question) {
+export function askProbe(server, question, pid = server.pid) {
   return new Promise((resolve, reject) => {
     const chunks = [];
-    const socket = net.connect(server.probePath, () => socket.write(question));
+    const socket = net.connect(`${server.environment.QUORATE_BENCH_PROBE}-${pid}`, () => socket.write(question));
     socket.on("data", (chunk) => chunks.push(chunk));
     socket.on("error", reject);
     socket.on("end", () => resolve(JSON.parse(Buffer.concat(chunks).toString())));

@@ -83,5 +83,5 @@ if (isMainThread && path !== undefined) {
       socket.end(JSON.stringify(result ?? {}));
     });
   });
-  server.listen(path).unref();
+  server.listen(`${path}-${process.pid}`).unref();
 }

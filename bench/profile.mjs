@@ -4,10 +4,9 @@
 // the self time by package and by function. `--keep` writes the profiles, for a browser's developer tools. Needs a built checkout.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { placeBefore, readPlaces } from "../apps/server/dist/process/bundle-places.js";
 import { askProbe, serverWithProbe } from "./ask-probe.mjs";
+import { placeOf, selfTimesOf } from "./cpu-profile/frames.ts";
 import { runLoad } from "./load/unary.mjs";
 import { machineFacts } from "./machine.mjs";
 import { markdownTable } from "./table.mjs";
@@ -18,24 +17,6 @@ const seconds = Number(values.seconds ?? 4);
 const keys = 100_000;
 const functionsShown = 12;
 const root = new URL("..", import.meta.url).href;
-const bundle = new URL("apps/server/dist/bundle/", root).href;
-
-const tables = new Map();
-function tableOf(file) {
-  if (!tables.has(file)) tables.set(file, readPlaces(bundle, file));
-  return tables.get(file);
-}
-
-/** The file and line that a frame had before it was bundled. */
-function placeOf({ url: name, lineNumber }) {
-  const url = name.startsWith("/") ? pathToFileURL(name).href : name; // code that was kept has the name of its file
-  if (!url.startsWith(bundle)) return { url, line: lineNumber + 1 };
-  const places = tableOf(url.slice(bundle.length));
-  const found = places === undefined ? undefined : placeBefore(places, lineNumber + 1);
-  return found === undefined
-    ? { url, line: lineNumber + 1 }
-    : { url: new URL(found.source, bundle).href, line: found.line };
-}
 
 const natives = {
   "(garbage collector)": "garbage collection",
@@ -76,16 +57,9 @@ function nativeOf({ functionName }, { url }) {
 
 /** Self time in microseconds, by group and by function. */
 function summarise(profile) {
-  const byId = new Map(profile.nodes.map((node) => [node.id, node]));
-  const self = new Map();
-  const parents = new Map(profile.nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id])));
-  for (const [i, id] of profile.samples.entries()) self.set(id, (self.get(id) ?? 0) + (profile.timeDeltas[i] ?? 0));
   const groups = new Map();
   const functions = new Map();
-  for (const [id, us] of self) {
-    const { callFrame } = byId.get(id);
-    if (callFrame.url === "node:inspector") continue; // the profiler itself
-    const caller = callerOf(id, byId, parents);
+  for (const { callFrame, caller, us } of selfTimesOf(profile)) {
     const place = placeOf(caller);
     const group = groupOf(callFrame, place);
     groups.set(group, (groups.get(group) ?? 0) + us);
@@ -108,14 +82,6 @@ function summariseHeap({ head }) {
   };
   visit(head, undefined);
   return byFunction;
-}
-
-/** Native functions and V8's built-ins have no file: their time is their caller's. */
-function callerOf(id, byId, parents) {
-  let at = id;
-  while (byId.get(at).callFrame.url === "" && parents.has(at)) at = parents.get(at);
-  const found = byId.get(at).callFrame;
-  return found.url === "" ? byId.get(id).callFrame : found;
 }
 
 async function profileOf(server, op) {

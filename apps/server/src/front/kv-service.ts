@@ -76,7 +76,7 @@ function put(front: Front, call: UnaryCall, message: Uint8Array): void {
   if (request === undefined) return;
   const fault = findQuotaFault(front, putCost(request)) ?? checkPut(request);
   if (fault !== undefined) return front.fail(call, fault);
-  propose(front, call, EntryField.put, message, call.roomAroundMessage);
+  propose(front, call, EntryField.put, message, call.roomAroundMessage, request.ignoreValue);
 }
 
 function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
@@ -107,7 +107,8 @@ function hasRange({ compare, success, failure }: TxnRequest): boolean {
 }
 
 function isRange({ request }: RequestOp): boolean {
-  if (request === undefined || request.kind === "requestPut") return false;
+  if (request === undefined) return false;
+  if (request.kind === "requestPut") return request.value.ignoreValue;
   return request.kind === "requestTxn" ? hasRange(request.value) : request.value.rangeEnd.length > 0;
 }
 

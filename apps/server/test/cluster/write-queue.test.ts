@@ -2,6 +2,8 @@ import type { MemberId } from "@quorate/common";
 import { calmNetwork } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
+import { newConnection } from "../support/fake-call.js";
+import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
 
@@ -79,3 +81,40 @@ it.each(["drains", "stays stalled"])(
     expect(new Set(calls.map(({ status }) => status?.code))).toEqual(new Set([0]));
   },
 );
+
+const range = (prefix: string) => ({ key: `${prefix}/`, rangeEnd: `${prefix}0` });
+const putOf = (key: string, more = {}) => ({ request: { kind: "requestPut", value: { key, ...more } } });
+
+it.each([
+  [
+    "compare",
+    (prefix: string) => ["KV/Txn", { compare: [range(prefix)], success: [putOf("p")], failure: [putOf("p")] }],
+  ],
+  ["delete", (prefix: string) => ["KV/DeleteRange", range(prefix)]],
+  ["revoke", (prefix: string) => ["Lease/LeaseRevoke", { ID: prefix === "full" ? 7n : 8n }]],
+] as const)("proposes writes that %s many keys a few at a time, also after cheap ones", async (_, requestOf) => {
+  const harness = await mustStart({ options: { scheduling: { writeWindowMs: 0.5 } } });
+  const leader = await harness.led();
+  const connection = newConnection();
+  await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 600n });
+  for (let batch = 0; batch < 5; batch++) {
+    const success = Array.from({ length: 100 }, (_, n) => putOf(`full/${batch}-${n}`, { lease: 7n }));
+    await harness.must(leader, "KV/Txn", { success });
+  }
+  const proposedOfBurst = async (prefix: string) => {
+    const [method, request] = requestOf(prefix) as [string, PlainMessage];
+    const calls = Array.from({ length: 20 }, () => harness.begin(leader, method, request, { connection }));
+    const { queuedWrites } = harness.member(leader).core.load();
+    await harness.cluster.until(() => calls.every(({ isOver }) => isOver));
+    return calls.length - queuedWrites;
+  };
+  await proposedOfBurst("empty");
+  expect(await proposedOfBurst("empty")).toBe(20);
+  expect(await proposedOfBurst("full")).toBeLessThanOrEqual(3);
+});
+
+it("does not take puts that keep their value for small ones", async () => {
+  const { harness, leader } = await start();
+  const calls = Array.from({ length: 20 }, () => harness.begin(leader, "KV/Put", { key: "p", ignoreValue: true }));
+  expect(harness.member(leader).core.load().queuedWrites).toBe(calls.length - 1);
+});

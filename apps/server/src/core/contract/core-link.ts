@@ -35,7 +35,7 @@ export type ToCore =
       entry: Uint8Array;
       trace: SpanContext | undefined;
       client?: string | undefined;
-      /** It names a range or revokes a lease, so its size says nothing about its cost. */
+      /** It names a range, revokes a lease or keeps a stored value, so its size says nothing about its cost. */
       coversRange?: boolean | undefined;
     }
   /**

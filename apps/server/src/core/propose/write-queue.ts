@@ -10,6 +10,7 @@ import type { QueueWaits } from "../schedule/queue-waits.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import { BufferHold } from "./buffer-hold.js";
 import type { Proposals } from "./proposals.js";
+import { type KeyCounter, visitedKeysOf } from "./visited-keys.js";
 import { WriteBalance } from "./write-balance.js";
 import { WriteWindow } from "./write-window.js";
 
@@ -35,7 +36,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: Requests;
-  mvcc: Pick<Mvcc, "headBytes" | "onHeadDrained">;
+  mvcc: Pick<Mvcc, "headBytes" | "onHeadDrained"> & KeyCounter;
   log: Readonly<{ lastIndex: number }>;
   progress: Pick<Progress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;
@@ -46,13 +47,15 @@ type Parts = Readonly<{
 /** What replicating and storing a write is assumed to cost, beside its apply. */
 const entryMs = 0.01;
 const bytesPerMs = 400_000;
+/** What the apply of a range is assumed to take for each of its keys. */
+const visitedKeyMs = 0.003;
 /** The multiples of the minimum window that a write over a range is assumed to take: at first, and at least. */
 const rangeShare = { first: 2, min: 1 / 4 };
 /** How much one write weighs in its flow's average apply time. */
 const weight = { key: 1 / 16, range: 1 / 2 };
 /** The part of the minimum window that a client or a connection gets before the next one is served. */
 const quantumShare = 1 / 2;
-/** One write counts at most this many times the average, since the thread may have been preempted during it. */
+/** One write counts at most this many times the average or the write before it, since the thread may have been preempted. */
 const outlierFactor = 8;
 /** Below the apply backlog at which writes are refused: the windows of three members, and one member whose writes wait long. */
 const inFlightMax = { window: 1600, waiting: 4800 };
@@ -169,9 +172,10 @@ export class WriteQueue implements RequestOwner {
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
   applied(write: Write, applyMs: number, nowMs: number, applyBusyMs: number): void {
     const { flow, request } = write;
-    const plausibleMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, entryMs));
-    if (request.coversRange !== true) flow.keyWriteMs += (plausibleMs - flow.keyWriteMs) * weight.key;
-    else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
+    if (request.coversRange !== true) {
+      flow.lastWriteMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, flow.lastWriteMs, entryMs));
+      flow.keyWriteMs += (flow.lastWriteMs - flow.keyWriteMs) * weight.key;
+    } else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
     const { index } = this.#parts.progress.applied;
     const remoteEntries = index - 1 - Math.max(this.#lastIndex, write.appliedIndex);
@@ -246,12 +250,12 @@ export class WriteQueue implements RequestOwner {
   /** An occasional small write need not wait for the next batch, which would double its latency. */
   #takeBypass(write: Write): boolean {
     const { request } = write;
+    if (this.#queue.sizeOf(write.flow) > 0 || this.#inFlightBytes >= this.#bytesMax / 2) return false;
     const costMsMax = request.coversRange
       ? Number.POSITIVE_INFINITY
       : transferMs(request) + bypassShare * this.#windowMsMin;
     const bypassedMs = this.#bypassedMs + Math.min(this.#costOf(write), costMsMax);
-    if (bypassedMs > this.#windowMsMin || this.#queue.sizeOf(write.flow) > 0) return false;
-    if (this.#inFlightBytes >= this.#bytesMax / 2) return false;
+    if (bypassedMs > this.#windowMsMin) return false;
     this.#bypassedMs = bypassedMs;
     return true;
   }
@@ -309,8 +313,11 @@ export class WriteQueue implements RequestOwner {
     return true;
   }
 
+  /** A connection's earlier ranges say nothing about the number of keys in the next one, so those are counted. */
   #costOf({ flow, request }: Write): number {
-    return transferMs(request) + (request.coversRange === true ? this.#rangeWriteMs(flow) : flow.keyWriteMs);
+    if (request.coversRange !== true) return transferMs(request) + flow.keyWriteMs;
+    const countedMs = visitedKeyMs * visitedKeysOf(this.#parts.mvcc, request.entry);
+    return transferMs(request) + Math.max(countedMs, this.#rangeWriteMs(flow));
   }
 
   #rangeWriteMs({ rangeWriteMs = rangeShare.first * this.#windowMsMin }: Flow): number {

@@ -15,6 +15,8 @@ export type Flow = {
   /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
   keyWriteMs: number;
   rangeWriteMs: number | undefined;
+  /** What its last write of single keys has counted toward `keyWriteMs`. */
+  lastWriteMs: number;
   /** When its last write arrived, or earlier if that followed a pause. */
   wroteAtMs: number;
   /** Belongs to the `WriteBalance`. */
@@ -44,21 +46,22 @@ export class Flows {
   /** Work that no local client has asked for: the member's own, and that of other members. */
   readonly internal: Flow = createFlow({ id: 0, address: "internal", certificateName: "", userAgent: "" });
   observer: FlowObserver | undefined = undefined;
-  readonly #state: Pick<MemberState, "auth">;
+  readonly #state: Pick<MemberState, "auth"> | undefined;
   readonly #flows = new Map<string, Flow>();
   /** Requests come in runs from one connection. */
   #lastConnection = "";
   #lastFlow = this.internal;
 
-  constructor(state: Pick<MemberState, "auth">) {
+  /** @param state without it, as in an API thread, tokens name no user. */
+  constructor(state?: Pick<MemberState, "auth">) {
     this.#state = state;
   }
 
   of({ connection, token }: Caller): Flow {
     if (connection === undefined) return this.internal;
     const latest = this.latestOf(connection);
-    const { auth } = this.#state;
-    if (token === latest.token || token === undefined || !auth.isEnabled) return latest;
+    const auth = this.#state?.auth;
+    if (token === latest.token || token === undefined || auth?.isEnabled !== true) return latest;
     const user = auth.identify(token)?.user;
     if (user === undefined) return latest;
     const flow =
@@ -91,6 +94,7 @@ export function createFlow(connection: ClientConnection, name = connection.certi
     token,
     keyWriteMs: 0,
     rangeWriteMs: undefined,
+    lastWriteMs: 0,
     wroteAtMs: Number.NEGATIVE_INFINITY,
     periodWriteMs: 0,
     usage: undefined,

@@ -1,11 +1,12 @@
 import { expect, it } from "vitest";
+import { BufferHold } from "../../../src/core/propose/buffer-hold.js";
 import { type Write, WriteQueue, type WriteRequest } from "../../../src/core/propose/write-queue.js";
 import { createFlow } from "../../../src/core/schedule/flows.js";
 
 const requestTimeoutMs = 7000;
 
-/** A burst beside a light writer, in rounds of a sync and an apply. A simulated cluster's apply takes no time. */
-function runBurst(given: { writes: number; bytes: number; applyMs: number; syncMs: (writes: number) => number }) {
+/** A queue whose time and apply the test controls. A simulated cluster's apply takes no time. */
+function openQueue() {
   const [scheduler, applied] = [{ recentMs: 0, writesLeft() {} }, { index: 0 }];
   const proposed: number[] = [];
   const parts = {
@@ -25,6 +26,12 @@ function runBurst(given: { writes: number; bytes: number; applyMs: number; syncM
     const flow = createFlow({ id, address: "a", certificateName: "", userAgent: "" });
     return () => queue.add(flow, { kind: "propose", serial: ++serial, entry } as WriteRequest);
   };
+  return { queue, scheduler, applied, proposed, writer };
+}
+
+/** A burst beside a light writer, in rounds of a sync and an apply. */
+function runBurst(given: { writes: number; bytes: number; applyMs: number; syncMs: (writes: number) => number }) {
+  const { queue, scheduler, applied, proposed, writer } = openQueue();
   const [heavy, light] = [writer(1, new Uint8Array(given.bytes)), writer(2, new Uint8Array(1))];
   for (let i = 0; i < given.writes; i++) heavy();
   let largestBatch = 0;
@@ -55,4 +62,39 @@ it("does not idle behind a slow disk until queued writes time out", () => {
 it("keeps the pipeline short when overdue writes wait for bandwidth", () => {
   const { largestBatch } = runBurst({ writes: 150, bytes: 1e6, applyMs: 0.5, syncMs: (writes) => 1 + 40 * writes });
   expect(largestBatch).toBeLessThanOrEqual(4);
+});
+
+it("learns from a few expensive writes in a row, and not from a single one", () => {
+  const proposedAfter = (applyTimes: number[]): number => {
+    const { queue, proposed, writer } = openQueue();
+    const write = writer(1, new Uint8Array(1));
+    for (const applyMs of applyTimes) {
+      write();
+      queue.applied(queue.find(proposed.pop() as number) as Write, applyMs, 0, 0);
+    }
+    for (let i = 0; i < 100; i++) write();
+    return proposed.length;
+  };
+  expect(proposedAfter([0, 0, 0, 5])).toBeGreaterThan(30);
+  expect(proposedAfter([5, 5, 5, 5])).toBe(1);
+});
+
+it("gives up the writes in flight when the leader changes", () => {
+  const { queue, proposed, writer } = openQueue();
+  const write = writer(1, new Uint8Array(1_000_000));
+  for (let i = 0; i < 3; i++) write();
+  expect(proposed).toEqual([1]);
+  queue.leaderChanged();
+  expect(proposed).toEqual([1, 2]);
+});
+
+it("holds writes back again each time that the write buffer has drained", () => {
+  let drained = (): void => {};
+  const onHeadDrained = (run: () => void): void => {
+    drained = run;
+  };
+  const hold = new BufferHold({ headBytes: () => 90, onHeadDrained }, 100, () => {});
+  expect([0, 1999, 2000].map((nowMs) => hold.holds(0, nowMs))).toEqual([true, true, false]);
+  drained();
+  expect(hold.holds(0, 5000)).toBe(true);
 });

@@ -259,7 +259,7 @@ class ServingMember implements RunningMember {
   #watchMemory(member: Member): void {
     const { config, logger, metrics } = this.#context;
     if (this.#ports.sharesProcess !== true) {
-      this.#guard = guardMemory(config, member, { ...this.#ports, logger });
+      this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, { ...this.#ports, logger });
       this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, this.#ports.clock);
     }
     const transport = () => ({

@@ -8,12 +8,10 @@ export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;
 
 /** So little input is parsed at once, so that lease renewals, probes and pings do not queue. */
 const urgentBytesMax = 1024;
-/** One read can hold 2,000 requests. With so many tasks queued, connections add theirs a few at a time. */
-const longQueueTasks = 4096;
 
 /**
- * Puts the work on client connections under the core's scheduler: TLS handshakes, parsing, JSON and pages.
- * An API thread has no scheduler, and does that work as it comes.
+ * Puts the work on client connections under the scheduler of its thread: TLS handshakes, parsing, JSON and pages.
+ * Until a member has been joined there is none, and that work is done as it comes.
  */
 export class ConnectionWork implements ListenerScheduler {
   scheduling: Scheduling | undefined;
@@ -24,13 +22,13 @@ export class ConnectionWork implements ListenerScheduler {
   }
 
   get stepBytes(): number {
-    return (this.scheduling?.scheduler.backlog ?? 0) < longQueueTasks ? Number.POSITIVE_INFINITY : urgentBytesMax;
+    return this.scheduling?.scheduler.isQueueLong === true ? urgentBytesMax : Number.POSITIVE_INFINITY;
   }
 
   mayRead(peer: PeerInfo, bytes: number): boolean {
     const { scheduling } = this;
     if (scheduling === undefined) return true;
-    if (scheduling.scheduler.isFree && scheduling.scheduler.backlog < longQueueTasks) return true;
+    if (scheduling.scheduler.isFree && !scheduling.scheduler.isQueueLong) return true;
     return bytes <= urgentBytesMax && !scheduling.scheduler.isFlooding(flowOf(scheduling, peer));
   }
 

@@ -7,6 +7,7 @@ import { reasonOf } from "../failure/system-error.js";
 import type { Member } from "../member/member.js";
 import { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes, trimAllocator } from "../ports/process-memory.js";
+import type { FrontThreads } from "../threads/front-threads.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
@@ -30,8 +31,13 @@ export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: 
 }
 
 /** Starts the guard of a member that has its process to itself. */
-export function guardMemory(config: Config, member: Member, ports: { clock: Clock; logger: Logger }): MemoryGuard {
+export function guardMemory(
+  config: Config,
+  { member, threads }: Readonly<{ member: Member; threads: Pick<FrontThreads, "collectGarbage"> }>,
+  ports: { clock: Clock; logger: Logger },
+): MemoryGuard {
   const free = (scope: "all" | "all-and-shrink") => (): void => {
+    threads.collectGarbage(scope);
     collectGarbage(scope);
     trimAllocator();
   };

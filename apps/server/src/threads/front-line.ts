@@ -10,8 +10,8 @@ const threadFile = new URL(
   import.meta.url,
 );
 
-/** As much as the main thread has (`--max-semi-space-size` in bin/quorate). */
-const maxYoungGenerationSizeMb = 24;
+/** At most as much as the main thread has (`--max-semi-space-size` in bin/quorate). It stays resident. */
+const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
 /** News that no check of a request needs at once wait so long for other messages to go with. */
 const newsDelayMs = 100;
 
@@ -34,6 +34,8 @@ export class FrontLine {
   ) {
     const name = `front ${data.place.front}`;
     this.#clock = ports.clock;
+    const affordable = Math.floor((data.config.memory.limitBytes / 2 ** 20) * youngGeneration.shareOfLimit);
+    const maxYoungGenerationSizeMb = Math.min(youngGeneration.mebibytesMax, affordable);
     this.#worker = new Worker(threadFile, { workerData: data, name, resourceLimits: { maxYoungGenerationSizeMb } });
     this.#worker.on("message", ports.receive);
     this.#worker.on("error", (error) => ports.failed(error instanceof Error ? error : new Error(String(error))));

@@ -1,5 +1,5 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { assert, RealRandom } from "@quorate/common";
+import { assert, collectGarbage, RealRandom } from "@quorate/common";
 import {
   type AppLogger,
   createLogger,
@@ -12,6 +12,9 @@ import {
 import { ConnectionRoom } from "@quorate/transport";
 import { ClientSide } from "../clients/client-side.js";
 import type { ToCore } from "../core/contract/core-link.js";
+import { schedulingOf } from "../core/contract/core-options.js";
+import { Flows } from "../core/schedule/flows.js";
+import { Scheduler } from "../core/schedule/scheduler.js";
 import { RequestIds } from "../core/wire/request-ids.js";
 import { ThreadLoad } from "../features/usage/thread-load.js";
 import { Front } from "../front/front.js";
@@ -25,15 +28,22 @@ import { realTurn } from "../ports/turn.js";
 import { OwnReads } from "./own-reads.js";
 import { readAnswers } from "./packed-answers.js";
 import { QuestionPacker } from "./packed-questions.js";
+import { PendingCalls } from "./pending-calls.js";
 import { RemoteMemory } from "./remote-memory.js";
 import { RemotePages } from "./remote-pages.js";
 import type { FromFrontThread, FrontThreadData, ToFrontThread } from "./thread-messages.js";
+
+/** Calls that may wait before a thread pauses flooding connections. Each takes memory here and in the core. */
+const waitingCalls = { max: 5000, limitBytesEach: 128 * 1024 };
 
 /** Serves clients in a thread of its own, and asks the core in the main thread. */
 class FrontThread {
   readonly #data: FrontThreadData;
   readonly #port: MessagePort;
   readonly #questions = new QuestionPacker();
+  readonly #flows = new Flows();
+  readonly #pending = new PendingCalls(this.#flows);
+  readonly #scheduler: Scheduler;
   readonly #clock: ThreadClock;
   readonly #logger: AppLogger;
   readonly #metrics: Metrics;
@@ -57,6 +67,11 @@ class FrontThread {
     this.#data = data;
     this.#port = port;
     this.#clock = new ThreadClock(data.clockOriginMs);
+    const affordable = Math.ceil(config.memory.limitBytes / config.frontThreads / waitingCalls.limitBytesEach);
+    const queuedMax = Math.min(waitingCalls.max, affordable);
+    const scheduling = { ...schedulingOf({}), queuedMax };
+    this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, waited: () => {} });
+    this.#scheduler.writes = this.#pending;
     const outputs: LogOutput = {
       write: (line, facts) => this.#post({ kind: "line", line, facts }),
       close: () => {},
@@ -88,8 +103,10 @@ class FrontThread {
   #receive(message: ToFrontThread): void {
     if (message instanceof ArrayBuffer) {
       readAnswers(message, (answer) => {
+        this.#pending.answered(answer);
         if (this.#reads?.receive(answer) !== true) this.#front?.receive(answer);
       });
+      this.#scheduler.writesLeft();
       this.#clients?.flush();
       return;
     }
@@ -101,6 +118,8 @@ class FrontThread {
         return this.#clients?.open();
       case "divert":
         return this.#clients?.divert(message.isDiverted);
+      case "collect-garbage":
+        return collectGarbage(message.scope);
       case "count":
         return void this.#count();
       case "page":
@@ -125,7 +144,8 @@ class FrontThread {
       { ...ports, tracer: this.#tracing?.tracer("@quorate/server") },
     );
     const services = new FrontServices(front, ports);
-    this.#clients?.join(front, (all) => services.register(all));
+    this.#clients?.join(front, (all) => services.register(all), { scheduler: this.#scheduler, flows: this.#flows });
+    const unsentBytesMax = memory.responseBytes / (4 * config.frontThreads);
     this.#reads = new OwnReads(
       store,
       {
@@ -136,6 +156,7 @@ class FrontThread {
         answer: (message) => front.receive(message),
         isOpenToAll: () => !front.state.needsCallers,
         isTraced: (serial) => front.isTraced(serial),
+        hasMemory: () => (this.#clients?.unsentBytes() ?? 0) < unsentBytesMax,
         ranged: observeCore(this.#metrics.etcd).ranged,
         served: new ThreadLoad(this.#clock, (period) => this.#post({ kind: "load", period })).served,
       },
@@ -154,6 +175,8 @@ class FrontThread {
 
   #addQuestion(message: ToCore): void {
     this.#askSoon();
+    this.#pending.asked(message);
+    if (message.kind === "cancel") this.#scheduler.writesLeft();
     this.#questions.add(message);
   }
 

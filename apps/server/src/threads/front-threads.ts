@@ -132,6 +132,11 @@ export class FrontThreads {
     for (const { line } of this.#threads) line.tell({ kind: "divert", isDiverted });
   }
 
+  /** Each thread has a heap of its own. They collect while the caller does. */
+  collectGarbage(scope: "all" | "all-and-shrink"): void {
+    for (const { line } of this.#threads) line.tell({ kind: "collect-garbage", scope });
+  }
+
   /** Sends the answers that are there now. */
   flush(): void {
     for (const { line } of this.#threads) line.flush();

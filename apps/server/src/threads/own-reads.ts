@@ -21,6 +21,8 @@ export type OwnReadsPorts = Readonly<{
   isOpenToAll(): boolean;
   /** The client wants to know where the time of this request goes, which the core remembers. */
   isTraced(serial: number): boolean;
+  /** False while the thread's unsent responses fill its share of the memory. */
+  hasMemory(): boolean;
   ranged(seconds: number, isDone: boolean): void;
   served(range: Range, sentBytes: number, ms: number): void;
 }>;
@@ -31,6 +33,8 @@ const rangeBytesMax = 4_194_304;
 const keysMin = 8;
 /** What a span counts for, whatever is in it. */
 const spanKeys = 64;
+/** What one batch may take of the thread, and add to its unsent responses. The core serves the rest in fair order. */
+const batchMax = { ms: 4, bytes: 4_194_304 };
 /** After a failure the core answers all reads for so long. */
 const pauseMs = 60_000;
 
@@ -168,8 +172,17 @@ export class OwnReads {
     const header = news.subarray(1, headerEnd);
     let answered = 0;
     try {
-      if (this.#mirror?.take(news.subarray(headerEnd)) === true) {
-        for (; answered < ranges.length; answered++) this.#read(this.#mirror, ranges[answered] as Range, header);
+      if (this.#mirror?.take(news.subarray(headerEnd)) === true && this.#ports.hasMemory()) {
+        const { clock } = this.#ports;
+        const untilMs = clock.monotonicMs() + batchMax.ms;
+        for (let bytes = 0; answered < ranges.length && bytes < batchMax.bytes; answered++) {
+          const startMs = clock.monotonicMs();
+          if (startMs >= untilMs) break;
+          const range = ranges[answered] as Range;
+          const sentBytes = this.#read(this.#mirror, range, header, startMs);
+          if (sentBytes === undefined) this.#ports.ask(range);
+          else bytes += sentBytes;
+        }
       }
     } catch (error) {
       if (error instanceof AssertionError) throw error;
@@ -179,22 +192,22 @@ export class OwnReads {
     for (const range of ranges.slice(answered)) this.#ports.ask(range);
   }
 
-  #read(mirror: Mirror, range: Range, header: Uint8Array): void {
-    const { clock, ask, answer, ranged, served } = this.#ports;
+  /** @returns the bytes of the response; undefined if the core has to serve the range. */
+  #read(mirror: Mirror, range: Range, header: Uint8Array, startMs: number): number | undefined {
+    const { clock, answer, ranged, served } = this.#ports;
     const { serial, query } = range;
-    const startMs = clock.monotonicMs();
     // Filters and sorts scan the whole range, and how large the newest values are is not known before they are read.
     const scansAll = query.range.kind === "span" && recordsNeeded({ ...query, limit: 0 }) > 1;
-    if (scansAll || mirror.isLarger(query, rangeBytesMax)) return ask(range);
+    if (scansAll || mirror.isLarger(query, rangeBytesMax)) return undefined;
     let parts: Uint8Array[];
     try {
       parts = encodeRangeReply(
         header,
         mirror.range(query.range.kind === "key" ? query : { ...query, bytesMax: rangeBytesMax }),
       );
-      if (lengthOf(parts) >= rangeBytesMax) return ask(range);
+      if (lengthOf(parts) >= rangeBytesMax) return undefined;
     } catch (error) {
-      if (error instanceof MvccError) return ask(range); // it may have to wait for its revision
+      if (error instanceof MvccError) return undefined; // it may have to wait for its revision
       throw error;
     }
     const tookMs = clock.monotonicMs() - startMs;
@@ -202,6 +215,7 @@ export class OwnReads {
     served(range, lengthOf(parts), tookMs);
     this.#answered++;
     answer({ kind: "reply", serial, parts });
+    return lengthOf(parts);
   }
 
   #pause(error: unknown): void {

@@ -58,6 +58,7 @@ export type ToFrontThread =
   | { kind: "join"; member: MemberId; startMs: number; store: MirrorPlace }
   | { kind: "open"; readiness: Readiness }
   | { kind: "divert"; isDiverted: boolean }
+  | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
   | { kind: "count" }
   | { kind: "page"; id: number; answer: PageAnswer }
   | { kind: "stages"; id: number; stages: RequestStages }

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -5,7 +6,7 @@ import { type LogIndex, RealClock, type Revision, silentLogger, silentMeter, typ
 import { type Mvcc, openMvcc, type RangeQuery } from "@quorate/mvcc";
 import { RangeResponse } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { anybody, type FromCore, type ToCore } from "../../src/core/contract/core-link.js";
 import { OwnReads } from "../../src/threads/own-reads.js";
 
@@ -34,6 +35,7 @@ class Rig {
   readonly warnings: string[] = [];
   traced: number | undefined;
   needsCallers = false;
+  hasMemory = true;
   isWoken = false;
   #serial = 0;
   readonly reads = new OwnReads(this.mvcc.mirrorPlace, {
@@ -47,6 +49,7 @@ class Rig {
     answer: (message) => this.#note(message),
     isOpenToAll: () => !this.needsCallers,
     isTraced: (serial) => serial === this.traced,
+    hasMemory: () => this.hasMemory,
     ranged: () => {},
     served: () => {},
   });
@@ -215,5 +218,34 @@ describe("own reads", () => {
     expect(rig.warnings.length).toBe(1);
     manyReads();
     expect(rig.turn()).not.toContain("store-news");
+  });
+});
+
+describe("a flood of ranges", () => {
+  const passedOn = (): number => {
+    for (let i = 0; i < 20; i++) rig.range(spanQuery("a"));
+    rig.turn();
+    rig.tell();
+    return rig.asked.splice(0).length;
+  };
+
+  it("goes to the core beyond the bytes of one batch", () => {
+    rig.warm();
+    expect(passedOn()).toBe(0);
+    rig.put("b", randomBytes(500_000).toString("hex"));
+    expect(passedOn()).toBe(15);
+  });
+
+  it("goes to the core beyond the time of one batch", () => {
+    rig.warm();
+    let nowMs = rig.clock.monotonicMs();
+    vi.spyOn(rig.clock, "monotonicMs").mockImplementation(() => nowMs++);
+    expect(passedOn()).toBeGreaterThanOrEqual(16);
+  });
+
+  it("goes to the core while the thread's responses are unsent", () => {
+    rig.warm();
+    rig.hasMemory = false;
+    expect(passedOn()).toBe(20);
   });
 });

@@ -31,6 +31,8 @@ const taskMsMin = 0.001;
 const clientShareMin = 0.25;
 /** Queueing a get costs a third of serving it, so those of a task that has begun may take up to this many budgets. */
 const joinedBudgets = 2;
+/** One read can hold 2,000 requests. With so many tasks queued, connections add theirs a few at a time. */
+const longQueueTasks = 4096;
 /** Every write and linearizable read waits for apply. On a busy CPU, one preemption would use up a single budget. */
 const applyBudgets = 4;
 
@@ -44,7 +46,7 @@ const applyBudgets = 4;
 export class Scheduler {
   /** Told of all time that is spent for an account. Called several times for each request. */
   onWork: ((account: Account, ms: number) => void) | undefined = undefined;
-  /** Writes that wait elsewhere count toward the bound of the queue. */
+  /** Writes that wait elsewhere count toward the bound of the queue. In an API thread, so do reads. */
   writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
   readonly #options: SchedulingOptions;
   readonly #clock: Clock;
@@ -84,6 +86,10 @@ export class Scheduler {
   /** Tasks and writes that wait. */
   get backlog(): number {
     return this.#queue.size + this.writes.size;
+  }
+
+  get isQueueLong(): boolean {
+    return this.backlog >= Math.min(longQueueTasks, this.#options.queuedMax);
   }
 
   /** True when new client work need not queue. */

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
+import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { checkDatabase, type LiveBackup, type Mvcc, type MvccOptions } from "../src/index.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
@@ -78,6 +79,23 @@ describe.each([true, false])("a live backup (with threads: %s)", (storeThread) =
     writeFileSync(path, readFileSync(path).fill(2, 4096 + 500, 4096 + 501));
     await (await mustHold(store)).released;
     expect(damaged.mock.calls).toMatchObject([[{ fault: { code: "mvcc/corrupt", path } }]]);
+  });
+
+  it("withholds its end when the history has lost a row that no index names", async () => {
+    const store = await filled({ storeThread });
+    await fill(store, 10, "second");
+    const db = new Database(store.mirrorPlace.path);
+    db.exec("DELETE FROM history WHERE seq = 5");
+    db.close();
+    await expect(readInto([], await mustHold(store))).rejects.toThrow("1209 changes, and 1210 are counted");
+  });
+
+  it("withholds its end when the receiver would refuse its header", async () => {
+    const store = await filled({ storeThread });
+    const db = new Database(store.mirrorPlace.path);
+    db.pragma("application_id = 1");
+    db.close();
+    await expect(readInto([], await mustHold(store))).rejects.toThrow("mvcc/foreign-file");
   });
 
   it("ends when its store closes", async () => {

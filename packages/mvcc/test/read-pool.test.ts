@@ -100,3 +100,14 @@ describe("the pool of reader threads", () => {
     expect(piece).toEqual({ lengths: [] });
   });
 });
+
+it("reports a row of a piece that is missing from the file", async () => {
+  const path = `${scratchDirectory()}/db`;
+  const store = mustOpen({ path });
+  put(store, "a", "1");
+  await store.close();
+  const request: PieceRequest = { kind: "records", rows: [1, 2], bytesMax: 1000 };
+  expect(() => openWhole(path, (db) => new PieceReader(db).read(request, { acceptsUnchecked: false }))).toThrow(
+    "a record that is missing",
+  );
+});

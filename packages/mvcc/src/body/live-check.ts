@@ -3,7 +3,7 @@ import { crossCheck } from "./cross-check.js";
 import { readPiece } from "./database-file.js";
 import { checkedPieceBytes } from "./files.js";
 import { arePagesSound } from "./page-walk.js";
-import { type Connection, openForReading } from "./schema.js";
+import { type Connection, openForReading, openWhole } from "./schema.js";
 import { ThreadPace } from "./thread-pace.js";
 import { verifyRows, verifyStructure } from "./verify.js";
 
@@ -49,6 +49,7 @@ export function checkLiveFile(request: LiveCheckRequest, begun: () => void): rea
       checksums.push(crc32c(piece.subarray(0, readPiece(descriptor, piece, at))));
       pace.rest();
     }
+    openWhole(request.checked, () => {}); // The receiver makes this check of the header.
     for (const _ of verifyRows(db, { decodes: false })) pace.rest();
     // Only SQLite declares pages corrupt, and it names the cause.
     if (arePagesSound(db, request, () => pace.rest())) crossCheck(db);

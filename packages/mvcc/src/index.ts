@@ -76,6 +76,7 @@ export type {
 } from "./mvcc.js";
 export { isInconsistent, isProbableBug } from "./body/corruption.js";
 export { isDamage } from "./body/failures.js";
+export { isMountPoint } from "./body/files.js";
 export { Mirror } from "./mirror/mirror.js";
 export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
 export { type MvccSafeguards, openMvcc } from "./open-mvcc.js";

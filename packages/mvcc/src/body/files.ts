@@ -405,6 +405,10 @@ export function lookForRoom(path: string, tell: (freeBytes: number) => void): vo
  * would be taken for its own.
  */
 export function replaceFile({ path, by }: { path: string; by: string }): void {
+  if (isMountPoint(path)) {
+    const reason = `${path} is a mount point, so no other file can replace it; mount its directory instead`;
+    throw withCode("mvcc/mount-point", new Error(reason));
+  }
   for (const companion of ["-wal", "-shm", "-journal"]) {
     removeFile(path + companion);
     removeFile(by + companion);

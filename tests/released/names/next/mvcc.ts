@@ -20,3 +20,4 @@ export type {
   PieceSink,
   RangePiece,
 } from "@quorate/mvcc";
+export { isMountPoint } from "@quorate/mvcc";

@@ -1,5 +1,5 @@
 import { type MemberId, productVersion, type Timer } from "@quorate/common";
-import { isDamage, isInconsistent, isProbableBug, MvccError } from "@quorate/mvcc";
+import { isDamage, isInconsistent, isMountPoint, isProbableBug, MvccError } from "@quorate/mvcc";
 import { AlarmType, type IntegrityCondition } from "@quorate/proto";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import type { KernelView } from "../../core/kernel.js";
@@ -43,6 +43,7 @@ export class DamageResponse {
   readonly #file: IntegrityFile;
   readonly #restart: Restart | undefined;
   readonly #diversion: ClientDiversion;
+  readonly #isFileMounted: boolean;
   readonly #stopping = new AbortController();
   /** The first corruption and the first probable bug since the last successful scrub. */
   #corruption: Error | undefined;
@@ -61,6 +62,15 @@ export class DamageResponse {
     this.#file = file;
     this.#restart = restart;
     this.#diversion = new ClientDiversion(kernel, divertClients);
+    const path = kernel.options.databasePath;
+    this.#isFileMounted = isMountPoint(path);
+    if (this.#isFileMounted) {
+      const advice = "Mount the data directory instead.";
+      kernel.ports.logger.warn("the database file is a mount point, so no repair or snapshot can replace it", {
+        path,
+        advice,
+      });
+    }
   }
 
   /** A start leaves the note in place if it has kept a database that the other members contradict. */
@@ -271,6 +281,7 @@ export class DamageResponse {
     const { state, options } = this.#kernel;
     if (this.#restart === undefined) return "it cannot restart itself on this system";
     if (state.compatibility.isMigrating) return "its migration from etcd is not finished";
+    if (this.#isFileMounted) return "its database file is a mount point, which a copy cannot replace";
     // A restart could force another new cluster.
     return options.bootstrap.forcesNewCluster === true ? "it runs with --force-new-cluster" : undefined;
   }

@@ -9,8 +9,8 @@ import { parseArgs } from "node:util";
 import { askProbe, serverWithProbe } from "../ask-probe.mjs";
 import { runLoad } from "../load/unary.mjs";
 import { machineFacts, ownVersion } from "../machine.mjs";
+import { type SchedulingCost, schedulingTable } from "../report/scheduling.ts";
 import { rows, smallKeys } from "../rows.mjs";
-import { markdownTable } from "../table.mjs";
 import { placeOf, selfTimesOf } from "./frames.ts";
 
 const defaultRows = [
@@ -44,7 +44,7 @@ function sharesOf(profiles: readonly Profiler.Profile[]): Map<string, number> {
   return shares;
 }
 
-async function measure(members: number, chosen: readonly Row[]) {
+async function measure(members: number, chosen: readonly Row[]): Promise<SchedulingCost[]> {
   const server = serverWithProbe(members);
   const results = [];
   try {
@@ -60,8 +60,7 @@ async function measure(members: number, chosen: readonly Row[]) {
       await run(context);
       const shares = sharesOf(await askAll("cpu-stop"));
       const mainShare = [...shares.values()].reduce((sum, share) => sum + share, 0);
-      const us = mainShare * cpuUs.core;
-      results.push({ id, name, us, totalUs: cpuUs.total, addedPercent: (100 * us) / (cpuUs.total - us) });
+      results.push({ id, name, totalUs: cpuUs.total, us: mainShare * cpuUs.core });
       if (values.functions !== true) continue;
       for (const [place, share] of [...shares].sort(([, a], [, b]) => b - a).slice(0, 12))
         console.error(`${id}: ${(100 * share).toFixed(2)}% ${place}`);
@@ -85,12 +84,7 @@ for (const members of [1, 3]) {
   );
   if (chosen.length > 0) results.push(...(await measure(members, chosen)));
 }
-const lines = results.map(({ name, us, totalUs, addedPercent }) => [
-  name,
-  ...[totalUs, us].map((value) => value.toFixed(2)),
-  `${addedPercent.toFixed(1)}%`,
-]);
-console.log(markdownTable(["benchmark", "CPU time, µs", "of it scheduling and accounting", "added"], lines));
+console.log(schedulingTable(results));
 if (values.json !== undefined) {
   const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion };
   writeFileSync(values.json, `${JSON.stringify({ ...about, rows: results }, undefined, 2)}\n`);

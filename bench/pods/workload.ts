@@ -108,6 +108,7 @@ export class PodsRun {
     this.figures.rebootSeconds = Math.max(...(await Promise.all(members.map((one) => one.answered()))));
     this.figures.rebootReadMB = ioBytes(members[0] as Member, "read") / 1e6;
     await this.#runPhases(members, phases.slice(listAt));
+    this.figures.rebootListSeconds = this.figures.rebootSeconds + (this.figures.listSeconds ?? Number.NaN);
   }
 
   /** Reads of data that was in the page cache before show that the machine has evicted it. */
@@ -153,6 +154,7 @@ export class PodsRun {
     const { figures } = this;
     figures.failed = (figures.failed ?? 0) + failed;
     if (phase === "fill" || phase === "history") {
+      figures[`${phase}Seconds`] = s;
       figures.loadSeconds = (figures.loadSeconds ?? 0) + s;
       figures.loadP99Ms = Math.max(figures.loadP99Ms ?? 0, put?.[1] ?? 0);
     } else {

@@ -807,7 +807,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     } catch (error) {
       this.#parts.fatal(error as Error);
     }
-    this.#oldFileFreed = this.#file.close();
+    this.#oldFileFreed = this.#file.close(this.#parts.ports);
     this.#file = new DatabaseFile(this.#parts);
   }
 

@@ -1,6 +1,7 @@
 import { close, closeSync, openSync, read, readSync } from "node:fs";
 import { promisify } from "node:util";
-import { withCode } from "@quorate/common";
+import { type Clock, withCode } from "@quorate/common";
+import { freeInSteps, reopenRemoved } from "./free-in-steps.js";
 
 const readAside = promisify(read);
 
@@ -78,15 +79,20 @@ export class DatabaseFile {
     }
   }
 
-  /** Call it after SQLite's connections have been closed, or the file has lost its name. */
-  async close(): Promise<void> {
+  /**
+   * Call it after SQLite's connections have been closed, or the file has lost its name.
+   * @param replaced another file has taken its name, so its space is freed gradually.
+   */
+  async close(replaced?: Readonly<{ clock: Clock }>): Promise<void> {
     const descriptor = this.#descriptor;
     this.#isClosed = true;
     this.#descriptor = undefined;
     if (descriptor === undefined) return;
     if (!this.#usesThread) return closeSync(descriptor);
     await Promise.allSettled(this.#reads);
+    const removed = replaced && (await reopenRemoved(descriptor));
     await new Promise((closed) => close(descriptor, closed));
+    if (replaced !== undefined && removed !== undefined) await freeInSteps(removed, replaced.clock);
   }
 }
 

@@ -54,6 +54,27 @@ describe("the pool of reader threads", () => {
     expect(threads.map(({ isClosed }) => isClosed)).toEqual(Array(count).fill(true));
   });
 
+  it("overlaps no reads while writes need the disk too", () => {
+    const { pool, clock, threads, readSome } = open();
+    const busyThreads = (): number => {
+      for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
+      const count = threads.filter(({ queue }) => queue.length > 0).length;
+      readSome(1);
+      return count;
+    };
+    const prefetch = (workMs: number): void => {
+      pool.prefetch([bytes("a")]);
+      for (const { done } of threads.flatMap(({ queue }) => queue.splice(0))) done({ piece: { lengths: [] }, workMs });
+    };
+    readSome(1);
+    prefetch(10);
+    expect(busyThreads()).toBe(4);
+    prefetch(100);
+    expect(busyThreads()).toBe(1);
+    clock.advance(500);
+    expect(busyThreads()).toBe(4);
+  });
+
   it("replaces a thread that has died, after a pause", async () => {
     const clock = new ManualClock();
     const reader = {} as BodyReader;

@@ -35,6 +35,8 @@ const slowMs = 1000;
 const slowPreloadBytes = 16 * 1024 * 1024;
 /** Bounds the keys in one prefetch, and the prefetches that wait. Further ones would come too late. */
 const prefetchesMax = 16;
+/** Writes compete for the disk while their prefetches take more than this part of the time. The excess is remembered within these bounds. */
+const competing = { share: 1 / 4, fromMs: 250, msMax: 3000 };
 const largePieces = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
 /** A disk reads about this much in order while it would fetch one large record. */
 const recordCostBytes = 256 * 1024;
@@ -54,6 +56,7 @@ export class ReadPool {
   #slowUntilMs = Number.NEGATIVE_INFINITY;
   /** A thread of its own, because a prefetch is useless behind the pieces of a list. */
   #prefetcher: ReadThread | undefined;
+  #competingUntilMs = Number.NEGATIVE_INFINITY;
   #idleTimer: Timer | undefined;
   #noStartUntilMs = Number.NEGATIVE_INFINITY;
   #wasUsed = false;
@@ -138,7 +141,11 @@ export class ReadPool {
     this.#noteUse();
     this.#dropDeadThreads();
     this.#prefetcher ??= this.#tryStartThread();
-    this.#prefetcher?.read({ kind: "latest", keys: first }, () => {});
+    this.#prefetcher?.read({ kind: "latest", keys: first }, (answer) => {
+      const nowMs = this.#parts.clock.monotonicMs();
+      const untilMs = Math.max(nowMs, this.#competingUntilMs) + (answer?.workMs ?? 0) / competing.share;
+      this.#competingUntilMs = Math.min(untilMs, nowMs + competing.msMax);
+    });
   }
 
   /** Resolves when the reads that threads are running now have ended. Undefined if there are none. */
@@ -195,6 +202,9 @@ export class ReadPool {
     this.#noteUse();
     this.#dropDeadThreads();
     const threads = this.#threads;
+    // Apply reads one page at a time. Beside several threads it would get too few of a volume's operations.
+    const areWritesCompeting = this.#competingUntilMs > this.#parts.clock.monotonicMs() + competing.fromMs;
+    if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
     const isUseful = threads.length < cachedThreadsMax || this.#isDiskSlow;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;

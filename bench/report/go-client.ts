@@ -23,11 +23,10 @@ export function goClientText(run: Run): string {
 }
 
 export function failoverText({ date, rounds, rows }: FailoverRun): string {
-  const lines = rows.map(({ members, peerTls, quorateMs, peerMs, ratio }) => [
+  const lines = rows.map(({ members, peerTls, quorateMs, peerMs }) => [
     `${members} members${peerTls ? ", peer TLS" : ""}`,
     shown(median(quorateMs)),
     shown(median(peerMs)),
-    ratio.toFixed(2),
   ]);
   return [
     "## Failover",
@@ -35,6 +34,6 @@ export function failoverText({ date, rounds, rows }: FailoverRun): string {
     `Time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing (\`node bench/failover.ts\`, median of ${rounds} interleaved`,
     `rounds, ${date.slice(0, 10)}).`,
     "",
-    markdownTable(["cluster", "Quorate, ms", "etcd, ms", "ratio"], lines),
+    markdownTable(["cluster", "Quorate, ms", "etcd, ms"], lines),
   ].join("\n");
 }

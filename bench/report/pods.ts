@@ -5,77 +5,107 @@ import { conditionsOf, type Run } from "./runs.ts";
 
 export type PodsResult = Run & Readonly<{ shape: Shape; figures: Readonly<{ quorate: Figures; peer: Figures }> }>;
 
-type Row = readonly [figure: string, title: string, unit: string, ratioMax?: number];
+/** The same workload with compressible and with incompressible values. */
+export type PodsPair = readonly [compressible: PodsResult, random: PodsResult];
 
-const rows: readonly Row[] = [
-  ["loadSeconds", "load", "s", 0.7],
-  ["writtenGB", "bytes written to disk by that load", "GB", 0.8],
-  ["fileGB", "database file", "GB", 0.3],
-  ["listSeconds", "list in pages of 10,000", "s", 1],
-  ["listP99Ms", "write p99 during that list", "ms", 0.5],
-  ["snapshotSeconds", "`snapshot save`", "s", 1],
-  ["snapshotP99Ms", "write p99 during that snapshot", "ms", 0.5],
-  ["compactSeconds", "compact half of the file", "s", 0.5],
-  ["compactP99Ms", "write p99 during that compaction", "ms", 0.5],
-  ["defragSeconds", "defragment", "s"],
-  ["defragP99Ms", "write p99 during that defragmentation", "ms"],
-  ["failed", "failed requests", ""],
-  ["joinSeconds", "a new member installs the compacted data", "s", 1],
-  ["peakMB", "peak anonymous memory", "MB"],
-  ["restartSeconds", "restart", "s"],
+export const steps = {
+  loadSeconds: ["load", "s"],
+  fillSeconds: ["load the pods, without their history", "s"],
+  writtenGB: ["bytes written to disk by the load", "GB"],
+  fileGB: ["database file", "GB"],
+  quietP99Ms: ["write p99 without other work", "ms"],
+  listSeconds: ["list in pages of 10,000", "s"],
+  rebootListSeconds: ["reboot until a full list is complete", "s"],
+  listP99Ms: ["write p99 during the list", "ms"],
+  snapshotSeconds: ["`snapshot save`", "s"],
+  snapshotP99Ms: ["write p99 during the snapshot", "ms"],
+  compactSeconds: ["compact half of the file", "s"],
+  compactP99Ms: ["write p99 during the compaction", "ms"],
+  defragSeconds: ["defragment", "s"],
+  defragP99Ms: ["write p99 during the defragmentation", "ms"],
+  failed: ["failed requests", ""],
+  joinSeconds: ["add a member", "s"],
+  peakMB: ["peak anonymous memory", "MB"],
+  restartSeconds: ["restart", "s"],
+} as const;
+
+export type Step = keyof typeof steps;
+
+const maintenance: readonly Step[] = [
+  "listP99Ms",
+  "snapshotSeconds",
+  "snapshotP99Ms",
+  "compactSeconds",
+  "compactP99Ms",
 ];
-const headlines = ["loadSeconds", "fileGB", "listSeconds", "snapshotSeconds", "snapshotP99Ms", "compactSeconds"];
+const localSteps: readonly Step[] = [
+  ...(["loadSeconds", "writtenGB", "fileGB", "listSeconds"] as const),
+  ...maintenance,
+  ...(["defragSeconds", "defragP99Ms", "failed", "joinSeconds", "peakMB", "restartSeconds"] as const),
+];
+const volumeSteps: readonly Step[] = ["fillSeconds", "quietP99Ms", "rebootListSeconds", ...maintenance];
+const headlines: readonly Step[] = [
+  ...(["loadSeconds", "fileGB", "listSeconds", "snapshotSeconds"] as const),
+  ...(["compactSeconds", "defragP99Ms", "joinSeconds"] as const),
+];
+const kindsOfValues = ["compressible values", "incompressible values"];
 
 export const shown = (value: number | undefined, unit: string): string =>
   `${Number((value ?? Number.NaN).toPrecision(3)).toLocaleString("en")} ${unit}`.trim();
 
-function cellsOf({ figures: { quorate, peer } }: PodsResult, [figure, title, unit, ratioMax]: Row): string[] {
-  const ratio = (quorate[figure] ?? Number.NaN) / (peer[figure] ?? Number.NaN);
-  const target =
-    ratioMax === undefined ? "" : `${ratio.toFixed(2)}; target ${ratioMax}${ratio > ratioMax ? ", missed" : ""}`;
-  return [title, shown(quorate[figure], unit), shown(peer[figure], unit), target];
+/** A cell is "Quorate / etcd". */
+function tableOf(results: readonly PodsResult[], titles: readonly string[], shownSteps: readonly Step[]): string {
+  const lines = shownSteps.map((step) => {
+    const [title, unit] = steps[step];
+    const cells = results.map(
+      ({ figures }) => `${shown(figures.quorate[step], "")} / ${shown(figures.peer[step], unit)}`,
+    );
+    return [title, ...cells];
+  });
+  return markdownTable(["Quorate / etcd", ...titles], lines);
 }
 
 const dataOf = ({ shape }: PodsResult): string =>
   `${shape.pods.toLocaleString("en")} synthetic pods of ${shape.podBytes / 1000} kB and as much history`;
 
-export function podsText(result: PodsResult): string {
-  const lines = rows.map((row) => cellsOf(result, row));
+export function podsText(local: PodsPair, onVolume: PodsPair): string {
+  const { volume, pods } = onVolume[0].shape;
+  if (volume === undefined) throw new Error("pods-volume.json has no volume: measure it with --volume");
   return `## With gigabytes of Kubernetes pods
 
-\`pnpm bench pods\`: ${conditionsOf(result)}, one run of each, one after the other.
-One member holds ${dataOf(result)}, loaded through the official Go client. During the later steps it gets 300 pod updates and
+\`pnpm bench pods\`, and with \`--random\` for incompressible values such as encrypted secrets: ${conditionsOf(local[0])}, one run of each.
+One member holds ${dataOf(local[0])}, loaded through the official Go client. During the later steps it gets 300 pod updates and
 300 small puts a second, and has one watcher. Quorate has \`--memory-limit=1GiB\`. A p99 is the worse of the update's and its watch event's.
 
-${markdownTable(["step", "Quorate", "etcd", "ratio"], lines)}
+${tableOf(local, kindsOfValues, localSteps)}
 
-[All results](../bench/RESULTS.md#other-shapes-of-pods) has small pods, incompressible pods and three members, and a profile of each missed target.
+With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
+After the reboot etcd reads its whole file, and Quorate half of its memory limit: all of the compressed file, but only a third of the other.
+
+${tableOf(onVolume, kindsOfValues, volumeSteps)}
+
+This machine evicts idle pages, which slows etcd's larger file most. [All results](../bench/RESULTS.md#targets-of-the-pods-workload) has each side's disk reads, profiles, small pods and three members.
 The [sizing guide](sizing.md#large-data-sets) has 30 GB in 1 GiB of memory.`;
 }
 
 function titleOf({ shape }: PodsResult): string {
-  const pods = `${shape.pods.toLocaleString("en")} ${shape.isRandom ? "incompressible " : ""}pods of ${shape.podBytes / 1000} kB`;
+  const pods = `${shape.pods.toLocaleString("en")} pods of ${shape.podBytes / 1000} kB`;
   return shape.members === 1 ? pods : `${pods}, ${shape.members} members`;
 }
 
 /** Runs with other options, one in each column. */
 export function podsVariantsText(results: readonly [PodsResult, ...PodsResult[]]): string {
-  const lines = rows.map(([figure, title, unit]) => [
-    title,
-    ...results.map(({ figures }) => `${shown(figures.quorate[figure], "")} / ${shown(figures.peer[figure], unit)}`),
-  ]);
   return `## Other shapes of pods
 
-The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) with other options: ${conditionsOf(results[0])}.
-Each cell is Quorate / etcd, from one run of each. With three members, bytes written, the restart and the maintenance steps are those of one member.
+The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) with other options: ${conditionsOf(results[0])}, one run of each.
+With three members, bytes written, the restart and the maintenance steps are those of one member.
 
-${markdownTable(["step", ...results.map(titleOf)], lines)}`;
+${tableOf(results, results.map(titleOf), localSteps)}`;
 }
 
-export function podsHeadlines(result: PodsResult): string {
-  const lines = rows.filter(([figure]) => headlines.includes(figure)).map((row) => cellsOf(result, row).slice(0, 3));
-  return `${markdownTable(["step", "Quorate", "etcd"], lines)}
+export function podsHeadlines(local: PodsPair): string {
+  return `${tableOf(local, kindsOfValues, headlines)}
 
-One member with ${dataOf(result)}, with the same client:
-${conditionsOf(result)}.`;
+One member with ${dataOf(local[0])}, with the same client. Less is better:
+${conditionsOf(local[0])}.`;
 }

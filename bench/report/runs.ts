@@ -46,7 +46,7 @@ export function provenance({ date, machine }: Pick<Run, "date" | "machine">): st
   return `${date.slice(0, 10)} at commit ${machine.commit}${machine.isCommitClean ? "" : " with uncommitted changes"}`;
 }
 
-/** What was compared, when and on which processors. The manual names versions, not commits. */
+/** What was compared, when and on which processors. The commit tells a later build from the release. */
 export function conditionsOf({ version, peer, date, machine }: Run): string {
-  return `Quorate ${version} against ${peer} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
+  return `Quorate ${version}+${machine.commit} against ${peer} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
 }

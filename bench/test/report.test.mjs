@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { explanations } from "../report/explanations.mjs";
+import { verdictOf } from "../report/pods-targets.ts";
 import { fillReadme } from "../report/readme.ts";
 import { currentResults, titleOf } from "../report/runs.ts";
 import { makeReport } from "../report.mjs";
@@ -45,6 +46,26 @@ describe("currentResults", () => {
   });
 });
 
+describe("a target of the pods workload", () => {
+  const result = (quorate, peer, shape = {}) => ({
+    shape,
+    figures: { quorate: { fileGB: 1, ...quorate }, peer: { fileGB: 4, ...peer } },
+  });
+
+  it("is met or missed by the ratio, with a wider target for incompressible values", () => {
+    const sides = [{ listSeconds: 10.5 }, { listSeconds: 10 }];
+    assert.equal(verdictOf(result(...sides), "listSeconds"), "1.05 (≤ 1, **missed**)");
+    assert.equal(verdictOf(result(...sides, { isRandom: true }), "listSeconds"), "1.05 (≤ 1.1)");
+    assert.match(verdictOf(result({}, {}), "listSeconds"), /missed/);
+  });
+
+  it("does not count when eviction has slowed etcd more", () => {
+    const peer = { loadSeconds: 90, historyReadMB: 400 };
+    assert.equal(verdictOf(result({ loadSeconds: 45 }, peer), "loadSeconds"), "0.50 (≤ 0.7, not counted)");
+    assert.equal(verdictOf(result({ loadSeconds: 45, fillReadMB: 200 }, peer), "loadSeconds"), "0.50 (≤ 0.7)");
+  });
+});
+
 describe("fillReadme", () => {
   const empty = "<!-- performance: made by pnpm bench:report -->\n<!-- performance: end -->";
 
@@ -60,7 +81,7 @@ describe("fillReadme", () => {
   });
 
   it("names the versions and the date of the run", () => {
-    assert.match(fillReadme(empty, goRun), /Quorate 1\.2\.3 against etcd 9 on 2026-01-02/);
+    assert.match(fillReadme(empty, goRun), /Quorate 1\.2\.3\+aaaaaaa against etcd 9 on 2026-01-02/);
   });
 
   it("says when the README has no place for the table", () => {

@@ -227,6 +227,11 @@ export const exceptions = [
     allowed,
     reason: "writes SQLite's files back in the store thread, with a system call that Node lacks",
   })),
+  ...["node:fs", "node:fs/promises", "node:module", "node:os"].map((allowed) => ({
+    where: "packages/mvcc/src/body/free-in-steps.ts",
+    allowed,
+    reason: "frees a replaced database file, only in a store with threads, with a system call that Node lacks",
+  })),
   {
     where: "packages/mvcc/src/body/database-file.ts",
     allowed: "node:fs",

@@ -106,6 +106,6 @@ ${tableOf(results, results.map(titleOf), localSteps)}`;
 export function podsHeadlines(local: PodsPair): string {
   return `${tableOf(local, kindsOfValues, headlines)}
 
-One member with ${dataOf(local[0])}, with the same client. Less is better:
-${conditionsOf(local[0])}.`;
+One member with ${dataOf(local[0])}, with the same client:
+${conditionsOf(local[0])}. Less is better. The machine evicts idle pages, which slowed etcd's load.`;
 }

@@ -89,7 +89,8 @@ describe("a trace that a member remembers", () => {
     expect(tree).toEqual(treeOf(exported).filter((line) => !omitted.test(line)));
   });
 
-  it("attributes the wait of a physical compaction to the compaction", async () => {
+  // A member remembers the stages of its last 16,384 requests.
+  it.each([0, 16_384])("attributes the wait of a physical compaction to it, after %i puts", async (puts) => {
     const harness = await mustStart();
     const leader = await harness.led();
     await harness.must(leader, "KV/Put", { key: "a" });
@@ -97,6 +98,10 @@ describe("a trace that a member remembers", () => {
     databaseDisk.set("stalled");
     const compaction = harness.begin(leader, "KV/Compact", { revision: 2n, physical: true });
     await harness.cluster.advance(500);
+    for (let sent = 0; sent < puts; sent += 1024) {
+      const batch = Array.from({ length: 1024 }, () => harness.begin(leader, "KV/Put", { key: "a" }));
+      await harness.cluster.until(() => batch.every(({ isOver }) => isOver));
+    }
     databaseDisk.set("healthy");
     await harness.cluster.until(() => compaction.isOver);
     const { traces } = await tracesAt(harness, leader, { method: "etcdserverpb.KV/Compact" });

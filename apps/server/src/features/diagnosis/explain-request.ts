@@ -65,11 +65,19 @@ function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf
   ];
 }
 
-function writeWaits({ path, parts, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
+function writeWaits(request: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
+  const { path, parts, startMs, endMs } = request;
+  const name = nameOf(self);
+  const compacting = path.endsWith("/Compact") && {
+    what: `removing compacted revisions on member ${name}`,
+    members: [],
+  };
   const own = parts.find(({ member }) => member === self);
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
+    // The stages of an entry are forgotten within seconds, so this request went on long after its apply.
+    if (!request.hasFailed && own === undefined) return compacting ? [{ startMs, endMs, ...compacting }] : [];
     return [{ startMs, endMs, what: "waiting for a leader to accept the proposal", members: [self] }];
   }
   const busy = { what: `waiting for the main thread of member ${nameOf(self)}`, members: [self] };
@@ -87,15 +95,13 @@ function writeWaits({ path, parts, startMs, endMs }: KeptRequest, self: MemberId
   if (apply?.endMs === undefined) return waits;
   const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
   const appliedMs = pieceNamed(own, "core.watch")?.startMs ?? apply.endMs;
-  const name = nameOf(self);
-  const compacting = { what: `removing compacted revisions on member ${name}`, members: [] };
   return [
     ...waits,
     { startMs: committedMs, endMs: knownMs, ...between(leader.member, self, nameOf) },
     { startMs: knownMs, endMs: apply.startMs, what: `waiting for earlier entries on member ${name}`, members: [] },
     { startMs: apply.startMs, endMs: appliedMs, what: `applying it on member ${name}`, members: [] },
     { startMs: appliedMs, endMs: apply.endMs, what: `delivering watch events on member ${name}`, members: [] },
-    { startMs: apply.endMs, endMs, ...(path.endsWith("/Compact") ? compacting : busy) },
+    { startMs: apply.endMs, endMs, ...(compacting || busy) },
   ];
 }
 

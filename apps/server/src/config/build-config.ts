@@ -53,9 +53,12 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     store: storeConfig(settings),
     limits: limitsConfig(settings),
     frontThreads: settings["front-threads"],
-    memory: divideMemory(Math.min(settings["memory-limit"] || availableBytes, availableBytes), {
-      frontThreads: settings["front-threads"],
-    }),
+    memory: {
+      ...divideMemory(Math.min(settings["memory-limit"] || availableBytes, availableBytes), {
+        frontThreads: settings["front-threads"],
+      }),
+      availableBytes,
+    },
     blockFile: { directory: settings["block-file-dir"] || undefined, bytesMax: settings["block-file-size"] },
     keepAlive: {
       clientMinMs: settings["grpc-keepalive-min-time"],

@@ -131,7 +131,7 @@ export type Config = Readonly<{
   limits: Limits & Readonly<{ concurrentStreamsMax: number; slowRequestMs: number }>;
   /** Threads that serve clients; 0: the main thread does. */
   frontThreads: number;
-  memory: MemoryBudget;
+  memory: MemoryBudget & Readonly<{ availableBytes: number }>;
   /** The temporary file of the block cache. Without a directory it lies beside the database. */
   blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
   keepAlive: Readonly<{ clientMinMs: number; intervalMs: number; timeoutMs: number }>;

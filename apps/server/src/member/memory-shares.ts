@@ -6,7 +6,7 @@ const mebibyte = 1024 * 1024;
 /** The store's shares of the memory budget. */
 export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings): Partial<MvccOptions> {
   if (memory === undefined) return cacheBytes === undefined ? {} : { cacheBytes };
-  const { limitBytes = 0 } = memory;
+  const { limitBytes = 0, availableBytes = limitBytes } = memory;
   return {
     caches: {
       blockBytes: memory.blockCacheBytes,
@@ -19,8 +19,8 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     transactionBytes: memory.transactionBytes,
     checkpointBytes: memory.checkpointBytes,
     threadYoungBytes: memory.workerYoungBytes,
-    // A container's limit includes its page cache.
-    preloadBytes: Math.floor(limitBytes / 2),
+    // A container's limit includes its page cache, but `--memory-limit` does not.
+    preloadBytes: Math.floor(availableBytes / 2),
     readThreads: Math.min(Math.max(Math.floor(limitBytes / (128 * mebibyte)) - 1, 1), 4),
     readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };

@@ -1,8 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { parseByteSize } from "../../src/config/byte-size.js";
+import type { Config } from "../../src/config/config.js";
 import { divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
+import { storeMemoryOf } from "../../src/member/memory-shares.js";
 import { cgroupLimitBytes } from "../../src/ports/available-memory.js";
+import { memberSettings } from "../../src/process/member-settings.js";
 import { realMachine } from "../../src/process/real-process.js";
 
 const mebibyte = 2 ** 20;
@@ -38,6 +41,13 @@ describe("--memory-limit", () => {
 
   it("defaults to the available memory, and never exceeds it", () => {
     expect([limitOf([]), limitOf(["--memory-limit=8G"])]).toEqual([1024, 1024]);
+  });
+
+  it("does not limit the preload, whose pages count only against the container", () => {
+    const input = { ...realMachine(), argv: ["--memory-limit=256Mi"], environment: {}, memoryBytes: 4096 * mebibyte };
+    const { config } = readConfig(input) as { config: Config };
+    const settings = memberSettings(config, { member: "." } as never, undefined);
+    expect(storeMemoryOf(settings).preloadBytes).toBe(2048 * mebibyte);
   });
 
   it("names the minimum when it is too small", () => {

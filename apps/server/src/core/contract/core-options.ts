@@ -137,7 +137,12 @@ export type MemoryOptions = Readonly<
     | "watchBytes"
     | "workerYoungBytes",
     number
-  > & { limitBytes?: number; blockFile: Readonly<{ directory: string | undefined; bytesMax: number }> }
+  > & {
+    limitBytes?: number;
+    /** The memory of the container or the machine, which also holds the page cache. */
+    availableBytes?: number;
+    blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
+  }
 >;
 
 /** The shares that bound responses. */

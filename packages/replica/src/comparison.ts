@@ -8,14 +8,13 @@ import { type RosterChange, votersIn } from "./roster.js";
 
 /** Compares this member's outcomes with those of the others, and reports each difference once. */
 export class Comparison {
-  /** Whether a majority of the voters agrees on other outcomes than this member's. */
-  isDiverged = false;
   /** The result of the latest comparison with each member, by ID. */
   readonly agrees = new Map<string, boolean>();
   readonly #agreedUpTo = new Map<string, number>();
   readonly #context: Context;
   readonly #driver: Driver;
   #isResetting = false;
+  #wasDiverged = false;
 
   constructor(context: Context, driver: Driver) {
     this.#context = context;
@@ -31,10 +30,13 @@ export class Comparison {
       this.agrees.set(id, digest?.hash === own.hash);
       if (digest?.hash === own.hash) this.#agreedUpTo.set(id, own.index);
     }
-    const wasDiverged = this.isDiverged;
-    const majority = this.#majorityHash([{ id: String(this.#context.storage.id), digest: own }, ...comparable]);
-    if (majority !== undefined) this.isDiverged = majority !== own.hash;
-    if (this.isDiverged ? !wasDiverged : isNews) this.#report(own, differing);
+    const { outcomes } = this.#driver.applier;
+    const self = { id: String(this.#context.storage.id), digest: own, isDiverged: outcomes.isDiverged };
+    // Copies of a diverged state must not outvote the members that are right.
+    const majority = this.#majorityHash([self, ...comparable].filter(({ isDiverged }) => isDiverged !== true));
+    if (majority !== undefined) outcomes.isDiverged = majority !== own.hash;
+    if (outcomes.isDiverged ? !this.#wasDiverged : isNews) this.#report(own, differing);
+    this.#wasDiverged = outcomes.isDiverged;
     this.#align(own, reports);
   }
 
@@ -56,8 +58,11 @@ export class Comparison {
     const { settings, warn } = this.#context;
     const agreed = Math.max(own.since, Math.min(...differing.map(({ id }) => this.#agreedUpTo.get(id) ?? 0)));
     const names = differing.map(({ name }) => `"${name}"`).join(" and ");
-    const problem = `machine.apply had other outcomes on "${settings.name}" than on ${names}, between index ${agreed + 1} and ${own.index}`;
-    if (this.isDiverged)
+    const problem =
+      differing.length === 0
+        ? `"${settings.name}" has restored the snapshot of a diverged member`
+        : `machine.apply had other outcomes on "${settings.name}" than on ${names}, between index ${agreed + 1} and ${own.index}`;
+    if (this.#driver.applier.outcomes.isDiverged)
       warn(new ReplicaError("replica/diverged", `${problem}; fix the cause and replace this member`));
     else warn(new ReplicaError("replica/members-differ", problem));
   }
@@ -68,6 +73,7 @@ export class Comparison {
     if (this.#isResetting || digests.every(({ since }) => since >= own.since)) return;
     // A reset would hide a known difference.
     if (digests.some((one) => digests.some((other) => contradicts(one, other)))) return;
+    if (this.#wasDiverged || reports.some(({ isDiverged }) => isDiverged)) return;
     this.#isResetting = true;
     // After a failure, the next comparison tries again.
     const done = (): void => {

@@ -34,6 +34,8 @@ import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } fro
 const backlogBytesMax = 32 * mebibyte;
 /** A leader that has finished none of its writes for this long lets another member lead. */
 const stallTicks = 3 * electionTicks;
+/** A diverged leader that finds no successor for this long sends its snapshot, so that the cluster stays available. */
+const withheldTicks = 10 * electionTicks;
 /** How often the outcomes are recorded for the check after a crash. */
 const digestTicks = 5 * electionTicks;
 
@@ -66,6 +68,7 @@ export class Driver {
   #stalledTicks = 0;
   /** Attempts to transfer the current leadership. */
   #handOvers = 0;
+  #divergedLeaderTicks = 0;
   #isScheduled = false;
   #isStopped = false;
 
@@ -133,6 +136,7 @@ export class Driver {
           roster,
           last: this.last,
           digest: outcomes.at(digestIndex),
+          isDiverged: outcomes.isDiverged,
           turn: this.#turn.request,
         };
       },
@@ -185,6 +189,7 @@ export class Driver {
     this.#step({ kind: "tick" });
     const { node } = this;
     this.leaderlessTicks = node.isLeader ? 0 : this.leaderlessTicks + 1;
+    this.#divergedLeaderTicks = node.isLeader && this.applier.outcomes.isDiverged ? this.#divergedLeaderTicks + 1 : 0;
     if (node.leader !== undefined) this.#eagerTicks = 0;
     // The coin keeps members that lost their leader at the same moment from splitting the vote.
     const isEager = this.#eagerTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
@@ -344,6 +349,7 @@ export class Driver {
 
   /** A member ignores a snapshot from before it was added, so a new member needs a new snapshot. */
   #snapshotToSend(): Snapshot | undefined {
+    if (this.applier.outcomes.isDiverged && this.#divergedLeaderTicks < withheldTicks) return undefined;
     const snapshot = this.#context.storage.snapshot as StoredSnapshot;
     const included = currentMembers(snapshot.roster).map(idOf);
     if (membersOf(this.node.confState).every((member) => included.includes(member))) return toRaftSnapshot(snapshot);

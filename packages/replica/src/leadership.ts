@@ -39,16 +39,20 @@ export class Leadership {
 
   tick(): void {
     const [transfer] = this.#transfers;
-    if (transfer === undefined) return;
-    const { request, to } = transfer;
     const { node, applier } = this.#driver;
+    if (transfer === undefined) {
+      // A diverged leader would give its state to the members that fall behind. After a failure, the next tick tries again.
+      if (node.isLeader && applier.outcomes.isDiverged) this.transfer(undefined, undefined).catch(() => {});
+      return;
+    }
+    const { request, to } = transfer;
     const targets = votersIn(applier.roster).filter((one) =>
       to === undefined ? idOf(one) !== node.id : one.name === to,
     );
-    if (targets.length === 0) {
-      const problem = to === undefined ? "there is no other voter" : `"${to}" is not a voter`;
-      this.#requests.reject(request, new ReplicaError("replica/membership-refused", problem));
-    } else if (targets.some((target) => idOf(target) === node.leader)) this.#requests.resolve(request, undefined);
+    if (targets.length === 0 && to !== undefined) {
+      this.#requests.reject(request, new ReplicaError("replica/membership-refused", `"${to}" is not a voter`));
+    } else if (targets.length === 0 || targets.some((target) => idOf(target) === node.leader))
+      this.#requests.resolve(request, undefined);
     else if (--transfer.waitTicks <= 0) {
       for (const target of targets) this.#attempt(transfer, target).catch(this.#context.fail);
     }
@@ -66,7 +70,11 @@ export class Leadership {
     if (!this.#requests.isOpen(request) || transfer.waitTicks > 0) return;
     if (typeof report === "string") request.problem = report;
     else if (report.id !== id || report.applied < commit) request.problem = `"${name}" has not caught up`;
-    else {
+    else if (report.isDiverged === true) {
+      request.problem = `"${name}" has diverged; replace it, or call resetComparison if its state is the right one`;
+      if (transfer.to !== undefined)
+        this.#requests.reject(request, new ReplicaError("replica/membership-refused", request.problem));
+    } else {
       request.problem = `"${name}" has not won the election`;
       transfer.waitTicks = retryTicks;
       this.#driver.transfer(idOf({ id }));

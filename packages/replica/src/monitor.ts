@@ -59,7 +59,7 @@ export class Monitor {
       appliedIndex: applier.applied.index,
       snapshotIndex: this.#context.storage.snapshot?.index ?? 0,
       isPaused: applier.isPaused,
-      isDiverged: this.#comparison.isDiverged,
+      isDiverged: applier.outcomes.isDiverged,
       members: members.sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
   }

@@ -4,44 +4,49 @@ import { mix, ValueHasher } from "./value-hash.js";
 export type OutcomeDigest = Readonly<{ since: number; index: number; hash: number }>;
 
 /** What a snapshot keeps, so that a restored member continues the same hash. */
-export type SavedOutcomes = Readonly<{ since: number; hash: number; objectsToSkip: number }>;
+export type SavedOutcomes = Readonly<{ since: number; hash: number; debt: number; isDiverged: boolean }>;
 
 /** The digest is known for this many of the latest entries. */
 export const digestsKept = 65_536;
 const partsMax = 100;
+/** Listing the properties of wide results may take this many for each command, and the second number in advance. */
+const listing = { perCommand: 10, debtMax: 100_000 };
 
 /** The running hash of what `apply` has returned, and of where it has thrown. */
 export class Outcomes {
+  /** Whether a majority has contradicted these outcomes. It stays with the state, also in a snapshot for another member. */
+  isDiverged = false;
   readonly #recent = new Int32Array(digestsKept);
   #since = 0;
   #first = 1;
   #last = 0;
   #hash = 0;
-  /** A result with many properties, such as the whole state, is paid for by not looking into the next ones. */
-  #objectsToSkip = 0;
+  /** Properties of wide results, such as the whole state, that later commands have not paid for yet. */
+  #debt = 0;
 
   /** Continues from a snapshot, or starts anew at this index. */
-  reset(index: number, saved: SavedOutcomes = { since: index, hash: 0, objectsToSkip: 0 }): void {
+  reset(index: number, saved: SavedOutcomes = { since: index, hash: 0, debt: 0, isDiverged: false }): void {
     this.#since = saved.since;
     this.#hash = saved.hash;
-    this.#objectsToSkip = saved.objectsToSkip;
+    this.#debt = saved.debt;
+    this.isDiverged = saved.isDiverged;
     this.#first = index;
     this.advance(index);
   }
 
   save(): SavedOutcomes {
-    return { since: this.#since, hash: this.#hash, objectsToSkip: this.#objectsToSkip };
+    return { since: this.#since, hash: this.#hash, debt: this.#debt, isDiverged: this.isDiverged };
   }
 
   returned(result: unknown): void {
-    if (typeof result === "object" && result !== null && this.#objectsToSkip > 0) {
-      this.#objectsToSkip--;
+    this.#debt = Math.max(0, this.#debt - listing.perCommand);
+    if (typeof result === "object" && result !== null && this.#debt > listing.debtMax) {
       this.#hash = mix(this.#hash, 1);
       return;
     }
     const hasher = new ValueHasher(partsMax);
     this.#hash = mix(this.#hash, hasher.hash(result));
-    if (hasher.listed > 2 * partsMax) this.#objectsToSkip = Math.floor(hasher.listed / 10);
+    if (hasher.listed > 2 * partsMax) this.#debt += hasher.listed;
   }
 
   /** The thrown value does not count: messages change with the versions of Node and of the program. */

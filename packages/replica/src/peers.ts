@@ -25,6 +25,7 @@ export type PeerReport = Readonly<{
   last?: EntryId;
   /** Its outcomes up to the index in the question, if it knows them. */
   digest?: OutcomeDigest | undefined;
+  isDiverged?: boolean;
   turn?: TurnRequest | undefined;
 }>;
 

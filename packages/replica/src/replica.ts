@@ -34,7 +34,7 @@ export type ReplicaStatus = Readonly<{
   snapshotIndex: number;
   /** Whether taking or restoring a snapshot keeps commands from being applied. */
   isPaused: boolean;
-  /** Whether a majority of the voters agrees on other outcomes of `apply` than this member's. */
+  /** Whether a majority of the voters agrees on other outcomes of `apply` than this member's, or than those of a snapshot that it has restored. */
   isDiverged: boolean;
   /** Sorted by name, including this member. */
   members: readonly MemberStatus[];

@@ -26,8 +26,8 @@ describe("members whose outcomes differ", () => {
     await fill(world, good, 3);
     await world.cluster.advance(2000);
     await fill(world, good, 1, "new");
-    await world.cluster.advance(3000);
     const index = world.get(good).replica.status().appliedIndex;
+    await world.cluster.advance(3000);
     expect(world.get(odd).warnings).toMatchObject([
       { code: "replica/diverged", message: expect.stringContaining(`between index ${index} and ${index}`) },
     ]);
@@ -101,6 +101,78 @@ describe("members whose outcomes differ", () => {
     await fill(world, "a", 1);
     await world.cluster.advance(2000);
     expect(codes(world, "c")).toEqual(["replica/diverged"]);
+  });
+});
+
+describe("a diverged member", () => {
+  /** The leader has ignored a command, and has that state in its snapshot. */
+  async function startDiverged() {
+    const old = new Set<string>();
+    const world = await startMixed(old, () => undefined);
+    const [odd, one, other] = await world.roles();
+    old.add(odd);
+    await fill(world, one, 1, "new");
+    await world.cluster.advance(3000);
+    await fill(world, one, 20);
+    await world.cluster.advance(1000);
+    const diverged = () => world.names.filter((name) => world.get(name).replica.status().isDiverged).sort();
+    return { world, odd, one, other, diverged };
+  }
+
+  it("hands over, and is not made the leader until resetComparison", async () => {
+    const { odd, one, ...started } = await startDiverged();
+    await using world = started.world;
+    for (let round = 0; round < 6; round++) {
+      const [leader] = await world.roles();
+      expect(leader).not.toBe(odd);
+      await world.run(world.get(leader).replica.transferLeadership());
+    }
+    const { replica } = world.get(one);
+    expect(await world.failure(replica.transferLeadership(odd))).toMatchObject({ code: "replica/membership-refused" });
+    await world.run(replica.resetComparison());
+    await world.run(replica.transferLeadership(odd));
+    await world.cluster.advance(3000);
+    expect((await world.roles())[0]).toBe(odd);
+  });
+
+  /** Leaves the diverged member with one that needs a snapshot. */
+  async function leaveBehind({ world, odd, one, other }: Awaited<ReturnType<typeof startDiverged>>) {
+    world.crash(other);
+    for (let round = 0; round < 6; round++) {
+      await fill(world, one, 20);
+      await world.cluster.advance(1000);
+    }
+    world.crash(one);
+    world.crash(odd);
+    await world.start(odd);
+    await world.start(other);
+    await world.cluster.until(() => world.get(odd).replica.isLeader);
+  }
+
+  it("withholds its snapshot until a member with the right state is back", async () => {
+    const started = await startDiverged();
+    const { odd, one, other, diverged } = started;
+    await using world = started.world;
+    await leaveBehind(started);
+    await world.cluster.advance(3000);
+    await world.start(one);
+    await world.cluster.advance(5000);
+    expect(await readList(world, other)).toContain("new");
+    expect(diverged()).toEqual([odd]);
+  });
+
+  it("passes its mark on with its snapshot, and does not outvote the last member that is right", async () => {
+    const started = await startDiverged();
+    const { odd, one, other, diverged } = started;
+    await using world = started.world;
+    await leaveBehind(started);
+    await world.cluster.advance(13_000);
+    expect(await readList(world, other)).not.toContain("new");
+    expect(codes(world, other)).toEqual(["replica/diverged"]);
+    await world.start(one);
+    await world.cluster.advance(5000);
+    expect(diverged()).toEqual([odd, other].sort());
+    expect((await world.roles())[0]).toBe(one);
   });
 });
 

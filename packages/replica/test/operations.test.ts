@@ -116,7 +116,13 @@ describe("transferLeadership", () => {
     await using world = await startLists(undefined, ["a"]);
     const { replica } = world.get("a");
     expect(await world.failure(replica.transferLeadership("b"))).toMatchObject(refusal(/not a voter/));
-    expect(await world.failure(replica.transferLeadership())).toMatchObject(refusal(/no other voter/));
+  });
+
+  it("has nothing to do for the only voter, so that one procedure rolls out any cluster", async () => {
+    await using world = await startLists(undefined, ["a"]);
+    const { replica } = world.get("a");
+    await world.run(replica.transferLeadership());
+    expect(replica.isLeader).toBe(true);
   });
 });
 

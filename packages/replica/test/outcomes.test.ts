@@ -43,12 +43,17 @@ describe("Outcomes", () => {
       },
     });
     const expected = hashOf(...Array(1000).fill(state));
-    expect(listings).toBe(2);
+    expect(listings).toBe((100_000 + 1000 * 10) / 5000);
     const [before, after] = [new Outcomes(), new Outcomes()];
     for (let n = 0; n < 300; n++) before.returned(state);
     after.reset(300, before.save());
     for (let n = 0; n < 700; n++) after.returned(state);
     expect(after.save().hash).toBe(expected);
+  });
+
+  it("still compares the results after a wide one", () => {
+    const wide = Object.fromEntries(Array.from({ length: 5000 }, (_, n) => [`k${n}`, n]));
+    expect(hashOf(wide, { ok: true })).not.toBe(hashOf(wide, { ok: false }));
   });
 
   it("has digests only for the latest entries", () => {

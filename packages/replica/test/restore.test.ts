@@ -82,6 +82,16 @@ describe("a restart keeps the behavior of", () => {
     expect(await throughRestart(options)).toEqual(kept);
   });
 
+  it("a private field that snapshot copies into plain data", async () => {
+    class Machine {
+      #balance = 0;
+      apply = (amount: number) => (this.#balance += amount);
+      snapshot = () => ({ balance: this.#balance });
+      restore = (saved: { balance: number }) => (this.#balance = saved.balance);
+    }
+    expect(await throughRestart(() => ({ machine: new Machine() }))).toEqual(kept);
+  });
+
   it.each([false, true])("the README's streaming machine (from a copy: %s)", async (isSnapshotImmutable) => {
     const source = /```js\n(const table.*?)```/s.exec(
       readFileSync(new URL("../README.md", import.meta.url), "utf8"),

@@ -1,7 +1,7 @@
 import type { Span, Tracer } from "@opentelemetry/api";
 import { ProtoError } from "@quorate/proto";
 import type { CallOptions, InternalCallOptions, WriteRetry } from "./call-options.js";
-import { checked } from "./checks.js";
+import { checkCallOptions, checked } from "./checks.js";
 import {
   abortedError,
   ClientError,
@@ -90,9 +90,9 @@ export class Caller {
     this.#closed.abort();
   }
 
-  /** Waits for the delay, but no longer than until the signal is aborted or the client is closed. */
-  pause(delayMs: number, signal?: AbortSignal): Promise<void> {
-    return pause(this.ports.clock, delayMs, signal, this.#closed.signal);
+  /** Waits for the delay, but no longer than until a signal is aborted or the client is closed. */
+  pause(delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
+    return pause(this.ports.clock, delayMs, ...signals, this.#closed.signal);
   }
 
   /** @throws ClientError "client/closed", "client/aborted" */
@@ -122,6 +122,7 @@ export class Caller {
     options: InternalCallOptions = {},
     withToken = true,
   ): Promise<Answer> {
+    checkCallOptions(options);
     this.checkActive(options.signal, rpc.path);
     const timeoutMs = checkedMs("timeoutMs", options.timeoutMs ?? this.#options.timeoutMs);
     const { span, headers } = startCall(this.ports.tracer, rpc.path);

@@ -1,5 +1,5 @@
 // Run-time checks for callers that no compiler has checked. They fail before anything is sent.
-import { checkType } from "@quorate/common";
+import { checkType, invalidArgument } from "@quorate/common";
 import { ClientError } from "./client-error.js";
 
 /** Runs checks of `@quorate/common`, and reports their failure as a `ClientError`. */
@@ -9,6 +9,15 @@ export function checked<T>(code: "client/bad-option" | "client/bad-value", check
   } catch (cause) {
     throw new ClientError({ code, message: (cause as Error).message, cause });
   }
+}
+
+/** Refuses null as options, and a `signal` that cannot be listened to. A polyfill passes, and null stands for no signal. */
+export function checkCallOptions(options: object): void {
+  if (options === null) checked("client/bad-option", () => checkType(options, "options", "object"));
+  const { signal } = options as { readonly signal?: Partial<AbortSignal> | null };
+  if (signal === undefined || signal === null) return;
+  if (typeof signal.addEventListener === "function" && typeof signal.removeEventListener === "function") return;
+  checked("client/bad-option", () => invalidArgument("signal", "an AbortSignal", signal));
 }
 
 /** Lease IDs and revisions are bigints. */

@@ -10,6 +10,7 @@ import {
   mayKnowElsewhere,
   mayPass,
 } from "./client-error.js";
+import { checkCallOptions } from "./checks.js";
 import { boundedMs, checkedMs } from "./clock.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
@@ -31,6 +32,7 @@ export async function* readStream(
   request: StreamRequest,
   options: StreamOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
+  checkCallOptions(options);
   const { clock, endpoints, random, tokens } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   let renewals = 0;

@@ -1,6 +1,7 @@
 import type { Member } from "@quorate/proto";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions } from "../checks.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { rpcs } from "../rpc.js";
 
@@ -28,6 +29,7 @@ export class Cluster {
 
   /** @param options `serializable`: what the asked member knows, without the leader. @throws ClientError */
   async members(options: CallOptions & { readonly serializable?: boolean } = {}): Promise<Membership> {
+    checkCallOptions(options);
     const linearizable = options.serializable !== true;
     return membershipOf(await this.#caller.call(rpcs.memberList, { linearizable }, options));
   }
@@ -37,6 +39,7 @@ export class Cluster {
     peerUrls: readonly string[],
     options: CallOptions & { readonly isLearner?: boolean } = {},
   ): Promise<Membership & { readonly member: ClusterMember }> {
+    checkCallOptions(options);
     const request = { peerURLs: [...peerUrls], isLearner: options.isLearner ?? false };
     const answer = await this.#caller.call(rpcs.memberAdd, request, options);
     return { ...membershipOf(answer), member: memberOf(answer.member ?? emptyMember) };

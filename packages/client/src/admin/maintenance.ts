@@ -6,6 +6,7 @@ import {
 } from "@quorate/proto";
 import type { CallOptions, StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { rpcs } from "../rpc.js";
@@ -119,6 +120,7 @@ export class Maintenance {
 
   /** Forgets history below `revision`. @param options `isPhysical`: waits until the space is free. @throws ClientError */
   async compact(revision: bigint, options: CallOptions & { readonly isPhysical?: boolean } = {}): Promise<Header> {
+    checkCallOptions(options);
     const physical = options.isPhysical ?? false;
     const whole = physical ? { ...patient, ...options } : options;
     return headerOf(await this.#caller.call(rpcs.compact, { revision, physical }, whole));

@@ -1,5 +1,6 @@
 import { abortedError, ClientError } from "../client-error.js";
 import { checkedMs } from "../clock.js";
+import { follow } from "../interrupt.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import { Claim } from "./claim.js";
 import type { LinePorts, Place, WaitingLine } from "./queue.js";
@@ -25,6 +26,7 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     timeoutMs === undefined
       ? undefined
       : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => late.abort());
+  const given = follow(signal);
   try {
     // The tenure reports a loss of the call's own lease. Until there is one, the wait fails with it.
     const lease =
@@ -37,7 +39,7 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     if (belongsTo === "own") claim.forget();
     const leave = () => (belongsTo === "own" ? lease.release() : claim.leave());
     try {
-      const any = AbortSignal.any([lease.quietSignal, late.signal, ...(signal === undefined ? [] : [signal])]);
+      const any = AbortSignal.any([lease.quietSignal, late.signal, given.signal]);
       const place = await request.enter(claim, any);
       const since = await line.waitForTurn(place, any);
       caller.checkActive(any);
@@ -58,5 +60,6 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     }
   } finally {
     timer?.cancel();
+    given.stop();
   }
 }

@@ -1,6 +1,8 @@
 import type { CallOptions } from "../call-options.js";
+import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Bytes, toBytes } from "../codec.js";
+import { follow, interruptible } from "../interrupt.js";
 import type { Entry } from "../kv/entry.js";
 import { commitTxn } from "../kv/txn.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
@@ -42,6 +44,7 @@ export class Election {
     value: Bytes,
     options: Pick<CallOptions, "signal" | "timeoutMs"> = {},
   ): Promise<Leadership> {
+    checkCallOptions(options);
     checkHeld(lease);
     const proposal = toBytes(value);
     const { place, tenure, release } = await acquire(this.#ports, {
@@ -75,22 +78,17 @@ export class Election {
 
   /** The leader, and again whenever that or its value changes. What changes faster than it is read is left out. */
   observe(options: CallOptions = {}): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
-    // A generator queues `return` behind a pending `next`, which would keep the watch until the next change.
     const returned = new AbortController();
-    const leaders = this.#observe(options, returned.signal);
-    const finish = leaders.return.bind(leaders);
-    leaders.return = (value) => {
-      returned.abort();
-      return finish(value);
-    };
-    return leaders;
+    return interruptible(this.#observe(options, returned.signal), () => returned.abort());
   }
 
   async *#observe(
     given: CallOptions,
     returned: AbortSignal,
   ): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
-    const signal = given.signal === undefined ? returned : AbortSignal.any([given.signal, returned]);
+    checkCallOptions(given);
+    const followed = follow(given.signal);
+    const signal = AbortSignal.any([followed.signal, returned]);
     const options = { ...given, signal, hasLeader: given.hasLeader ?? true };
     const sort = { by: "create", order: "ascend" } as const;
     try {
@@ -109,6 +107,8 @@ export class Election {
       }
     } catch (error) {
       if (!returned.aborted) throw error;
+    } finally {
+      followed.stop();
     }
   }
 

@@ -1,4 +1,5 @@
 import type { CallOptions } from "../call-options.js";
+import { checkCallOptions } from "../checks.js";
 import type { Bytes } from "../codec.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { acquire } from "./acquire.js";
@@ -55,6 +56,7 @@ export class Lock implements AsyncDisposable {
 
 /** Waits for a lock. @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost" */
 export async function acquireLock(ports: LinePorts, name: Bytes, options: LockOptions): Promise<Lock> {
+  checkCallOptions(options);
   if (options.lease !== undefined) checkHeld(options.lease);
   const { signal, timeoutMs, ttlSeconds = 15 } = options;
   const line = new WaitingLine(ports, name);

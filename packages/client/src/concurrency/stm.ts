@@ -1,5 +1,7 @@
+import { checkType } from "@quorate/common";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions, checked } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { checkedMs } from "../clock.js";
 import { bytes } from "../codec.js";
@@ -42,6 +44,8 @@ export async function runStm<T>(
   block: (view: StmView) => Promise<T> | T,
   options: StmOptions,
 ): Promise<T> {
+  checkCallOptions(options);
+  checked("client/bad-option", () => checkType(block, "the first argument of transact", "function"));
   const runsMax = options.runsMax ?? runsMaxDefault;
   const { clock, random } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
@@ -52,6 +56,18 @@ export async function runStm<T>(
     const timeoutMs = deadlineMs - clock.nowMs();
     if (timeoutMs > 0) return { ...options, timeoutMs };
     throw new ClientError({ code: "client/deadline", message: "the transaction did not commit before its deadline" });
+  };
+  /** Abandons a run that outlasts the deadline, the signal or the client. Its outcome is then ignored. */
+  const runBlock = async (view: View): Promise<T> => {
+    const running = Promise.resolve(block(view));
+    const settled = new AbortController();
+    const finish = () => settled.abort();
+    running.then(finish, finish);
+    for (;;) {
+      await caller.pause(deadlineMs - clock.nowMs(), options.signal, settled.signal);
+      if (settled.signal.aborted) return running;
+      remaining(); // Throws, unless the timer fired early.
+    }
   };
   let startMs = clock.nowMs();
   for (let run = 1; run <= runsMax; run += 1) {
@@ -65,7 +81,7 @@ export async function runStm<T>(
     const view = new View(remaining);
     let result: T;
     try {
-      result = await block(view);
+      result = await runBlock(view);
     } catch (error) {
       // The snapshot was compacted away under the run: a newer one is as good.
       if (error instanceof ClientError && error.code === "etcd/compacted") continue;

@@ -1,5 +1,6 @@
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions } from "../checks.js";
 import { rpcs } from "../rpc.js";
 import type { Span } from "../span.js";
 import { Watch, type WatchOptions } from "../watch/watch.js";
@@ -105,6 +106,7 @@ export class Keyspace<K, V> {
 
   /** Changes as they happen. */
   watch(target: K | Span<K>, options: WatchOptions = {}): Watch<K, V> {
+    checkCallOptions(options);
     const { caller, hubFor } = this.#ports;
     const ports = { hub: hubFor(options), clock: caller.ports.clock, timeoutMs: caller.timeoutMs };
     return new Watch(target, options, this.#codecs, ports);

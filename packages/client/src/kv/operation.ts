@@ -11,7 +11,7 @@ import {
   type ResponseOp,
 } from "@quorate/proto";
 import { checkOneOf } from "@quorate/common";
-import { checked, checkedBigInt } from "../checks.js";
+import { checkCallOptions, checked, checkedBigInt } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
 import { type Codecs, type Entry, entryOf } from "./entry.js";
@@ -93,6 +93,7 @@ const sortTargets = {
 } as const;
 
 export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, codecs: Codecs<K, V>): RangeRequest {
+  checkCallOptions(options);
   const { sort } = options;
   if (sort !== undefined) {
     checked("client/bad-option", () => {
@@ -121,6 +122,7 @@ export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, co
 }
 
 export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
+  checkCallOptions(options);
   return PutRequest.create({
     key: codecs.key.encode(key),
     value: codecs.value.encode(value),
@@ -130,6 +132,7 @@ export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: 
 
 /** A put that keeps the value. */
 export function touchRequest<K, V>(key: K, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
+  checkCallOptions(options);
   return PutRequest.create({ key: codecs.key.encode(key), ignoreValue: true, ...putFields(options) });
 }
 
@@ -146,6 +149,7 @@ export function deleteRequest<K, V>(
   options: DeleteOptions,
   codecs: Codecs<K, V>,
 ): DeleteRangeRequest {
+  checkCallOptions(options);
   return DeleteRangeRequest.create({ ...wireRange(target, codecs.key), prevKv: options.previous ?? false });
 }
 

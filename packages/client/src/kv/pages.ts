@@ -1,6 +1,7 @@
 import { RangeRequest, RangeStreamResponse } from "@quorate/proto";
 import type { StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { rpcs, streamPaths } from "../rpc.js";
 import { readStream } from "../server-stream.js";
@@ -38,6 +39,7 @@ export async function* readPages<K, V>(
   options: PageOptions,
   codecs: Codecs<K, V>,
 ): AsyncGenerator<Page<K, V>, void, undefined> {
+  checkCallOptions(options);
   const request = rangeRequest(target, { ...options, limit: options.pageSize ?? 1_000 }, codecs);
   for (;;) {
     const answer = await caller.call(rpcs.range, request, options);

@@ -1,7 +1,7 @@
 // In JavaScript, because a compiler would refuse these calls.
 import { expect, it } from "vitest";
 import { createClient, json, prefix, text } from "../src/index.js";
-import { buildClient } from "./build.js";
+import { buildClient, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 
 async function expectRefusals(code, calls) {
@@ -46,4 +46,69 @@ it("refuses wrong arguments before it sends anything", async () => {
   expect(member.calls).toEqual([]);
   client.close();
   await expectRefusals("client/closed", { closed: () => client.text.get("a") });
+});
+
+it("refuses a wrong signal, null as options and a transaction that is no function", async () => {
+  await using member = await FakeMember.start();
+  await using client = buildClient(member);
+  const lease = await client.leases.hold({ ttlSeconds: 60 });
+  const calls = [
+    (options) => client.text.get("a", options),
+    (options) => client.text.put("a", "1", options),
+    (options) => client.text.touch("a", options),
+    (options) => client.text.delete("a", options),
+    (options) => client.text.pages("a", options).next(),
+    (options) => client.text.stream("a", options).next(),
+    (options) => client.text.watch("a", options),
+    (options) => client.txn({}, options),
+    (options) => client.transact(() => {}, options),
+    (options) => client.lock("a", options),
+    (options) => client.election("a").campaign(lease, "me", options),
+    (options) => client.election("a").observe(options).next(),
+    (options) => client.leases.grant(5, options),
+    (options) => client.leases.keepAlive(1n, options),
+    (options) => client.leases.state(1n, options),
+    (options) => client.cluster.members(options),
+    (options) => client.cluster.add([], options),
+    (options) => client.maintenance.compact(1n, options),
+    (options) => client.maintenance.snapshot(options).next(),
+    (options) => client.auth.users(options),
+  ];
+  const wrong = { signal: new AbortController() };
+  for (const call of calls) {
+    await expectRefusals("client/bad-option", {
+      "signal must be an AbortSignal": () => call(wrong),
+      "options must be an object": () => call(null),
+    });
+  }
+  await expectRefusals("client/bad-option", {
+    "transact must be a function": () => client.transact(5),
+    "signal must be an AbortSignal": () => lease.release(wrong),
+  });
+  expect([member.store.revision, member.store.leases.size, lease.quietSignal.aborted]).toEqual([1n, 1, false]);
+});
+
+it("takes null and a polyfill as a signal", async () => {
+  await using member = await FakeMember.start();
+  await using client = buildClient(member);
+  const polyfill = Object.assign(new EventTarget(), { aborted: false });
+  const election = client.election("e");
+  for (const signal of [null, polyfill]) {
+    await client.text.put("e/1", "ann", { signal });
+    await client.transact((view) => view.put(client.text, "a", "1"), { signal });
+    await (await client.lock("a", { signal })).release();
+    for await (const _leader of election.observe({ signal })) break;
+  }
+  await using _held = await client.lock("a");
+  const options = { signal: polyfill };
+  const waits = Promise.allSettled([
+    client.lock("a", options),
+    client.election("empty").observe(options).next(),
+    client.text.watch("idle", options).batches().next(),
+  ]);
+  await until(() => member.store.leases.size === 2);
+  await client.text.get("a");
+  polyfill.aborted = true;
+  polyfill.dispatchEvent(new Event("abort"));
+  expect((await waits).map(({ reason }) => reason.code)).toEqual(Array(3).fill("client/aborted"));
 });

@@ -1,5 +1,5 @@
 import { invalidArgument } from "@quorate/common";
-import { checked } from "../checks.js";
+import { checkCallOptions, checked } from "../checks.js";
 import type { CallOptions } from "../call-options.js";
 import { ClientError } from "../client-error.js";
 
@@ -72,6 +72,7 @@ export class HeldLease implements AsyncDisposable {
   /** Revokes the lease and deletes its keys. Safe to repeat, also after a failure. @throws ClientError */
   async release(options?: CallOptions): Promise<void> {
     if (this.#isOver) return;
+    checkCallOptions(options ?? {});
     this.#isGivenUp = true;
     this.#actions.forget();
     // Holders of locks must stop before the revocation lets their successors in.
@@ -88,10 +89,11 @@ export class HeldLease implements AsyncDisposable {
     this.#actions.forget();
   }
 
-  /** @internal */
-  lose(error: ClientError): void {
+  /** @internal `isReleased`: through another handle. That revocation may fail, so `release` still sends its own. */
+  lose(error: ClientError, isReleased = false): void {
     if (this.#isOver) return;
-    this.#isOver = true;
+    if (isReleased) this.#isGivenUp = true;
+    else this.#isOver = true;
     this.#controller.abort(error);
     this.#ended.abort(error);
     this.#onLost?.(error);

@@ -23,8 +23,8 @@ type Kept = {
 
 /** Who is told about a lease. */
 export type LeaseListener = {
-  /** Called once, when it is gone or may be. */
-  readonly lost: (error: ClientError) => void;
+  /** Called once, when it is gone or may be. `isReleased`: another holder in this client is revoking it. */
+  readonly lost: (error: ClientError, isReleased: boolean) => void;
   readonly renewed: (header: Header, ttlSeconds: number) => void;
 };
 
@@ -98,7 +98,7 @@ export class KeepAliveHub {
   /** One holder is about to revoke the lease, so the others lose it. */
   revoking(id: bigint): void {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) this.#lose(lease, expired(lease));
+    if (lease !== undefined) this.#lose(lease, expired(lease), true);
   }
 
   close(error: ClientError): void {
@@ -171,10 +171,10 @@ export class KeepAliveHub {
     }
   }
 
-  #lose(lease: Kept, error: ClientError): void {
+  #lose(lease: Kept, error: ClientError, isReleased = false): void {
     for (const listener of lease.listeners) {
       this.remove(lease.id, listener);
-      notify(() => listener.lost(error));
+      notify(() => listener.lost(error, isReleased));
     }
   }
 }

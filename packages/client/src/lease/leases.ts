@@ -1,6 +1,7 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "@quorate/proto";
 import type { CallOptions, StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { rpcs, streamPaths } from "../rpc.js";
@@ -72,6 +73,7 @@ export class Leases {
 
   /** A lease that nobody renews. Members raise a TTL that is too short for them. @throws ClientError */
   async grant(ttlSeconds: number, options: GrantOptions = {}): Promise<GrantedLease> {
+    checkCallOptions(options);
     // The ID is chosen here, so that the lease can be revoked even if the response never arrives.
     const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
     const onUncertain = () => {
@@ -102,6 +104,7 @@ export class Leases {
 
   /** Renews a lease once. @returns its TTL in seconds. @throws ClientError "etcd/lease-not-found" */
   async keepAliveOnce(id: bigint, options: CallOptions = {}): Promise<number> {
+    checkCallOptions(options);
     const message = LeaseKeepAliveRequest.encode({ ID: id });
     const request = { path: streamPaths.leaseKeepAlive, message, kind: "once" } as const;
     const timeoutMs = options.timeoutMs ?? this.#caller.timeoutMs;
@@ -121,6 +124,7 @@ export class Leases {
 
   /** How a lease stands. One that does not exist is no error. @throws ClientError */
   async state(id: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseState> {
+    checkCallOptions(options);
     const answer = await this.#caller.call(rpcs.leaseTimeToLive, { ID: id, keys: options.keys ?? false }, options);
     return {
       header: headerOf(answer),
@@ -149,7 +153,7 @@ export class Leases {
   ): HeldLease {
     this.#caller.checkActive(undefined);
     const listener: LeaseListener = {
-      lost: (error) => held.lose(error),
+      lost: (error, isReleased) => held.lose(error, isReleased),
       renewed: (header, ttlSeconds) => options.onRenewed?.({ header, ttlSeconds }),
     };
     const held = new HeldLease(

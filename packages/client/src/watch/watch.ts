@@ -4,6 +4,7 @@ import type { StreamOptions } from "../call-options.js";
 import { checkedBigInt } from "../checks.js";
 import { abortedError, ClientError } from "../client-error.js";
 import type { Clock } from "../clock.js";
+import { interruptible } from "../interrupt.js";
 import { type Codecs, decodeKey, type Entry, entryOf } from "../kv/entry.js";
 import type { Header } from "../kv/header.js";
 import { streamPaths } from "../rpc.js";
@@ -55,7 +56,7 @@ export type WatchBatch<K, V> = {
   readonly header: Header;
 };
 
-type RawBatch = { readonly events: readonly Event[]; readonly header: Header; readonly next: bigint };
+type RawBatch = { readonly events: readonly Event[]; readonly header: Header };
 
 /** What a watch needs of its client. */
 export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readonly timeoutMs: number };
@@ -76,13 +77,14 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   readonly #signal: AbortSignal | undefined;
   readonly #abort: () => void;
   readonly #timer: { cancel(): void } | undefined;
+  /** The first revision of each batch that the consumer has not finished, oldest first. */
+  readonly #unfinished = new Set<bigint>();
   #waiting = 0;
-  #resumeRevision: bigint;
 
   constructor(target: K | Span<K>, options: WatchOptions, codecs: Codecs<K, V>, ports: WatchPorts) {
     this.#codecs = codecs;
     this.#ports = ports;
-    this.#resumeRevision = checkedBigInt(options.startRevision ?? 0n, "startRevision");
+    const startRevision = checkedBigInt(options.startRevision ?? 0n, "startRevision");
     this.#signal = options.signal;
     const waitingMax = options.bufferedEventsMax ?? 10_000;
     this.ready = new Promise((resolve, reject) => Object.assign(this.#started, { resolve, reject }));
@@ -93,13 +95,11 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     });
     const isFull = () => this.#waiting > waitingMax;
     const sink: WatcherSink = {
-      started: (revision) => {
-        if (this.#resumeRevision === 0n) this.#resumeRevision = revision + 1n;
-        this.#started.resolve(revision);
-      },
+      started: (revision) => this.#started.resolve(revision),
       batch: (events, header) => {
         this.#waiting += events.length;
-        this.#queue.push({ events, header, next: this.#watcher.nextRevision });
+        if (events.length > 0) this.#unfinished.add(firstRevision(events));
+        this.#queue.push({ events, header });
       },
       failed: (error) => {
         this.#started.reject(error);
@@ -109,7 +109,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
         return isFull();
       },
     };
-    this.#watcher = new Watcher(watcherRequest(target, options, codecs), this.#resumeRevision, sink, {
+    this.#watcher = new Watcher(watcherRequest(target, options, codecs), startRevision, sink, {
       toStartMs: Math.min(options.giveUpAfterMs ?? Number.POSITIVE_INFINITY, ports.timeoutMs),
       toGoOnMs: options.giveUpAfterMs ?? Number.POSITIVE_INFINITY,
     });
@@ -127,7 +127,8 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
 
   /** Where to go on after what has been read: the `startRevision` of a later watch. 0n while the watch has not begun. */
   get resumeRevision(): bigint {
-    return this.#resumeRevision;
+    const [oldest] = this.#unfinished;
+    return oldest ?? this.#watcher.nextRevision;
   }
 
   /** Ends the watch. Loops that read it end after what has come already. */
@@ -145,20 +146,28 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   }
 
   /** @throws ClientError */
-  async *batches(): AsyncGenerator<WatchBatch<K, V>, void, undefined> {
-    for await (const { events, header, next } of this.#queue) {
-      yield { events: events.map((event) => eventOf(event, this.#codecs)), header };
-      this.#resumeRevision = next;
-    }
+  batches(): AsyncGenerator<WatchBatch<K, V>, void, undefined> {
+    return interruptible(this.#batches(), () => this.cancel());
   }
 
   /** @throws ClientError */
-  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent<K, V>, void, undefined> {
-    for await (const batch of this.batches()) yield* batch.events;
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent<K, V>, void, undefined> {
+    return interruptible(this.#events(), () => this.cancel());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.cancel();
+  }
+
+  async *#batches(): AsyncGenerator<WatchBatch<K, V>, void, undefined> {
+    for await (const { events, header } of this.#queue) {
+      yield { events: events.map((event) => eventOf(event, this.#codecs)), header };
+      this.#unfinished.delete(firstRevision(events));
+    }
+  }
+
+  async *#events(): AsyncGenerator<WatchEvent<K, V>, void, undefined> {
+    for await (const batch of this.batches()) yield* batch.events;
   }
 
   #afterRead(batch: RawBatch, waitingMax: number): void {
@@ -176,6 +185,10 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     this.#timer?.cancel();
     this.#queue.finish(error);
   }
+}
+
+function firstRevision(events: readonly Event[]): bigint {
+  return events[0]?.kv?.modRevision ?? 0n;
 }
 
 function watcherRequest<K, V>(target: K | Span<K>, options: WatchOptions, codecs: Codecs<K, V>) {

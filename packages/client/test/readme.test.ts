@@ -20,7 +20,7 @@ const examples = [
     output: [
       ["put", "jobs/1", "sweep"],
       ["delete", "jobs/1", ""],
-      ["next time, go on after revision", "bigint"],
+      ["next time, start at revision", "bigint"],
     ],
   },
   { name: "leases", output: [["with the lock:", true]] },

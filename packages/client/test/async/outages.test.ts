@@ -1,4 +1,5 @@
 import { MemberListResponse, WatchRequest, WatchResponse, StatusResponse } from "@quorate/proto";
+import { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, type ClientOptions, createClient, type Lock, text } from "../../src/index.js";
@@ -63,6 +64,17 @@ describe("a held lease", () => {
       expect(await waiting).toMatchObject({ code: "client/lock-lost" });
       await released;
     }));
+
+  // An unhandled rejection fails the test run.
+  it("can be released through two handles, each of which waits for the revocation", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60 });
+      const other = await client.leases.keepAlive(lease.id);
+      const released = lease.release();
+      await other.release();
+      expect([other.isLost, simulation.store.leases.size]).toEqual([true, 0]);
+      await released;
+    }));
 });
 
 describe("calls that share a lease", () => {
@@ -89,6 +101,20 @@ describe("calls that share a lease", () => {
       expect(simulation.keys("a/")).toEqual([]);
     }),
   );
+
+  it("keep their key when the deletion of an earlier call arrives late", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60 });
+      const first = await client.lock("a", { lease });
+      let requests = 0;
+      simulation.fateOf = ({ method, isRequest }) =>
+        method === "Txn" && isRequest && ++requests === 1 ? "late" : "deliver";
+      await first.release();
+      const { signal } = await client.lock("a", { lease });
+      expect(simulation.clock.nowMs()).toBeLessThan(2_000); // The first deletion is still on its way.
+      await simulation.sleep(5_000);
+      expect([simulation.keys("a/").length, signal.aborted]).toEqual([1, false]);
+    }));
 
   it("fail when another client revokes it", () =>
     simulate(async (simulation, client) => {
@@ -163,6 +189,32 @@ describe("transact", () => {
       expect(await errorOf(conflicting)).toMatchObject({ code: "client/deadline" });
       expect(simulation.clock.nowMs()).toBeLessThan(310);
     }));
+
+  it.each([
+    ["client/deadline", "writes"],
+    ["client/deadline", "returns"],
+    ["client/deadline", "throws"],
+    ["client/aborted", "writes"],
+    ["client/aborted", "returns"],
+    ["client/aborted", "throws"],
+  ])("fails with %s without waiting for a slow function that %s", (code, ending) =>
+    simulate(async (simulation, client) => {
+      const controller = new AbortController();
+      simulation.clock.after(200, () => controller.abort());
+      const slow = client.transact(
+        async (view) => {
+          if (ending === "writes") view.put(client.text, "n", "1");
+          await simulation.sleep(3_000);
+          if (ending === "throws") throw new Error("late");
+        },
+        code === "client/deadline" ? { timeoutMs: 200 } : { signal: controller.signal },
+      );
+      expect(await errorOf(slow)).toMatchObject({ code, mayHaveRun: false });
+      expect(simulation.clock.nowMs()).toBeLessThan(210);
+      await simulation.sleep(5_000);
+      expect([simulation.keys("n"), simulation.timers.size]).toEqual([[], 0]);
+    }),
+  );
 });
 
 describe("a watch", () => {
@@ -187,6 +239,49 @@ describe("a watch", () => {
           .next()
           .catch((error: unknown) => error),
       ).toMatchObject(expected);
+    }),
+  );
+
+  it("has a resume revision that follows progress, but passes no unfinished event", () =>
+    simulate(async (simulation, client) => {
+      const watch = client.text.watch("a");
+      await watch.ready;
+      const writeElsewhere = async () => {
+        for (let index = 0; index < 5; index += 1) await client.text.put("other", "");
+        await simulation.sleep(5_000);
+      };
+      await writeElsewhere();
+      expect(watch.resumeRevision).toBe(7n);
+      await client.text.put("a", "");
+      await writeElsewhere();
+      expect(watch.resumeRevision).toBe(7n);
+      const events = watch[Symbol.asyncIterator]();
+      expect((await events.next()).value).toMatchObject({ revision: 7n });
+      expect(watch.resumeRevision).toBe(7n);
+      void events.next();
+      await simulation.sleep(1);
+      expect(watch.resumeRevision).toBe(13n);
+    }));
+
+  it.each(["events", "batches"])("ends when its iterator of %s is returned during a read", (kind) =>
+    simulate(async (simulation, client) => {
+      const watch = client.text.watch("idle");
+      const iterator = kind === "events" ? watch[Symbol.asyncIterator]() : watch.batches();
+      const next = iterator.next();
+      await watch.ready;
+      await iterator.return();
+      expect([(await next).done, simulation.watchStreams.size]).toEqual([true, 0]);
+    }),
+  );
+
+  it.each([undefined, new Error("stop")])("ends when its Readable is destroyed with %s", (error) =>
+    simulate(async (simulation, client) => {
+      const readable = Readable.from(client.text.watch("idle"))
+        .on("error", () => {})
+        .resume();
+      await simulation.sleep(100);
+      await new Promise((resolve) => readable.destroy(error).on("close", resolve));
+      expect(simulation.watchStreams.size).toBe(0);
     }),
   );
 

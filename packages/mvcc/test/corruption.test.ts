@@ -50,6 +50,35 @@ async function everyAnswer(store: Mvcc): Promise<string> {
   ]);
 }
 
+it("reports a page that SQLite rejects as mvcc/corrupt, in every kind of read", async () => {
+  const path = await build();
+  const original = readFileSync(path);
+  const reads = {
+    key: (store: Mvcc) => keys.map((key) => store.range({ range: oneKey(key) })),
+    range: (store: Mvcc) => store.range({ range: everything }),
+    earlier: (store: Mvcc) => store.range({ range: everything, revision: revision(100) }),
+    history: (store: Mvcc) => store.history(revision(1), { revisionsMax: 1e6, bytesMax: 1e9 }),
+  };
+  const rejected = new Set<string>();
+  for (let at = 4096; at < original.length; at += 4096) {
+    writeFileSync(path, Buffer.from(original).fill(0, at, at + 4096));
+    for (const [name, read] of Object.entries(reads)) {
+      let store: Mvcc | undefined;
+      try {
+        store = open(path);
+        read(store);
+      } catch (error) {
+        if (store === undefined) break;
+        expect(error).toMatchObject({ fault: { code: "mvcc/corrupt", path } });
+        if (String(error).includes("malformed")) rejected.add(name);
+      } finally {
+        await store?.close();
+      }
+    }
+  }
+  expect([...rejected].sort()).toEqual(Object.keys(reads).sort());
+});
+
 describe("a flipped bit", () => {
   it("in a value is refused by every read, and the error names the key", async () => {
     const path = await build();

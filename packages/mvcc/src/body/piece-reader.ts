@@ -1,8 +1,8 @@
-import type { Statement } from "better-sqlite3";
 import { parseJsonText, varintLength, writeVarint } from "@quorate/common";
 import { bytesFromLatin1 } from "../record/key-range.js";
 import { corruption } from "./corruption.js";
 import { isStandIn, join, joinedRecord } from "./large-records.js";
+import { type Query, queryOf } from "./query.js";
 import { isCompressedAt, originalAt, RecordDecoder } from "./record-decoder.js";
 import { trailer } from "./record-encoder.js";
 import { rowSqlOf } from "./row-checksums.js";
@@ -40,27 +40,29 @@ export function framedLength(recordBytes: number): number {
 export class PieceReader {
   readonly #db: Connection;
   readonly #decoder: RecordDecoder;
-  readonly #record: Statement;
-  readonly #joined: Statement;
-  readonly #index: Statement;
-  readonly #latest: Statement;
+  readonly #record: Query;
+  readonly #joined: Query;
+  readonly #index: Query;
+  readonly #latest: Query;
   /** Prepared once the file has format 2. */
-  #sizes: Statement | undefined;
+  #sizes: Query | undefined;
 
   constructor(db: Connection) {
     this.#db = db;
     this.#decoder = new RecordDecoder(db.name, { acceptsUnchecked: false });
-    this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
-    this.#joined = db.prepare(`SELECT ${join(joinedRecord({ size: "NULL" }, "1"))} FROM ${listedRows}`).pluck();
-    this.#latest = db.prepare(
-      `SELECT substr(record, -1) FROM latest l JOIN history h ON h.seq = l.seq WHERE key = ${givenValue}`,
+    this.#record = queryOf(db.prepare("SELECT record FROM history WHERE seq = ?").pluck());
+    this.#joined = queryOf(
+      db.prepare(`SELECT ${join(joinedRecord({ size: "NULL" }, "1"))} FROM ${listedRows}`).pluck(),
     );
-    this.#index = db.prepare(
-      `SELECT count(*) FROM (SELECT 1 FROM latest WHERE key >= ${givenValue} ORDER BY key ${givenLimit})`,
+    this.#latest = queryOf(
+      db.prepare(`SELECT substr(record, -1) FROM latest l JOIN history h ON h.seq = l.seq WHERE key = ${givenValue}`),
+    );
+    this.#index = queryOf(
+      db.prepare(`SELECT count(*) FROM (SELECT 1 FROM latest WHERE key >= ${givenValue} ORDER BY key ${givenLimit})`),
     );
   }
 
-  /** @throws MvccError "mvcc/corrupt", or SQLite's error. */
+  /** @throws MvccError "mvcc/corrupt", or SQLite's error for another failure. */
   read(request: PieceRequest, file: Readonly<{ acceptsUnchecked: boolean }>): Piece {
     this.#decoder.acceptsUnchecked = file.acceptsUnchecked;
     if (request.kind === "records") return this.#records(request.rows, request.bytesMax);
@@ -119,13 +121,15 @@ export class PieceReader {
    */
   #lengths(rows: readonly number[]): number[] {
     if (this.#decoder.acceptsUnchecked) return rows.map((row) => this.#lengthOf(row, undefined));
-    this.#sizes ??= this.#db
-      .prepare(
-        `SELECT json_group_array(CASE WHEN typeof(checksum) <> 'integer' THEN NULL
+    this.#sizes ??= queryOf(
+      this.#db
+        .prepare(
+          `SELECT json_group_array(CASE WHEN typeof(checksum) <> 'integer' THEN NULL
            WHEN typeof(size) = 'null' THEN octet_length(record) - ${trailer.plainBytes}
            WHEN typeof(size) = 'integer' AND ${rowSqlOf(2).isSound} THEN size END) FROM ${listedRows}`,
-      )
-      .pluck();
+        )
+        .pluck(),
+    );
     const sizes = parseJsonText(this.#sizes.get(JSON.stringify(rows)) as string) as unknown[];
     return rows.map((row, i) => this.#lengthOf(row, sizes[i]));
   }

@@ -1,17 +1,17 @@
-import type { Statement } from "better-sqlite3";
 import type { DataFormat } from "../mvcc.js";
 import { stateNames } from "./body-state.js";
 import { join, joinedRecord, joinedRecordBytesMax } from "./large-records.js";
+import { type Query, queryOf } from "./query.js";
 import { rowSqlOf } from "./row-checksums.js";
 import { type Connection, formatOf, givenLimit, givenValue } from "./schema.js";
 import { prepareProbe, type RowProbe } from "./seq-search.js";
 
 /** A statement over a span, in the form for both kinds of end. Placeholders: start, (end), then the rest. */
-export type SpanStatement = Readonly<{ bounded: Statement; open: Statement }>;
+export type SpanStatement = Readonly<{ bounded: Query; open: Query }>;
 
 export type ReadStatements = Readonly<
-  Record<"meta" | "lease" | "record" | "latestOne" | "row" | "leasedKeys" | "leaseVolume" | "signpost", Statement> &
-    Record<"history" | "historyAt" | "changes" | "bounds" | "unconverted", Statement> &
+  Record<"meta" | "lease" | "record" | "latestOne" | "row" | "leasedKeys" | "leaseVolume" | "signpost", Query> &
+    Record<"history" | "historyAt" | "changes" | "bounds" | "unconverted", Query> &
     Record<
       "latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "nextSignpost" | "signedKeyAfter",
       SpanStatement
@@ -26,9 +26,9 @@ export function prepareReads(db: Connection): ReadStatements {
   const signpostMatches = "versions.main IS (SELECT h.main FROM history h WHERE h.seq = versions.seq)";
   const format = formatOf(db);
   const sql = rowSqlOf(format);
-  const raw = (text: string): Statement => db.prepare(text).raw();
-  const pluck = (text: string): Statement => db.prepare(text).pluck();
-  const span = (text: string, prepare: (text: string) => Statement): SpanStatement => ({
+  const raw = (text: string): Query => queryOf(db.prepare(text).raw());
+  const pluck = (text: string): Query => queryOf(db.prepare(text).pluck());
+  const span = (text: string, prepare: (text: string) => Query): SpanStatement => ({
     bounded: prepare(text.replaceAll("SPAN", "key >= ? AND key < ?")),
     open: prepare(text.replaceAll("SPAN", "key >= ?")),
   });
@@ -40,12 +40,12 @@ export function prepareReads(db: Connection): ReadStatements {
        group_concat(concat(size, ',', seq, ',', created, ',', mod, ',', version, ',', lease, ',', ${sql.latestChecksum}))
      FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN 0 ELSE length(key) END AS size
            FROM ${rows} ORDER BY key ${givenLimit}) l`;
-  const historyOf = (rows: string): Statement =>
+  const historyOf = (rows: string): Query =>
     raw(
       `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
        FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE ${rows})`,
     );
-  const nextSignpost = (end: string): Statement =>
+  const nextSignpost = (end: string): Query =>
     raw(
       `SELECT key, main, seq, ${signpostMatches} FROM versions
        WHERE (key, main, seq) > (${givenValue}, ${givenValue}, ${givenValue}) ${end} ORDER BY key, main, seq LIMIT 1`,
@@ -57,7 +57,7 @@ export function prepareReads(db: Connection): ReadStatements {
     meta: raw(
       `SELECT seq, mod, created, version, lease IS NOT NULL, ${sql.latestChecksum} FROM latest l WHERE key = ?`,
     ),
-    lease: pluck("SELECT lease FROM latest WHERE key = ?").safeIntegers(),
+    lease: queryOf(db.prepare("SELECT lease FROM latest WHERE key = ?").pluck().safeIntegers()),
     record: pluck("SELECT record FROM history WHERE seq = ?"),
     latestOne: pluck(`SELECT iif(${sql.isLatest}, h.record, x'00') FROM ${linked} WHERE key = ${givenValue}`),
     row: raw(`SELECT main, kind, coalesce(previous, 0), ${sql.isSound} FROM history h WHERE seq = ?`),

@@ -103,7 +103,8 @@ export class BodyReader {
 
   /** Holds no state of the file, until `refresh`. */
   rest(): void {
-    if (this.#db.inTransaction) this.#db.exec("COMMIT");
+    // SQLite refuses to commit a transaction in which a read has met a corrupt page.
+    if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
   }
 
   /** The place of the last change in the file, and the revision that it was compacted to, logically. */

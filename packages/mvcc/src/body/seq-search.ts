@@ -1,4 +1,5 @@
 import { corruption, unsoundRow } from "./corruption.js";
+import { queryOf } from "./query.js";
 import { rowSqlOf } from "./row-checksums.js";
 import { type Connection, formatOf } from "./schema.js";
 
@@ -9,7 +10,9 @@ export type RowProbe = (seq: number) => { seq: number; main: number } | undefine
 /** A probe that verifies the rows that it finds. */
 export function prepareProbe(db: Connection): RowProbe {
   const { isSound } = rowSqlOf(formatOf(db));
-  const first = db.prepare(`SELECT seq, main, ${isSound} FROM history h WHERE seq >= ? ORDER BY seq LIMIT 1`).raw();
+  const first = queryOf(
+    db.prepare(`SELECT seq, main, ${isSound} FROM history h WHERE seq >= ? ORDER BY seq LIMIT 1`).raw(),
+  );
   return (seq) => {
     const row = first.get(seq) as [number, number, number] | undefined;
     if (row?.[2] === 0) throw corruption(db.name, unsoundRow);

@@ -134,6 +134,21 @@ describe("a corrupt member", () => {
     expect(await harness.must(m2, "KV/Range", { key: "meanwhile" })).toMatchObject({ count: 1n });
   });
 
+  it.each([1, 3])("stays after a read of a zeroed page, if the quorum of %i depends on it", async (members) => {
+    const { harness } = await startFilled({}, members);
+    await stop(harness, m1, ...(members > 1 ? [m3] : []));
+    const file = readFileSync(databaseOf(harness, m1));
+    const page = file.indexOf(value) - (file.indexOf(value) % 4096);
+    writeFileSync(databaseOf(harness, m1), file.fill(0, page, page + 4096));
+    await harness.start(m1);
+    await harness.led();
+    expect(await harness.ask(m1, "KV/Range", { key: "precious" })).toMatchObject(unavailable);
+    await expectStaying(harness, m1);
+    expect(conditionOf(harness, m1)).toMatchObject({ corruption: expect.stringContaining("malformed") });
+    await harness.must(m1, "KV/Put", { key: "meanwhile", value: "1" });
+    expect(await harness.must(m1, "KV/Range", { key: "k59" })).toMatchObject({ count: 1n });
+  });
+
   it("diverts its clients while it applies nothing and another member does", async () => {
     const { harness } = await startFilled({ integrity: { ...integrity, isAutoRepairOn: false } });
     await restartCorrupted(harness, m2);

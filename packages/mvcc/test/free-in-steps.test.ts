@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { closeSync, fstatSync, linkSync, openSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, linkSync, openSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import type { Clock } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
 import { DatabaseFile } from "../src/body/database-file.js";
@@ -26,40 +27,43 @@ const noting = (waited: () => void): Clock => ({
   },
 });
 
-// Only Linux can tell that nobody else has a file open.
-describe.runIf(process.platform === "linux")("a replaced database file", () => {
-  it("shrinks in steps, with a rest after each", async () => {
-    const path = largeFile();
-    const descriptor = openSync(path, "r");
-    rmSync(path);
-    const file = (await reopenRemoved(descriptor)) ?? expect.fail("it was not reopened");
-    closeSync(descriptor);
-    const steps: number[] = [];
-    await freeInSteps(
-      file,
-      noting(() => steps.push(fstatSync(file.fd).size / freedStepBytes)),
-    );
-    expect([steps, file.fd]).toEqual([[1.5, 0.5], -1]);
-  });
+// Only Linux can tell that nobody else has a file open, and not on overlayfs.
+describe.runIf(process.platform === "linux" && statfsSync(tmpdir()).type !== 0x794c7630)(
+  "a replaced database file",
+  () => {
+    it("shrinks in steps, with a rest after each", async () => {
+      const path = largeFile();
+      const descriptor = openSync(path, "r");
+      rmSync(path);
+      const file = (await reopenRemoved(descriptor)) ?? expect.fail("it was not reopened");
+      closeSync(descriptor);
+      const steps: number[] = [];
+      await freeInSteps(
+        file,
+        noting(() => steps.push(fstatSync(file.fd).size / freedStepBytes)),
+      );
+      expect([steps, file.fd]).toEqual([[1.5, 0.5], -1]);
+    });
 
-  it("stays whole for someone who still reads it", async () => {
-    const path = largeFile();
-    const [file, reader] = [new DatabaseFile({ path, usesThread: true }), openSync(path, "r")];
-    file.hold();
-    rmSync(path);
-    let waits = 0;
-    await file.close({ clock: noting(() => waits++) });
-    expect([fstatSync(reader).size, waits]).toEqual([fileBytes, 20]);
-    closeSync(reader);
-  });
+    it("stays whole for someone who still reads it", async () => {
+      const path = largeFile();
+      const [file, reader] = [new DatabaseFile({ path, usesThread: true }), openSync(path, "r")];
+      file.hold();
+      rmSync(path);
+      let waits = 0;
+      await file.close({ clock: noting(() => waits++) });
+      expect([fstatSync(reader).size, waits]).toEqual([fileBytes, 20]);
+      closeSync(reader);
+    });
 
-  it("stays whole under another name", async () => {
-    const path = largeFile();
-    const file = new DatabaseFile({ path, usesThread: true });
-    file.hold();
-    linkSync(path, `${path}.kept`);
-    rmSync(path);
-    await file.close({ clock: realClock });
-    expect(statSync(`${path}.kept`).size).toBe(fileBytes);
-  });
-});
+    it("stays whole under another name", async () => {
+      const path = largeFile();
+      const file = new DatabaseFile({ path, usesThread: true });
+      file.hold();
+      linkSync(path, `${path}.kept`);
+      rmSync(path);
+      await file.close({ clock: realClock });
+      expect(statSync(`${path}.kept`).size).toBe(fileBytes);
+    });
+  },
+);

@@ -1,5 +1,5 @@
 import { fstatSync } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import { type FileHandle, open, statfs } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
 import type { Clock } from "@quorate/common";
@@ -11,6 +11,8 @@ const restFactor = 2;
 const closing = { waitMs: 100, waitsMax: 20 };
 /** Linux's `F_SETSIG`, `F_SETLEASE`, `F_WRLCK` and `F_UNLCK`. */
 const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
+/** A lease on overlayfs does not see mappings, or programs that have opened the file in the upper directory. */
+const overlayFileSystem = 0x794c7630;
 
 let fcntl: ((descriptor: number, command: number, value: number) => number) | undefined;
 
@@ -19,9 +21,11 @@ export async function reopenRemoved(descriptor: number): Promise<FileHandle | un
   try {
     const { nlink, size } = fstatSync(descriptor);
     if (nlink > 0 || size <= freedStepBytes) return undefined;
+    const path = `/proc/self/fd/${descriptor}`;
+    if ((await statfs(path)).type === overlayFileSystem) return undefined;
     const koffi = createRequire(import.meta.url)("koffi") as typeof import("koffi");
     fcntl ??= koffi.load(null).func("int fcntl(int, int, int)");
-    return await open(`/proc/self/fd/${descriptor}`, "r+");
+    return await open(path, "r+");
   } catch {
     return undefined; // This is not Linux, or the optional package is missing.
   }

@@ -1,8 +1,7 @@
 // node bench/cpu-profile/scheduling.ts [--rows put-1,get-hot] [--seconds 3] [--functions] [--json FILE]
 //
 // The CPU time that fair scheduling and the accounting for `top` add to a request, in rows of `pnpm bench`.
-// Both shares come from one profile of the same processes, so the speed of the machine cancels out. Two builds
-// side by side cannot show a few percent: two processes of one build differ by more.
+// Both shares come from one profile of the same processes, so the speed of the machine cancels out.
 import { writeFileSync } from "node:fs";
 import type { Profiler } from "node:inspector";
 import { parseArgs } from "node:util";

@@ -4,7 +4,7 @@ export const weakPoints = `## Known weak points
 
 - **Large data sets.** A warm list, a snapshot and, on a local disk, a compaction [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). With incompressible values
   a compaction takes several times as long, and each value is written to disk three times instead of twice.
-- **A cold database on a network volume.** What the preload has not covered is read page by page. Updates of such keys then wait for seconds beside a list.
+- **A cold database on a network volume.** What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:

@@ -80,7 +80,7 @@ One member holds ${dataOf(local[0])}, loaded through the official Go client. Dur
 ${tableOf(local, kindsOfValues, localSteps)}
 
 With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
-After the reboot etcd reads its whole file, and Quorate half of its memory limit: all of the compressed file, but only a third of the other.
+After the reboot both read their whole file into the page cache.
 
 ${tableOf(onVolume, kindsOfValues, volumeSteps)}
 

@@ -1,22 +1,38 @@
-// The section of bench/RESULTS.md that compares throughput with an earlier build.
-import { markdownTable, ratiosOf } from "../table.mjs";
+// The section of bench/RESULTS.md for bench/results/release.json.
+import { markdownTable } from "../table.mjs";
 import { provenance, type Run } from "./runs.ts";
 
-/** A row may lose a tenth. */
-const ratioMin = 0.9;
+/** Per request: the time of all threads, and of the main thread. */
+export type CpuTime = Readonly<{ totalUs: number; mainUs: number }>;
+/** One sample for each member or cluster of a build. */
+export type BuildCosts = Readonly<{ id: string; name: string; own: readonly CpuTime[]; peer: readonly CpuTime[] }>;
 
-export function releaseText(run: Run): string {
-  const rows = run.rows.map((row) => ({ name: row.name, ratio: ratiosOf(row)?.median ?? 0 }));
-  const lower = rows.filter(({ ratio }) => ratio < ratioMin);
-  const highest = Math.max(...rows.map(({ ratio }) => ratio));
-  const lines = lower.map(({ name, ratio }) => [name, ratio.toFixed(2)]);
-  return [
-    "## Compared with an early 0.1.0 build",
-    "",
-    `With commit b2d5f8c as the peer, ${rows.length - lower.length} of the ${rows.length} throughput rows above reach ${ratioMin} to ${highest.toFixed(2)} times its throughput`,
-    `(${provenance(run)}, ${run.machine.processors} × ${run.machine.processor}; [command](README.md#updating-the-published-results)).`,
-    "A ratio varies by a tenth or more between runs, so repeat a low row with more `--rounds` or `--seconds`. Puts from few clients are slower for a reason:",
-    "every sync runs in the WAL thread, so that a stalled disk cannot block the event loop. That build synced small batches on the main thread.",
-    ...(lines.length === 0 ? [] : ["", markdownTable([`rows below ${ratioMin}`, "ratio"], lines)]),
-  ].join("\n");
+const mean = (samples: readonly CpuTime[], part: keyof CpuTime): number =>
+  samples.reduce((sum, sample) => sum + sample[part], 0) / samples.length;
+
+function rangeOf(samples: readonly CpuTime[]): string {
+  const times = samples.map(({ totalUs }) => totalUs);
+  return `${Math.min(...times).toPrecision(3)} to ${Math.max(...times).toPrecision(3)}`;
+}
+
+export function releaseTable(rows: readonly BuildCosts[]): string {
+  const lines = rows.map(({ name, own, peer }) => [
+    name,
+    rangeOf(own),
+    rangeOf(peer),
+    ...(["totalUs", "mainUs"] as const).map((part) => (mean(own, part) / mean(peer, part)).toFixed(2)),
+  ]);
+  return markdownTable(["load", "this build, µs", "earlier build, µs", "ratio", "ratio of the main thread"], lines);
+}
+
+export function releaseText(
+  run: Pick<Run, "date" | "machine"> & { peer: string; rows: readonly BuildCosts[] },
+): string {
+  return `## Small values against an earlier build
+
+CPU time per request against ${run.peer}, with 256-byte values under 100,000 random keys (\`node bench/release.ts\`, ${provenance(run)}).
+${run.rows[0]?.own.length} members or clusters of each build run at the same time. With idle cores, the main thread limits the throughput.
+Most of the difference comes from [fair scheduling](#cost-of-scheduling-and-accounting), whose time budget makes batches smaller on saturated CPUs.
+
+${releaseTable(run.rows)}`;
 }

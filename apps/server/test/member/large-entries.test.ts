@@ -16,7 +16,8 @@ async function begin() {
   const world = { turnMs: 0, freeBytes: 1e9 };
   const memory = memoryWith({ transactionBytes: 4000, pieceBytes: 2000, leaseKeysBytes: 5000 });
   const harness = await mustStart({
-    options: { memory },
+    // With this budget, apply takes one step in each iteration of the event loop.
+    options: { memory, scheduling: { budgetMs: 0.1 } },
     turnMs: () => world.turnMs,
     freeDiskBytes: () => world.freeBytes,
   });

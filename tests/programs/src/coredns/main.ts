@@ -114,8 +114,10 @@ async function checkRecords(checks: Checks, cluster: SecureCluster, resolver: Re
       "test/quorate/note": { text: "longer than a word" },
     });
     const [service] = await resolver.resolveSrv("_api._tcp.quorate.test");
-    deepStrictEqual({ ...service }, { name: host, port: 8080, priority: 20, weight: 100 });
-    deepStrictEqual(await resolver.resolveMx("post.quorate.test"), [{ exchange: host, priority: 30 }]);
+    // Only newer versions of Node name the type of a record.
+    deepStrictEqual({ type: "SRV", ...service }, { type: "SRV", name: host, port: 8080, priority: 20, weight: 100 });
+    const exchanges = (await resolver.resolveMx("post.quorate.test")).map((record) => ({ type: "MX", ...record }));
+    deepStrictEqual(exchanges, [{ type: "MX", exchange: host, priority: 30 }]);
     deepStrictEqual(await resolver.resolveTxt("note.quorate.test"), [["longer than a word"]]);
   });
 }

@@ -1,5 +1,6 @@
 import type { Statement } from "better-sqlite3";
 import { MvccError } from "../mvcc-error.js";
+import { failureFault } from "./failures.js";
 import { isCorruption } from "./schema.js";
 
 /** A statement that reads one row. A page that SQLite rejects is "mvcc/corrupt", like a record that fails its checksum. */
@@ -12,12 +13,7 @@ export function queryOf(statement: Statement): Query {
         return statement.get(...parameters);
       } catch (cause) {
         if (!isCorruption(cause)) throw cause;
-        const fault = {
-          code: "mvcc/corrupt",
-          path: statement.database.name,
-          reason: (cause as Error).message,
-        } as const;
-        throw new MvccError(fault, { cause });
+        throw new MvccError(failureFault(statement.database.name, cause), { cause });
       }
     },
   };

@@ -25,6 +25,8 @@ type Kept = {
 export type LeaseListener = {
   /** Called once, when it is gone or may be. `isReleased`: another holder in this client is revoking it. */
   readonly lost: (error: ClientError, isReleased: boolean) => void;
+  /** The revocation by another holder has succeeded. */
+  readonly revoked: () => void;
   readonly renewed: (header: Header, ttlSeconds: number) => void;
 };
 
@@ -95,10 +97,12 @@ export class KeepAliveHub {
     return this.#leases.get(id)?.ended.signal;
   }
 
-  /** One holder is about to revoke the lease, so the others lose it. */
-  revoking(id: bigint): void {
+  /** One holder is about to revoke the lease, so the others lose it. @returns those others. */
+  revoking(id: bigint): readonly LeaseListener[] {
     const lease = this.#leases.get(id);
+    const others = [...(lease?.listeners ?? [])];
     if (lease !== undefined) this.#lose(lease, expired(lease), true);
+    return others;
   }
 
   close(error: ClientError): void {

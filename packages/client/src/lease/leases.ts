@@ -154,6 +154,7 @@ export class Leases {
     this.#caller.checkActive(undefined);
     const listener: LeaseListener = {
       lost: (error, isReleased) => held.lose(error, isReleased),
+      revoked: () => held.abandon(),
       renewed: (header, ttlSeconds) => options.onRenewed?.({ header, ttlSeconds }),
     };
     const held = new HeldLease(
@@ -185,11 +186,13 @@ export class Leases {
 
   /** To revoke twice does no harm: a lease that is gone is what was wanted. */
   async #revokeReleased(id: bigint, options: CallOptions | undefined): Promise<void> {
-    this.#hub.revoking(id);
+    const others = this.#hub.revoking(id);
     try {
       await this.revoke(id, { retryWrites: "always", ...options });
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== "etcd/lease-not-found") throw error;
     }
+    // The ID may be granted again, so their `release` must not revoke it.
+    for (const other of others) other.revoked();
   }
 }

@@ -167,7 +167,8 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   }
 
   async *#events(): AsyncGenerator<WatchEvent<K, V>, void, undefined> {
-    for await (const batch of this.batches()) yield* batch.events;
+    // Not `yield*`: an array's iterator has no `throw`, so the caller's error would be replaced.
+    for await (const batch of this.batches()) for (const event of batch.events) yield event;
   }
 
   #afterRead(batch: RawBatch, waitingMax: number): void {

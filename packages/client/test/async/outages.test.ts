@@ -65,6 +65,16 @@ describe("a held lease", () => {
       await released;
     }));
 
+  it("is not revoked by a second handle after its ID has been granted again", () =>
+    simulate(async (simulation, client) => {
+      const lease = await client.leases.hold({ ttlSeconds: 60, id: 7n });
+      const other = await client.leases.keepAlive(7n);
+      await lease.release();
+      await client.leases.grant(60, { id: 7n });
+      await other.release();
+      expect(simulation.store.leases.size).toBe(1);
+    }));
+
   // An unhandled rejection fails the test run.
   it("can be released through two handles, each of which waits for the revocation", () =>
     simulate(async (simulation, client) => {
@@ -284,6 +294,17 @@ describe("a watch", () => {
       expect(simulation.watchStreams.size).toBe(0);
     }),
   );
+
+  it("passes on the caller's error in the middle of a batch", () =>
+    simulate(async (simulation, client) => {
+      await client.text.put("a", "1");
+      const events = client.text.watch("a", { startRevision: 1n })[Symbol.asyncIterator]();
+      await events.next();
+      const error = new Error("stop");
+      await expect(events.throw(error)).rejects.toBe(error);
+      await simulation.sleep(100);
+      expect(simulation.watchStreams.size).toBe(0);
+    }));
 
   it("does not skip its history because of a progress request from before its creation", async () => {
     const { client, transport, clock, respond } = scripted();

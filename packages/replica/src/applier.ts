@@ -152,7 +152,10 @@ export class Applier {
 
   #checkReplay(index: number): void {
     const { storage, warn } = this.#context;
-    if (index !== storage.digest?.index || !contradicts(storage.digest, this.outcomes.at(index))) return;
+    if (index !== storage.digest?.index) return;
+    const replayed = this.outcomes.at(index);
+    if (storage.digest.isDiverged === true && replayed?.hash === storage.digest.hash) this.outcomes.isDiverged = true;
+    if (!contradicts(storage.digest, replayed)) return;
     const problem = `the commands up to index ${index} had other outcomes before the restart`;
     const causes = "the snapshot lacks a part of the state, or machine.apply has changed or is not deterministic";
     warn(new ReplicaError("replica/restore-differs", `${problem}: ${causes}`));
@@ -233,6 +236,7 @@ export class Applier {
     this.isRestoring = false;
     this.applied = snapshot;
     this.outcomes.reset(snapshot.index, snapshot.outcomes);
+    this.#checkReplay(snapshot.index);
     this.#bytesSinceSnapshot = 0;
     const own = this.roster.find((record) => this.#isOwnRun(record));
     if (own !== undefined) this.#host.proposals.covered(own.sequence);

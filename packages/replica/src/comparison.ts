@@ -31,10 +31,8 @@ export class Comparison {
       if (digest?.hash === own.hash) this.#agreedUpTo.set(id, own.index);
     }
     const { outcomes } = this.#driver.applier;
-    const self = { id: String(this.#context.storage.id), digest: own, isDiverged: outcomes.isDiverged };
-    // Copies of a diverged state must not outvote the members that are right.
-    const majority = this.#majorityHash([self, ...comparable].filter(({ isDiverged }) => isDiverged !== true));
-    if (majority !== undefined) outcomes.isDiverged = majority !== own.hash;
+    this.#judge(own, comparable);
+    if (outcomes.isDiverged && !this.#wasDiverged) this.#driver.saveDigest();
     if (outcomes.isDiverged ? !this.#wasDiverged : isNews) this.#report(own, differing);
     this.#wasDiverged = outcomes.isDiverged;
     this.#align(own, reports);
@@ -46,6 +44,21 @@ export class Comparison {
     const { name } = settings;
     const change: RosterChange = { kind: "add", id: String(storage.id), name, address: "", resetsOutcomes: true };
     await this.#driver.propose({ payload: jsonCodec.encode(change), isRosterChange: true, trace: undefined }, signal);
+  }
+
+  #judge(own: OutcomeDigest, comparable: readonly MemberReport[]): void {
+    const { outcomes, roster } = this.#driver.applier;
+    const { isDiverged, isDisputedCopy } = outcomes;
+    const all = [{ id: String(this.#context.storage.id), digest: own, isDiverged, isDisputedCopy }, ...comparable];
+    // Copies of a wrong state must not outvote the members that are right.
+    const majority = this.#majorityHash(all.filter((one) => one.isDiverged !== true && one.isDisputedCopy !== true));
+    const agreeing = all.filter(({ digest }) => digest?.hash === own.hash);
+    const isUnanimous = votersIn(roster).every((voter) => agreeing.some(({ id }) => id === voter.id));
+    if (majority !== undefined) outcomes.isDiverged = majority !== own.hash;
+    if (majority === own.hash || isUnanimous) {
+      outcomes.isDisputed = false;
+      outcomes.isDisputedCopy = false;
+    } else if (agreeing.length < all.length) outcomes.isDisputed = true;
   }
 
   #majorityHash(reports: readonly Pick<MemberReport, "id" | "digest">[]): number | undefined {

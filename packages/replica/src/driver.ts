@@ -137,6 +137,7 @@ export class Driver {
           last: this.last,
           digest: outcomes.at(digestIndex),
           isDiverged: outcomes.isDiverged,
+          isDisputedCopy: outcomes.isDisputedCopy,
           turn: this.#turn.request,
         };
       },
@@ -209,9 +210,10 @@ export class Driver {
   }
 
   saveDigest(): void {
-    const digest = this.applier.outcomes.at(this.applier.applied.index);
+    const { outcomes, applied } = this.applier;
+    const digest = outcomes.at(applied.index);
     try {
-      if (digest !== undefined) this.#context.storage.saveDigest(digest);
+      if (digest !== undefined) this.#context.storage.saveDigest({ ...digest, isDiverged: outcomes.isDiverged });
     } catch (error) {
       this.#context.fail(error);
     }
@@ -349,8 +351,12 @@ export class Driver {
 
   /** A member ignores a snapshot from before it was added, so a new member needs a new snapshot. */
   #snapshotToSend(): Snapshot | undefined {
-    if (this.applier.outcomes.isDiverged && this.#divergedLeaderTicks < withheldTicks) return undefined;
-    const snapshot = this.#context.storage.snapshot as StoredSnapshot;
+    const { isDiverged, isDisputed, isDisputedCopy } = this.applier.outcomes;
+    if (isDiverged && this.#divergedLeaderTicks < withheldTicks) return undefined;
+    let snapshot = this.#context.storage.snapshot as StoredSnapshot;
+    // The snapshot may have been taken after the states diverged, but before the comparison showed it.
+    if (snapshot.outcomes !== undefined && (isDiverged || isDisputed || isDisputedCopy))
+      snapshot = { ...snapshot, outcomes: { ...snapshot.outcomes, isDisputedCopy: true } };
     const included = currentMembers(snapshot.roster).map(idOf);
     if (membersOf(this.node.confState).every((member) => included.includes(member))) return toRaftSnapshot(snapshot);
     this.applier.requestSnapshot();

@@ -4,7 +4,16 @@ import { mix, ValueHasher } from "./value-hash.js";
 export type OutcomeDigest = Readonly<{ since: number; index: number; hash: number }>;
 
 /** What a snapshot keeps, so that a restored member continues the same hash. */
-export type SavedOutcomes = Readonly<{ since: number; hash: number; debt: number; isDiverged: boolean }>;
+export type SavedOutcomes = Readonly<{
+  since: number;
+  hash: number;
+  debt: number;
+  isDiverged: boolean;
+  isDisputedCopy?: boolean;
+}>;
+
+/** What is recorded between snapshots. */
+export type RecordedDigest = OutcomeDigest & Readonly<{ isDiverged?: boolean }>;
 
 /** The digest is known for this many of the latest entries. */
 export const digestsKept = 65_536;
@@ -16,6 +25,10 @@ const listing = { perCommand: 10, debtMax: 100_000 };
 export class Outcomes {
   /** Whether a majority has contradicted these outcomes. It stays with the state, also in a snapshot for another member. */
   isDiverged = false;
+  /** Whether another member has contradicted these outcomes, and no majority has decided. */
+  isDisputed = false;
+  /** Whether this state was copied from a disputed or diverged member. It is then no evidence for that member. */
+  isDisputedCopy = false;
   readonly #recent = new Int32Array(digestsKept);
   #since = 0;
   #first = 1;
@@ -30,12 +43,15 @@ export class Outcomes {
     this.#hash = saved.hash;
     this.#debt = saved.debt;
     this.isDiverged = saved.isDiverged;
+    this.isDisputed = false;
+    this.isDisputedCopy = saved.isDisputedCopy === true;
     this.#first = index;
     this.advance(index);
   }
 
   save(): SavedOutcomes {
-    return { since: this.#since, hash: this.#hash, debt: this.#debt, isDiverged: this.isDiverged };
+    const { isDiverged, isDisputedCopy } = this;
+    return { since: this.#since, hash: this.#hash, debt: this.#debt, isDiverged, isDisputedCopy };
   }
 
   returned(result: unknown): void {

@@ -26,6 +26,7 @@ export type PeerReport = Readonly<{
   /** Its outcomes up to the index in the question, if it knows them. */
   digest?: OutcomeDigest | undefined;
   isDiverged?: boolean;
+  isDisputedCopy?: boolean;
   turn?: TurnRequest | undefined;
 }>;
 

@@ -12,7 +12,7 @@ import {
 import { openWal, type Recovered, type Wal, type WalPorts } from "@quorate/wal";
 import { jsonCodec } from "./codec.js";
 import type { Settings } from "./options.js";
-import type { OutcomeDigest, SavedOutcomes } from "./outcomes.js";
+import type { RecordedDigest, SavedOutcomes } from "./outcomes.js";
 import type { StateSummary } from "./state-summary.js";
 import type { Ports } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
@@ -63,7 +63,7 @@ export class Storage {
   /** Undefined until this member has created a cluster or received a snapshot. */
   snapshot: StoredSnapshot | undefined;
   /** The latest recorded outcomes. Applying the same entries after a restart must reproduce them. */
-  digest: OutcomeDigest | undefined;
+  digest: RecordedDigest | undefined;
   readonly #wal: Wal;
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
@@ -112,7 +112,7 @@ export class Storage {
     this.files = parts.files;
     this.#wal = parts.wal;
     if (parts.recovered.snapshot === undefined) return;
-    const { digest, ...snapshot }: StoredSnapshot & { digest?: OutcomeDigest } = decodeSnapshot(
+    const { digest, ...snapshot }: StoredSnapshot & { digest?: RecordedDigest } = decodeSnapshot(
       parts.recovered.snapshot,
     );
     this.snapshot = snapshot;
@@ -144,9 +144,13 @@ export class Storage {
   }
 
   /** Repeats the snapshot's record with the digest added, which version 0.2 can still read. */
-  saveDigest(digest: OutcomeDigest): void {
+  saveDigest(digest: RecordedDigest): void {
     const { snapshot } = this;
-    if (snapshot === undefined || digest.index <= Math.max(snapshot.index, this.digest?.index ?? 0)) return;
+    if (snapshot === undefined) return;
+    const isRecorded = this.digest !== undefined && this.digest.index >= snapshot.index;
+    const last = isRecorded ? (this.digest as RecordedDigest) : { ...snapshot.outcomes, index: snapshot.index };
+    const isNewlyDiverged = digest.isDiverged === true && last.isDiverged !== true;
+    if (digest.index < last.index || (digest.index === last.index && !isNewlyDiverged)) return;
     this.digest = digest;
     this.#wal.saveSnapshot({ index: snapshot.index, data: jsonCodec.encode({ ...snapshot, digest }) }, () => {});
   }

@@ -176,6 +176,70 @@ describe("a diverged member", () => {
   });
 });
 
+describe("a difference that the snapshot does not record", () => {
+  const diverged = (world: ListWorld) => world.names.filter((name) => world.get(name).replica.status().isDiverged);
+
+  it("is not decided by a copy of one side, also after the copy restarts", async () => {
+    const old = new Set<string>();
+    await using world = await startMixed(old, () => undefined);
+    const [odd, right, absent] = await world.roles();
+    old.add(odd);
+    world.crash(absent);
+    await fill(world, right, 1, "new");
+    for (let round = 0; round < 6; round++) {
+      await fill(world, right, 20);
+      await world.cluster.advance(1000);
+    }
+    for (let start = 0; start < 2; start++) {
+      if (start > 0) world.crash(absent);
+      await world.start(absent);
+      await world.cluster.advance(5000);
+      expect(await readList(world, absent)).not.toContain("new");
+      expect(diverged(world)).toEqual([]);
+    }
+    expect(codes(world, right)).toEqual(["replica/members-differ", "replica/members-differ"]); // one for each
+
+    // After the recommended repair, the copies of the right state count again.
+    old.clear();
+    const { replica } = world.get(right);
+    await world.run(replica.transferLeadership(right));
+    for (const name of [odd, absent]) {
+      await world.run(replica.removeMember(name));
+      world.wipe(name);
+      await world.start(name);
+      await world.run(replica.addMember(name, addressOf(name)));
+      await world.cluster.advance(3000);
+      expect(await readList(world, name)).toContain("new");
+    }
+    old.add(right);
+    await fill(world, odd, 1, "new");
+    await world.cluster.advance(3000);
+    expect(diverged(world)).toEqual([right]);
+  });
+
+  it.each([
+    ["keeps a member diverged through a restart", 20, true],
+    ["keeps it diverged if the same code replays the command", 0, true],
+    ["ends if corrected code replays the command", 0, false],
+  ])("%s", async (_, later, isStillOld) => {
+    const old = new Set<string>();
+    await using world = await startMixed(old, () => undefined);
+    const [odd, one] = await world.roles();
+    old.add(odd);
+    await fill(world, one, 1, "new");
+    const index = world.get(one).replica.status().appliedIndex;
+    await fill(world, one, later);
+    await world.cluster.advance(3000);
+    expect(world.get(odd).replica.status().snapshotIndex >= index).toBe(later > 0);
+    if (!isStillOld) old.clear();
+    world.crash(one);
+    world.crash(odd);
+    await world.start(odd);
+    await world.cluster.advance(4000);
+    expect(world.get(odd).replica.status().isDiverged).toBe(isStillOld);
+  });
+});
+
 it("rolls out a new command without a warning, if all members are upgraded first", async () => {
   const old = new Set(["a", "b", "c"]);
   await using world = await startMixed(old, () => JSON.parse("{"));

@@ -63,7 +63,8 @@ async function measure(members: number, chosen: readonly Load[]): Promise<BuildC
   const results = [];
   try {
     for (const server of servers) await server.start();
-    await runOnAll(servers, { op: "put", n: smallKeys, keys: smallKeys, sequential: true });
+    // Few in flight: twelve members that share two cores are so slow after their start that 400 requests can time out.
+    await runOnAll(servers, { op: "put", n: smallKeys, keys: smallKeys, sequential: true, inflight: 100 });
     for (const { id, name, load } of chosen) {
       await runOnAll(servers, load); // On saturated CPUs, V8 takes about this long to optimize the code.
       const before = servers.map(cpuTimeOf);

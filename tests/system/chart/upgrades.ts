@@ -7,7 +7,7 @@ import { root, run, temporaryDirectory } from "../binary/processes.ts";
 import { chart } from "./helm.ts";
 import { missingImage } from "./pod.ts";
 
-const released = "6d452fd6";
+const released = "ee92b513";
 
 /** Replaces the guide's release. @param enter the words that run a command in a pod. */
 export async function checkUpgrades(env: Record<string, string>, enter: (pod: string) => string[]): Promise<void> {

@@ -14,8 +14,8 @@ function copyDeclarations(from: string, to: string): void {
   for (const file of globSync("**/*.d.ts", { cwd: from, exclude: ["cjs/**"] })) {
     const target = posix.join(to, file);
     const text = readFileSync(join(from, file), "utf8").replaceAll(
-      /"@quorate\/(common|proto)"/g,
-      (_, name) => `"./${posix.relative(posix.dirname(target), `workspace/${name}/index.js`)}"`,
+      /"@quorate\/(common|proto)(\/internal)?"/g,
+      (_, name, entry = "/index") => `"./${posix.relative(posix.dirname(target), `workspace/${name}${entry}.js`)}"`,
     );
     mkdirSync(dirname(join(out, target)), { recursive: true });
     writeFileSync(join(out, target), text);

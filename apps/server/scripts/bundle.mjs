@@ -16,9 +16,9 @@ const directory = `${root}dist/bundle`;
 const threads = {
   "front-thread": `${root}dist/threads/front-thread.js`,
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
-  worker: beside("@quorate/mvcc", "./body/worker.js"),
-  "read-worker": beside("@quorate/mvcc", "./body/read-worker.js"),
-  "copy-worker": beside("@quorate/mvcc", "./body/copy-worker.js"),
+  worker: beside("@quorate/mvcc", "./body/threads/worker.js"),
+  "read-worker": beside("@quorate/mvcc", "./body/threads/read-worker.js"),
+  "copy-worker": beside("@quorate/mvcc", "./body/threads/copy-worker.js"),
   "conversion-worker": beside("@quorate/datadir", "./conversion/conversion-worker.js"),
   "etcd-copy-worker": beside("@quorate/datadir", "./etcd-copy-worker.js"),
 };

@@ -1,7 +1,7 @@
 import "./check-node.js";
 
-export { CopyOutput } from "./body/copy-stream.js";
-export { lowerThreadPriority } from "./body/thread-priority.js";
+export { CopyOutput } from "./body/copy/copy-stream.js";
+export { lowerThreadPriority } from "./body/threads/thread-priority.js";
 export {
   type DecodedEvent,
   type DecodedRange,
@@ -74,9 +74,9 @@ export type {
   WriteTransaction,
   Written,
 } from "./mvcc.js";
-export { isInconsistent, isProbableBug } from "./body/corruption.js";
+export { isInconsistent, isProbableBug } from "./body/verify/corruption.js";
 export { isDamage } from "./body/failures.js";
-export { isMountPoint } from "./body/files.js";
+export { isMountPoint } from "./body/file/files.js";
 export { Mirror } from "./mirror/mirror.js";
 export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
 export { type MvccSafeguards, openMvcc } from "./open-mvcc.js";

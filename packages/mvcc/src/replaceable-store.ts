@@ -6,12 +6,12 @@ import {
   type SpanContext,
   type WaitingSteps,
 } from "@quorate/common";
-import { holdFiles } from "./body/files.js";
+import { holdFiles } from "./body/file/files.js";
 import type { Body } from "./body/jobs.js";
 import { inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 import type { KeyRange } from "./record/key-range.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
-import { FileGuard } from "./body/file-guard.js";
+import { FileGuard } from "./body/file/file-guard.js";
 import type {
   Attachment,
   Backup,

@@ -10,17 +10,17 @@ import {
   type WaitingSteps,
 } from "@quorate/common";
 import type { Backups, FreezeHistory } from "./jobs/backup.js";
-import { type FenceEdits, Fences } from "./body/fences.js";
+import { type FenceEdits, Fences } from "./body/format/fences.js";
 import { BlockCache } from "./cache/block-cache.js";
 import type { BlockFile } from "./cache/block-file.js";
 import { BlockGathering } from "./jobs/block-gathering.js";
 import { type Consequence, failureFault } from "./body/failures.js";
-import { DatabaseFile } from "./body/database-file.js";
-import { isRemoval } from "./body/file-identity.js";
-import type { FileGuard } from "./body/file-guard.js";
+import { DatabaseFile } from "./body/file/database-file.js";
+import { isRemoval } from "./body/file/file-identity.js";
+import type { FileGuard } from "./body/file/file-guard.js";
 import { type Body, type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "./body/jobs.js";
-import type { BodyReader } from "./body/reader.js";
-import type { Connection } from "./body/schema.js";
+import type { BodyReader } from "./body/read/reader.js";
+import type { Connection } from "./body/format/schema.js";
 import { BodyView } from "./read/body-view.js";
 import { Buckets } from "./head/buckets.js";
 import { Compactions } from "./jobs/compaction.js";

@@ -3,8 +3,8 @@ import { closeSync, fstatSync, linkSync, openSync, rmSync, statfsSync, statSync,
 import { tmpdir } from "node:os";
 import type { Clock } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
-import { DatabaseFile } from "../src/body/database-file.js";
-import { freedStepBytes, freeInSteps, reopenRemoved } from "../src/body/free-in-steps.js";
+import { DatabaseFile } from "../src/body/file/database-file.js";
+import { freedStepBytes, freeInSteps, reopenRemoved } from "../src/body/file/free-in-steps.js";
 import { realClock, removeScratch, scratchDirectory } from "./support/open.js";
 
 afterEach(removeScratch);

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import type { Revision } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
 import { Mirror, type Mvcc, type RangeQuery } from "../src/index.js";
-import { FileGuard } from "../src/body/file-guard.js";
+import { FileGuard } from "../src/body/file/file-guard.js";
 import { readNews } from "../src/mirror/news.js";
 import { buildPorts, mustOpen, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { compactFully, everything, oneKey, put, remove } from "./support/write.js";

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { DatabaseFile } from "../src/body/database-file.js";
-import { BodyReader } from "../src/body/reader.js";
+import { DatabaseFile } from "../src/body/file/database-file.js";
+import { BodyReader } from "../src/body/read/reader.js";
 import type { Mvcc, MvccOptions, RangeQuery } from "../src/index.js";
 import { unboundedMemory } from "../src/read/read-pace.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch } from "./support/open.js";

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { ownCopy } from "../src/body/copy-thread.js";
+import { ownCopy } from "../src/body/threads/copy-thread.js";
 import { RewriteTurns } from "../src/jobs/rewrite-turns.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "./support/open.js";
 import { compact, put } from "./support/write.js";

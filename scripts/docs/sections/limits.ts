@@ -93,14 +93,14 @@ export function limitsTable(repository: Repository): string {
 export function snapshotLimitsTable(repository: Repository): string {
   const constant = constantsOf(repository);
   const seconds = (path: string, name: string): string => `${constant(`packages/mvcc/src/${path}.ts`, name) / 1000} s`;
-  const freeBytes = constant("packages/mvcc/src/body/files.ts", "overflowFreeBytesMin");
+  const freeBytes = constant("packages/mvcc/src/body/file/files.ts", "overflowFreeBytesMin");
   const waiting = constant("apps/server/src/features/maintenance/snapshot-copies.ts", "waitingMax");
   return table(
     ["Condition", "Result"],
     [
       [
-        `A compaction has waited ${seconds("body/copy-stream", "awaitedMsMax")} for a slow client`,
-        `The rest goes to a temporary file, if ${bytes(freeBytes)} stays free. Otherwise ${seconds("body/copy-stream", "stalledMsMax")} without a read end the stream`,
+        `A compaction has waited ${seconds("body/copy/copy-stream", "awaitedMsMax")} for a slow client`,
+        `The rest goes to a temporary file, if ${bytes(freeBytes)} stays free. Otherwise ${seconds("body/copy/copy-stream", "stalledMsMax")} without a read end the stream`,
       ],
       [`That file leaves less than ${bytes(freeBytes / 2)} free`, "The stream ends"],
       [

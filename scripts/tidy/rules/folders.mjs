@@ -27,9 +27,9 @@ export function checkFolders({ facts }, report) {
   }
 }
 
-/** Which floor a file is on: its own name is looked for first, then its folder's. */
+/** Which floor a file is on: its own name is looked for first, then its folder's. `name/` includes the subfolders. */
 function placeOf(path, order) {
-  return [path, folderOf(path)]
+  return [path, folderOf(path), `${path.split("/")[0]}/`]
     .map((name) => ({ name, floor: order.findIndex((names) => [names].flat().includes(name)) }))
     .find(({ floor }) => floor >= 0);
 }

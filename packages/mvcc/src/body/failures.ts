@@ -1,9 +1,9 @@
 import { isNoSpace } from "@quorate/common";
 import type { MvccFault } from "../mvcc-error.js";
-import { corruptionOf } from "./corruption.js";
-import { probeSpace } from "./files.js";
+import { corruptionOf } from "./verify/corruption.js";
+import { probeSpace } from "./file/files.js";
 import type { BodyJob } from "./jobs.js";
-import { isCorruption } from "./schema.js";
+import { isCorruption } from "./format/schema.js";
 
 /** What is wrong, as far as it decides what comes next. */
 export type FailureKind = "no-space" | "locked" | "damaged" | "other";

@@ -2,8 +2,8 @@ import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { MvccFault } from "../mvcc-error.js";
 import type { TextSpan } from "../record/key-range.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
-import type { FenceEdits } from "./fences.js";
-import type { Savings } from "./savings.js";
+import type { FenceEdits } from "./format/fences.js";
+import type { Savings } from "./format/savings.js";
 
 /** Numbers kept in table `meta`. 0 stands for "none yet" of the two compaction numbers (no compaction is at 0 with rows). */
 export type BodyState = Savings &

@@ -3,7 +3,7 @@ import { ByteSlab, type Clock, type Timer } from "@quorate/common";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";
-import { lookForRoom, ScratchFile } from "../body/files.js";
+import { lookForRoom, ScratchFile } from "../body/file/files.js";
 
 /** What blocks take on the disk at most. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;

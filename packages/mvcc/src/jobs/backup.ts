@@ -1,5 +1,5 @@
 import { assert, type Clock, type Pacing, type Revision, withCode } from "@quorate/common";
-import { CopyThread, ownCopy } from "../body/copy-thread.js";
+import { CopyThread, ownCopy } from "../body/threads/copy-thread.js";
 import {
   backupPath,
   createEmptyAside,
@@ -8,9 +8,9 @@ import {
   PieceFile,
   removeAside,
   removeFile,
-} from "../body/files.js";
+} from "../body/file/files.js";
 import { failureFault, isDamage } from "../body/failures.js";
-import { scrubDatabase } from "../body/scrub.js";
+import { scrubDatabase } from "../body/verify/scrub.js";
 import { MvccError } from "../mvcc-error.js";
 import { type DatabaseFacts, inspectDatabase } from "../offline/inspect-database.js";
 import type { Backup, CopyProgram, CopyRequest, EntryId, ScrubOptions, ScrubResult, StoreCopy } from "../mvcc.js";

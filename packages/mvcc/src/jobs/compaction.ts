@@ -1,5 +1,5 @@
 import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
-import type { FileGuard } from "../body/file-guard.js";
+import type { FileGuard } from "../body/file/file-guard.js";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";

@@ -1,5 +1,5 @@
 import { formatGoBytes, type Logger, type Span, type SpanContext } from "@quorate/common";
-import type { FileGuard } from "../body/file-guard.js";
+import type { FileGuard } from "../body/file/file-guard.js";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type RewriteState } from "../body/jobs.js";
 import { MvccError } from "../mvcc-error.js";
 import type { Pins } from "./pins.js";

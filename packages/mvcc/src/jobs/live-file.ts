@@ -1,9 +1,9 @@
 import { crc32c } from "@node-rs/crc32";
 import { assert, type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
-import { CopyThread, ownCopy } from "../body/copy-thread.js";
-import type { DatabaseFile } from "../body/database-file.js";
-import { checkedPieceBytes } from "../body/files.js";
-import { checkLiveFile, holdState, type LiveCheckRequest } from "../body/live-check.js";
+import { CopyThread, ownCopy } from "../body/threads/copy-thread.js";
+import type { DatabaseFile } from "../body/file/database-file.js";
+import { checkedPieceBytes } from "../body/file/files.js";
+import { checkLiveFile, holdState, type LiveCheckRequest } from "../body/verify/live-check.js";
 import type { EntryId, LiveBackup } from "../mvcc.js";
 import { factsOf } from "../offline/inspect-database.js";
 

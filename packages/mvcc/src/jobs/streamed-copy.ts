@@ -1,6 +1,6 @@
 import { assert, withCode } from "@quorate/common";
-import { copyBytes, ring, type StreamMessage } from "../body/copy-stream.js";
-import { PieceFile, removeAside } from "../body/files.js";
+import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js";
+import { PieceFile, removeAside } from "../body/file/files.js";
 import type { StoreCopy } from "../mvcc.js";
 
 /** The reading end of a `CopyOutput`. It is read once, from its start. */

@@ -1,6 +1,6 @@
 import { assert, type Clock } from "@quorate/common";
 import type { MirrorPlace, MirrorState, RangeQuery, RangeResult } from "../mvcc.js";
-import { FileGuard } from "../body/file-guard.js";
+import { FileGuard } from "../body/file/file-guard.js";
 import { MirroredFile } from "./mirrored-file.js";
 import { readNews } from "./news.js";
 

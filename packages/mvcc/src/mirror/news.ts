@@ -1,6 +1,6 @@
 import { deserialize, serialize } from "node:v8";
 import type { Revision } from "@quorate/common";
-import type { FenceEdits } from "../body/fences.js";
+import type { FenceEdits } from "../body/format/fences.js";
 
 /** A flush that a mirror has to follow. */
 export type FlushNews = Readonly<{ fromSeq: number; lastSeq: number; revision: number; fenceEdits: FenceEdits }>;

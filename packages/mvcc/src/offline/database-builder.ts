@@ -1,8 +1,8 @@
 import { assert, type Revision } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
-import { BodyWriter } from "../body/writer.js";
-import { syncFile } from "../body/files.js";
-import { type Connection, openForBuilding } from "../body/schema.js";
+import { BodyWriter } from "../body/write/writer.js";
+import { syncFile } from "../body/file/files.js";
+import { type Connection, openForBuilding } from "../body/format/schema.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record/record.js";

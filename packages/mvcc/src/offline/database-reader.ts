@@ -1,8 +1,8 @@
 import { ByteSlab, type Revision } from "@quorate/common";
-import { readState } from "../body/body-state.js";
-import { HistoryScan } from "../body/history-scan.js";
-import { isCompressedAt, originalAt } from "../body/record-decoder.js";
-import { trailer } from "../body/record-encoder.js";
+import { readState } from "../body/format/body-state.js";
+import { HistoryScan } from "../body/read/history-scan.js";
+import { isCompressedAt, originalAt } from "../body/format/record-decoder.js";
+import { trailer } from "../body/format/record-encoder.js";
 import {
   type Connection,
   formatOf,
@@ -11,14 +11,14 @@ import {
   openWhole,
   rowKind,
   withOpenFaults,
-} from "../body/schema.js";
+} from "../body/format/schema.js";
 import { type DatabaseFacts, factsOf } from "./inspect-database.js";
 import { blankRecord, isBlank } from "../record/record.js";
 import type { StoredRecord } from "./stored-record.js";
-import { crossCheck } from "../body/cross-check.js";
-import { noteGarbage } from "../body/garbage.js";
-import { corruption } from "../body/corruption.js";
-import { UsageScan } from "../body/usage-scan.js";
+import { crossCheck } from "../body/verify/cross-check.js";
+import { noteGarbage } from "../body/threads/garbage.js";
+import { corruption } from "../body/verify/corruption.js";
+import { UsageScan } from "../body/read/usage-scan.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
 const cacheBytes = 2 * 1024 * 1024;

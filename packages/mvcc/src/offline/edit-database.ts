@@ -1,7 +1,7 @@
 import type { BucketChange } from "../mvcc.js";
-import { readState } from "../body/body-state.js";
-import { openForWriting, openWhole } from "../body/schema.js";
-import { BodyWriter } from "../body/writer.js";
+import { readState } from "../body/format/body-state.js";
+import { openForWriting, openWhole } from "../body/format/schema.js";
+import { BodyWriter } from "../body/write/writer.js";
 import { MvccError } from "../mvcc-error.js";
 import { checkDatabase } from "./inspect-database.js";
 

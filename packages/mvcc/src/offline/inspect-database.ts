@@ -1,8 +1,8 @@
 import type { LogIndex, Revision, Term } from "@quorate/common";
-import { readBuckets, readState } from "../body/body-state.js";
-import { replaceFile } from "../body/files.js";
-import { type Connection, openWhole } from "../body/schema.js";
-import { verifyAll } from "../body/verify.js";
+import { readBuckets, readState } from "../body/format/body-state.js";
+import { replaceFile } from "../body/file/files.js";
+import { type Connection, openWhole } from "../body/format/schema.js";
+import { verifyAll } from "../body/verify/verify.js";
 import { Buckets } from "../head/buckets.js";
 import type { EntryId } from "../mvcc.js";
 

@@ -1,7 +1,7 @@
 import { ByteSlab, type Revision } from "@quorate/common";
-import { isProbableBug } from "../body/corruption.js";
-import type { BodyReader, HistoryRow } from "../body/reader.js";
-import type { DecodeOptions } from "../body/record-decoder.js";
+import { isProbableBug } from "../body/verify/corruption.js";
+import type { BodyReader, HistoryRow } from "../body/read/reader.js";
+import type { DecodeOptions } from "../body/format/record-decoder.js";
 import type { Head } from "../head/head.js";
 import { type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
 import { spanHas, type TextSpan, textSpanOf } from "../record/key-range.js";

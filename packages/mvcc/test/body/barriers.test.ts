@@ -1,8 +1,8 @@
 import { statSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, expect, it, vi } from "vitest";
-import { holdState } from "../../src/body/live-check.js";
-import { TransactionCount } from "../../src/body/transaction-count.js";
+import { holdState } from "../../src/body/verify/live-check.js";
+import { TransactionCount } from "../../src/body/threads/transaction-count.js";
 import { ReadPool } from "../../src/read/read-pool.js";
 import { buildPorts, mustOpen, realClock, removeScratch } from "../support/open.js";
 import { put } from "../support/write.js";

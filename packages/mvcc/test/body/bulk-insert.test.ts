@@ -1,6 +1,6 @@
 import Database from "better-sqlite3";
 import { describe, expect, it } from "vitest";
-import { BulkInsert } from "../../src/body/bulk-insert.js";
+import { BulkInsert } from "../../src/body/write/bulk-insert.js";
 
 /** A table with a column of each kind, and what writes into it. */
 function open() {

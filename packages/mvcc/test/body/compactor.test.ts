@@ -2,8 +2,8 @@ import { copyFileSync } from "node:fs";
 import Database from "better-sqlite3";
 import fc from "fast-check";
 import { afterEach, expect, it } from "vitest";
-import { Compactor } from "../../src/body/compactor.js";
-import { SeqSet } from "../../src/body/seq-set.js";
+import { Compactor } from "../../src/body/write/compactor.js";
+import { SeqSet } from "../../src/body/write/seq-set.js";
 import { mustOpen, removeScratch, scratchDirectory } from "../support/open.js";
 import { put } from "../support/write.js";
 

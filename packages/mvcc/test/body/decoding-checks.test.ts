@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import * as zstd from "../../src/body/zstd.js";
+import * as zstd from "../../src/body/format/zstd.js";
 import { checkDatabase, findDamage, openMvcc } from "../../src/index.js";
 import { buildPorts, removeScratch, scratchDirectory } from "../support/open.js";
 import { oneKey, put } from "../support/write.js";

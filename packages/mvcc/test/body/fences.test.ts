@@ -1,6 +1,6 @@
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
-import { Fences, fenceKeysMax } from "../../src/body/fences.js";
+import { Fences, fenceKeysMax } from "../../src/body/format/fences.js";
 import { type Mvcc, openMvcc } from "../../src/index.js";
 import { keyLatin1Of } from "../../src/record/record.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory } from "../support/open.js";

@@ -3,9 +3,9 @@ import { crc32c } from "@node-rs/crc32";
 import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { closingChecksum, combineCrc } from "../../src/body/crc.js";
-import { RecordDecoder } from "../../src/body/record-decoder.js";
-import { RecordEncoder } from "../../src/body/record-encoder.js";
+import { closingChecksum, combineCrc } from "../../src/body/format/crc.js";
+import { RecordDecoder } from "../../src/body/format/record-decoder.js";
+import { RecordEncoder } from "../../src/body/format/record-encoder.js";
 import { blankRecord, encodeRecord, keyOf } from "../../src/record/record.js";
 
 const recordOf = (value: Uint8Array, lease?: bigint) =>

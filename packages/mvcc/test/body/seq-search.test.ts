@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { seqOfRevision } from "../../src/body/seq-search.js";
-import { SeqSet } from "../../src/body/seq-set.js";
+import { seqOfRevision } from "../../src/body/read/seq-search.js";
+import { SeqSet } from "../../src/body/write/seq-set.js";
 
 describe("seqOfRevision", () => {
   it("finds the first change of a revision, with gaps and many changes a revision", () => {

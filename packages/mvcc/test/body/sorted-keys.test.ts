@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { KeyList } from "../../src/body/sorted-keys.js";
+import { KeyList } from "../../src/body/write/sorted-keys.js";
 
 /** Keys that are hard to tell apart: with much in common, beginnings of others, zeros at the end. */
 const alike = fc.array(fc.constantFrom(0, 1, 97, 255), { maxLength: 12 }).map((bytes) => Uint8Array.from(bytes));

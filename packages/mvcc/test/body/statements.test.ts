@@ -1,9 +1,9 @@
 import Database, { type Statement } from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { Compactor } from "../../src/body/compactor.js";
-import { Hasher } from "../../src/body/hasher.js";
-import { BodyReader } from "../../src/body/reader.js";
-import { openForWriting } from "../../src/body/schema.js";
+import { Compactor } from "../../src/body/write/compactor.js";
+import { Hasher } from "../../src/body/read/hasher.js";
+import { BodyReader } from "../../src/body/read/reader.js";
+import { openForWriting } from "../../src/body/format/schema.js";
 import type { Mvcc } from "../../src/index.js";
 import { bytes, mustOpen, removeScratch, scratchDirectory } from "../support/open.js";
 import { compactFully, everything, oneKey, put, remove, revision } from "../support/write.js";

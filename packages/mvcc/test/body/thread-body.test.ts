@@ -3,7 +3,7 @@ import { once } from "node:events";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Body, BodyJob, BodyResult } from "../../src/body/jobs.js";
-import { openThreadBody } from "../../src/body/thread-body.js";
+import { openThreadBody } from "../../src/body/threads/thread-body.js";
 import { openMvcc } from "../../src/index.js";
 import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "../support/open.js";
 import { oneKey, put } from "../support/write.js";

@@ -1,6 +1,6 @@
 import { vi } from "vitest";
-import { CompactionRewrite } from "../../src/body/compaction-rewrite.js";
-import { Fences } from "../../src/body/fences.js";
+import { CompactionRewrite } from "../../src/body/rewrite/compaction-rewrite.js";
+import { Fences } from "../../src/body/format/fences.js";
 import { BlockFile } from "../../src/cache/block-file.js";
 import { LentRecords } from "../../src/cache/lent-records.js";
 import { BodyView } from "../../src/read/body-view.js";

@@ -1,0 +1,114 @@
+import { parentPort } from "node:worker_threads";
+import { crc32c } from "@node-rs/crc32";
+import { assert, withCode } from "@quorate/common";
+import type { CopyRequest } from "../../mvcc.js";
+import { checkedPieceBytes, OverflowFile } from "../file/files.js";
+import { ThreadPace } from "../threads/thread-pace.js";
+
+/** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
+export const ring = {
+  pieces: 8,
+  pieceBytes: checkedPieceBytes,
+  headerBytes: 8,
+  /** How many pieces the reader has finished with. */
+  takenAt: 0,
+  /** 1 once a compaction waits for the copy. */
+  isAwaitedAt: 1,
+} as const;
+
+/** From the thread that makes a streamed copy. `overflow`: all further bytes are in the file `to`. */
+export type StreamMessage =
+  | { kind: "size"; bytes: number }
+  | { kind: "piece"; bytes: number }
+  | { kind: "overflow"; checksums: readonly number[] };
+
+/** A compaction is kept waiting for a slow reader this long. Then the rest of the copy goes to a file. */
+const awaitedMsMax = 2000;
+/** Without room for that file, a reader that takes nothing for so long while a compaction waits loses its copy. */
+const stalledMsMax = 30_000;
+const lookEveryMs = 200;
+
+/** Where the thread of a `CopyProgram` writes a copy that is streamed. Its methods block while the reader is behind. */
+export class CopyOutput {
+  readonly #request: CopyRequest;
+  readonly #header: Int32Array;
+  readonly #pieces: Buffer;
+  readonly #pace: ThreadPace;
+  #restBytes: number;
+  #sent = 0;
+  #filledBytes = 0;
+  #awaitedMs = 0;
+  #overflow: OverflowFile | undefined;
+  /** Of the pieces in that file. The last one is still growing. */
+  readonly #checksums = [0];
+
+  /** @param sizeBytes exactly so many bytes will be written. */
+  constructor(request: CopyRequest, sizeBytes: number) {
+    assert(request.ring !== undefined, "the copy is one that is streamed");
+    this.#request = request;
+    this.#header = new Int32Array(request.ring, 0, 2);
+    this.#pieces = Buffer.from(request.ring, ring.headerBytes);
+    this.#pace = new ThreadPace(request.pacing);
+    this.#restBytes = sizeBytes;
+    tell({ kind: "size", bytes: sizeBytes });
+  }
+
+  write(bytes: Uint8Array): void {
+    assert(bytes.length <= this.#restBytes, "a copy has as many bytes as it has announced");
+    for (let rest = bytes; rest.length > 0; ) {
+      if (this.#filledBytes === 0 && this.#overflow === undefined) this.#awaitRoom();
+      const part = rest.subarray(0, ring.pieceBytes - this.#filledBytes);
+      if (this.#overflow !== undefined) {
+        this.#overflow.append(part);
+        this.#checksums.push(crc32c(part, this.#checksums.pop()));
+      } else copyBytes(part, this.#pieces, (this.#sent % ring.pieces) * ring.pieceBytes + this.#filledBytes);
+      this.#filledBytes += part.length;
+      this.#restBytes -= part.length;
+      rest = rest.subarray(part.length);
+      if (this.#filledBytes === ring.pieceBytes || this.#restBytes === 0) this.#endPiece();
+    }
+  }
+
+  /** To be called at the end, and after a failure. */
+  close(): void {
+    this.#overflow?.close();
+  }
+
+  #endPiece(): void {
+    if (this.#overflow === undefined) tell({ kind: "piece", bytes: this.#filledBytes });
+    else if (this.#restBytes > 0) this.#checksums.push(0);
+    else tell({ kind: "overflow", checksums: this.#checksums });
+    this.#sent++;
+    this.#filledBytes = 0;
+    this.#pace.rest();
+  }
+
+  #awaitRoom(): void {
+    const full = this.#sent - ring.pieces;
+    for (let stalledMs = 0; Atomics.load(this.#header, ring.takenAt) === full; ) {
+      const waitedMs = this.#pace.idle(() => Atomics.wait(this.#header, ring.takenAt, full, lookEveryMs));
+      if (Atomics.load(this.#header, ring.isAwaitedAt) === 0) continue;
+      this.#awaitedMs += waitedMs;
+      stalledMs += waitedMs;
+      if (this.#awaitedMs < awaitedMsMax) continue;
+      this.#awaitedMs = 0;
+      this.#overflow = OverflowFile.createIfRoom(this.#request.to, this.#restBytes);
+      if (this.#overflow !== undefined) return;
+      if (stalledMs >= stalledMsMax) {
+        throw withCode(
+          "mvcc/copy-stalled",
+          new Error("the client has stopped reading while a compaction waits, and the disk has no room for the rest"),
+        );
+      }
+    }
+  }
+}
+
+/** `set` and `Buffer.copy` move shared memory word by word. `fill` copies a pattern in one piece. */
+export function copyBytes(source: Uint8Array, target: Buffer, at: number): void {
+  target.fill(source, at, at + source.length);
+}
+
+function tell(message: StreamMessage): void {
+  parentPort?.postMessage(message);
+}

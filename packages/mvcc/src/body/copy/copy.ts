@@ -1,0 +1,103 @@
+import type { CopyRequest } from "../../mvcc.js";
+import { metaChecksumName, readState } from "../format/body-state.js";
+import { crossCheck, verifyLeaseIndex } from "../verify/cross-check.js";
+import { FileSyncer } from "../file/files.js";
+import { type Connection, formatOf, givenLimit, openForCopy, openForReading } from "../format/schema.js";
+import { ThreadPace } from "../threads/thread-pace.js";
+import { verifyRows } from "../verify/verify.js";
+
+const cacheBytes = 2 * 1024 * 1024;
+/** A slice is synced while the next one is written, so that the copy never has more than two waiting for the disk. */
+const sliceBytes = 4 * 1024 * 1024;
+const sliceRowsMax = 8192;
+const rowOverheadBytes = 32;
+
+/**
+ * Writes one consistent state of the database into another file, compact, and verifies it. Writers go on
+ * meanwhile, but no row of the history may be removed or rewritten: it is read in short transactions,
+ * which do not hold checkpoints back.
+ * @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
+ */
+export function copyDatabase(request: CopyRequest): void {
+  const db = openCopy(request);
+  try {
+    for (const _ of copyTables(db, request.from));
+    for (const _ of verifyCopy(db));
+  } finally {
+    db.close();
+  }
+}
+
+/** As `copyDatabase`, paced, in a thread of its own. @returns the checksums of the file for `PieceFile`. */
+export async function copyDatabaseInThread(request: CopyRequest): Promise<readonly number[]> {
+  const pace = new ThreadPace(request.pacing);
+  const db = openCopy(request);
+  const syncer = new FileSyncer(request.to);
+  try {
+    for (const _ of copyTables(db, request.from)) {
+      await syncer.sync();
+      pace.rest();
+    }
+    await syncer.settle();
+    // These come first, so that they cover no bytes that have changed since the verification.
+    const checksums: number[] = [];
+    for (const checksum of syncer.checksums()) {
+      checksums.push(checksum);
+      pace.rest();
+    }
+    for (const _ of verifyCopy(db)) pace.rest();
+    return checksums;
+  } finally {
+    db.close();
+    await syncer.settle().catch(() => {}); // Another error is on its way then.
+    syncer.close();
+  }
+}
+
+function openCopy({ from, to }: CopyRequest): Connection {
+  const source = openForReading({ path: from, cacheBytes });
+  const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
+  source.close();
+  return openForCopy({ path: to, cacheBytes, ...shape });
+}
+
+function* copyTables(db: Connection, from: string): Generator<void> {
+  db.prepare("ATTACH ? AS source").run(from);
+  db.transaction(() => {
+    verifyLeaseIndex(db, "source");
+    db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);
+    for (const table of ["meta", "bucket", "fences", "latest", "versions"]) {
+      // Without the condition SQLite would copy the index of leases, instead of building it from the verified rows.
+      db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);
+    }
+  })();
+  yield* copyHistory(db, readState(db).lastSeq);
+  db.exec("DETACH source");
+}
+
+function* verifyCopy(db: Connection): Generator<unknown> {
+  yield* verifyRows(db, { decodes: false });
+  db.transaction(() => crossCheck(db))();
+}
+
+function* copyHistory(db: Connection, lastSeq: number): Generator<void> {
+  const sizes = db
+    .prepare(
+      `SELECT seq, octet_length(record) FROM source.history WHERE seq > ? AND seq <= ? ORDER BY seq ${givenLimit}`,
+    )
+    .raw();
+  const copy = db.prepare("INSERT OR FAIL INTO main.history SELECT * FROM source.history WHERE seq > ? AND seq <= ?");
+  for (let after = 0; ; ) {
+    let [last, bytes] = [after, 0];
+    for (const row of sizes.iterate(after, lastSeq, sliceRowsMax)) {
+      const [seq, length] = row as [number, number];
+      last = Math.max(last, seq);
+      bytes += length + rowOverheadBytes;
+      if (bytes >= sliceBytes) break;
+    }
+    if (last === after) return;
+    copy.run(after, last);
+    after = last;
+    yield;
+  }
+}

@@ -1,0 +1,112 @@
+import type { DataFormat } from "../../mvcc.js";
+import { latin1FromBytes } from "../../record/key-range.js";
+import { corruption } from "../verify/corruption.js";
+import type { BodyOpened, BodyState } from "../jobs.js";
+import { RecordDecoder } from "./record-decoder.js";
+import { bucketChecksum, fenceChecksum, metaChecksum } from "./row-checksums.js";
+import { type Connection, formatOf } from "./schema.js";
+
+/** The names in table `meta`. */
+export const stateNames: Readonly<Record<keyof BodyState, string>> = {
+  appliedIndex: "applied_index",
+  appliedTerm: "applied_term",
+  revision: "revision",
+  compactedPlusOne: "compacted_plus_one",
+  finishedPlusOne: "finished_plus_one",
+  lastSeq: "last_seq",
+  historyRows: "history_rows",
+  bucketRows: "bucket_rows",
+  savedBytes: "saved_bytes",
+  extremeBytes: "extreme_bytes",
+  unconvertedSeq: "unconverted_seq",
+};
+
+/** The row of `meta` that covers the others, in format 2. */
+export const metaChecksumName = "checksum";
+
+/** Reads and verifies table `meta`, without its checksum. */
+export function readMeta(db: Connection): Map<string, number> {
+  const rows = new Map(db.prepare("SELECT name, value FROM meta").raw().all() as [string, number][]);
+  const found = rows.get(metaChecksumName);
+  rows.delete(metaChecksumName);
+  if (found !== (formatOf(db) === 1 ? undefined : metaChecksum(rows))) {
+    throw corruption(db.name, "the store's counters do not match their checksum");
+  }
+  return rows;
+}
+
+/** Reads the numbers of a body; a new one has those of an empty store. */
+export function readState(db: Connection): BodyState {
+  return stateOf(readMeta(db));
+}
+
+export function stateOf(meta: ReadonlyMap<string, number>): BodyState {
+  const number = (name: keyof BodyState, absent: number): number => meta.get(stateNames[name]) ?? absent;
+  return {
+    appliedIndex: number("appliedIndex", 0),
+    appliedTerm: number("appliedTerm", 0),
+    revision: number("revision", 1),
+    compactedPlusOne: number("compactedPlusOne", 0),
+    finishedPlusOne: number("finishedPlusOne", 0),
+    lastSeq: number("lastSeq", 0),
+    historyRows: number("historyRows", 0),
+    bucketRows: number("bucketRows", 0),
+    savedBytes: number("savedBytes", 0),
+    extremeBytes: number("extremeBytes", 0),
+    unconvertedSeq: number("unconvertedSeq", 0),
+  };
+}
+
+/** True when every row of the file has a checksum. */
+export function isConverted(db: Connection): boolean {
+  return formatOf(db) === 2 && readState(db).unconvertedSeq === 0;
+}
+
+/** A decoder for the records that the file holds now, and for later ones. */
+export function decoderOf(db: Connection): RecordDecoder {
+  return new RecordDecoder(db.name, { acceptsUnchecked: !isConverted(db) });
+}
+
+const checksumSql = (format: DataFormat): string => (format === 1 ? "NULL" : "checksum");
+
+/** Reads and verifies the stretches of keys, in order. */
+export function readFences(db: Connection): BodyOpened["fences"] {
+  const format = formatOf(db);
+  const rows = db
+    .prepare(`SELECT first_key, count, ${checksumSql(format)} FROM fences ORDER BY first_key`)
+    .raw()
+    .all();
+  return (rows as [Uint8Array, number, number | null][]).map(([key, count, checksum]) => {
+    if (format === 2 && !(areBytes(key) && checksum === fenceChecksum(key, count))) {
+      throw corruption(db.name, "a count of keys does not match its checksum");
+    }
+    return { key: latin1FromBytes(key), count };
+  });
+}
+
+/** Reads and verifies the side tables, in order. */
+export function readBuckets(db: Connection): BodyOpened["buckets"] {
+  return db.transaction(() => [...walkBuckets(db)])();
+}
+
+/** As `readBuckets`, one row at a time. Call it in a transaction. */
+export function* walkBuckets(db: Connection): Generator<BodyOpened["buckets"][number]> {
+  const format = formatOf(db);
+  const rows = db.prepare(`SELECT name, key, value, ${checksumSql(format)} FROM bucket ORDER BY name, key`).raw();
+  let missing = readState(db).bucketRows;
+  for (const row of rows.iterate()) {
+    missing--;
+    const [bucket, key, value, checksum] = row as [string, Uint8Array, Uint8Array, number | null];
+    const isWellTyped = typeof bucket === "string" && areBytes(key) && areBytes(value);
+    if (!isWellTyped || (format === 2 && checksum !== bucketChecksum(bucket, key, value))) {
+      throw corruption(db.name, `a row of the side table "${bucket}" does not match its checksum`);
+    }
+    yield { bucket, key: latin1FromBytes(key), value };
+  }
+  if (format === 2 && missing !== 0) throw corruption(db.name, "the side tables have lost or gained rows");
+}
+
+/** A flipped bit can change the type of a column. */
+export function areBytes(value: unknown): value is Uint8Array {
+  return value instanceof Uint8Array;
+}

@@ -1,0 +1,96 @@
+import { crc32c } from "@node-rs/crc32";
+import type { DataFormat } from "../../mvcc.js";
+
+// The column `checksum` of each table of format 2. It is NULL in rows that have not been converted yet.
+
+const prime = 0x7fff_ffff;
+const two32 = 0x1_0000_0000;
+/** The checksum of a row of `latest` leaves the same remainder as its `seq`, so that SQL can verify a join. */
+const seqModulus = 251;
+const leaseHalves = new DataView(new ArrayBuffer(8));
+
+/** The numbers of a row of `history`. `previous` and `size` are 0 where the row has NULL. */
+type HistoryNumbers = Readonly<{ main: number; sub: number; kind: number; previous: number }>;
+
+/** The numbers of a row of `latest`. */
+export type LatestNumbers = Readonly<{
+  seq: number;
+  modRevision: number;
+  createRevision: number;
+  version: number;
+  lease: bigint | undefined;
+}>;
+
+/** A weighted sum, which SQL can compute as well: a change of any one column changes it. */
+export function historyChecksum(seq: number, row: HistoryNumbers, size: number): number {
+  const sum = (seq % prime) + 3 * (row.main % prime) + 7 * row.sub + 13 * row.kind + 29 * (row.previous % prime);
+  return (sum + 61 * size) % prime;
+}
+
+/** SQL for the columns that only format 2 has, in a row of `history` that is called `h`, and of `latest` called `l`. */
+export type RowSql = Readonly<{
+  /** True unless the numbers of `h` fail their checksum. */
+  isSound: string;
+  /** The original length of a compressed record, otherwise NULL. */
+  size: string;
+  /** The checksum of `l`. */
+  latestChecksum: string;
+  /** True when `h` is the row that `l` was written for. */
+  isLatest: string;
+}>;
+
+export function rowSqlOf(format: DataFormat): RowSql {
+  if (format === 1) return { isSound: "1", size: "NULL", latestChecksum: "NULL", isLatest: "h.main = l.mod" };
+  const sum = "h.seq + 3 * h.main + 7 * h.sub + 13 * h.kind + 29 * ifnull(h.previous, 0) + 61 * ifnull(h.size, 0)";
+  return {
+    isSound: `ifnull(h.checksum = (${sum}) % ${prime}, 1)`,
+    size: "h.size",
+    latestChecksum: "l.checksum",
+    isLatest: `h.main = l.mod AND ifnull((l.checksum - l.seq) % ${seqModulus} = 0, 1)`,
+  };
+}
+
+/** For the key that lies in `bytes` from `start` to `end`. */
+export function latestChecksum(bytes: Uint8Array, start: number, end: number, row: LatestNumbers): number {
+  let hash = 0x811c9dc5;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
+  hash = mixNumber(mixNumber(mixNumber(mixNumber(hash, row.seq), row.modRevision), row.createRevision), row.version);
+  if (row.lease !== undefined) {
+    leaseHalves.setBigInt64(0, row.lease);
+    hash = mix(mix(hash, leaseHalves.getInt32(4)), leaseHalves.getInt32(0));
+  }
+  return (hash >>> 9) * seqModulus + (row.seq % seqModulus);
+}
+
+function mixNumber(hash: number, number: number): number {
+  return mix(number < two32 ? hash : mix(hash, number / two32), number);
+}
+
+function mix(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0x85ebca6b);
+  return Math.imul(product ^ (product >>> 15), 0xc2b2ae35);
+}
+
+export function fenceChecksum(firstKey: Uint8Array, count: number): number {
+  return crc32c(firstKey, count >>> 0);
+}
+
+export function bucketChecksum(name: string, key: Uint8Array, value: Uint8Array): number {
+  return crc32c(value, crc32c(key, crc32c(name, key.length)));
+}
+
+/** Over all other rows of `meta`. */
+export function metaChecksum(rows: ReadonlyMap<string, number>): number {
+  return crc32c(
+    [...rows]
+      .map(([name, value]) => `${name}=${value}`)
+      .sort()
+      .join(),
+  );
+}
+
+/** A lease ID that SQL has cast to text. One that is no integer fails its checksum. */
+export function leaseFromText(text: string | null): bigint | undefined {
+  if (text === null || text === "") return undefined;
+  return /^-?\d+$/.test(text) ? BigInt(text) : 0n;
+}

@@ -1,0 +1,252 @@
+import { withCode } from "@quorate/common";
+import Database from "better-sqlite3";
+import type { DataFormat } from "../../mvcc.js";
+import { type MvccFault, MvccError } from "../../mvcc-error.js";
+import { corruption } from "../verify/corruption.js";
+import { createPrivateFile, fileBytes, realPathOf } from "../file/files.js";
+import { fenceChecksum, metaChecksum } from "./row-checksums.js";
+
+/** The connection type of better-sqlite3. */
+export type Connection = Database.Database;
+
+/** "QUOR": marks a file as ours. */
+const applicationId = 0x51554f52;
+/** What is kept of SQLite's log file when it begins anew: it may have grown while a backup read an older state. */
+const walBytesKept = 128 * 1024 * 1024;
+
+/** Raised when an older program could not read the file any more. */
+const formatVersion = 2;
+
+/**
+ * Latest state and history apart. `latest` points into `history`, which holds every record once, in the order of the changes:
+ * a put writes its value at the end of one table and a few bytes at a random place of a small one.
+ *
+ * - `history`: one row a change. `previous` is the row it supersedes (the same key's, absent after a creation or a deletion), so
+ *   compaction to R walks the rows of (last, R] and removes what they supersede. `kind`: 0 put, 1 deletion, 2 put that has a row
+ *   in `versions`.
+ * - `versions`: signposts for reads at old revisions: all deletions, and every eighth version of a key. Such a read finds the first
+ *   signpost after its revision, or the latest row, and follows `previous` at most eight times.
+ * - `leased`: the keys that hang on a lease, by lease, so that a start finds them without reading the others.
+ * - `fences`: stretches of a few hundred keys with their counts, so that nothing counts by walking.
+ *
+ * Format 2 adds a `checksum` to rows (`row-checksums.ts`) and a trailer to records, whose large values it compresses
+ * (`record-encoder.ts`). `size` is the original length of such a record.
+ */
+export function schemaOf(format: DataFormat): Readonly<Record<string, string>> {
+  const [checksum, size] = format === 1 ? ["", ""] : [", checksum INTEGER", ", size INTEGER"];
+  const table = (definition: string): string => `CREATE TABLE ${definition}`.replace(/\s+/g, " ");
+  return {
+    latest: table(`latest(key BLOB PRIMARY KEY, seq INTEGER NOT NULL, mod INTEGER NOT NULL, created INTEGER NOT NULL,
+      version INTEGER NOT NULL, lease INTEGER${checksum}) STRICT, WITHOUT ROWID`),
+    leased: "CREATE INDEX leased ON latest(lease, key) WHERE lease IS NOT NULL",
+    history: table(`history(seq INTEGER PRIMARY KEY, main INTEGER NOT NULL, sub INTEGER NOT NULL, kind INTEGER NOT NULL,
+      previous INTEGER, record BLOB NOT NULL${size}${checksum}) STRICT`),
+    versions: table(`versions(key BLOB NOT NULL, main INTEGER NOT NULL, seq INTEGER NOT NULL,
+      PRIMARY KEY(key, main, seq)) STRICT, WITHOUT ROWID`),
+    fences: table(`fences(first_key BLOB PRIMARY KEY, count INTEGER NOT NULL${checksum}) STRICT, WITHOUT ROWID`),
+    bucket: table(`bucket(name TEXT NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL${checksum},
+      PRIMARY KEY(name, key)) STRICT, WITHOUT ROWID`),
+    meta: table("meta(name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT, WITHOUT ROWID"),
+  };
+}
+
+/** The format of a file that has been opened. */
+export function formatOf(db: Connection): DataFormat {
+  return db.pragma("user_version", { simple: true }) === 1 ? 1 : 2;
+}
+
+/** Kinds of history rows. */
+export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
+
+/** True for a row of `history` with a blank record. That has no key, and takes at most 7 bytes with its trailer. */
+export const isBlankSql = "iif(octet_length(record) > 7, 0, substr(record, 2, 1) = x'00')";
+
+/**
+ * SQL for a limit that is given with each run. A plain `?` there has SQLite plan the statement anew for each run, which takes ten times as
+ * long as a short run itself.
+ */
+export const givenLimit = "LIMIT ? + 0";
+
+/** The same for other parameters whose values SQLite would use in its plan. `statements.test.ts` finds them. */
+export const givenValue = "+?";
+
+/** Settings of the writing connection. */
+export type WriterSettings = Readonly<{
+  path: string;
+  pageBytes: number;
+  cacheBytes: number;
+  threadYoungBytes?: number | undefined;
+  /** Of a new file. The newest by default. */
+  format?: DataFormat | undefined;
+}>;
+
+/** Opens or creates the database for writing. @throws MvccError with the path when the file can not be used. */
+export function openForWriting(settings: WriterSettings): Connection {
+  return withOpenFaults(settings.path, () => {
+    createPrivateFile(settings.path);
+    const db = new Database(settings.path);
+    try {
+      db.pragma("busy_timeout = 5000");
+      const isNew = checkOwner(db, settings.path);
+      if (isNew) setPragma(db, "page_size", settings.pageBytes);
+      if (isNew) setPragma(db, "auto_vacuum", 2);
+      setPragma(db, "journal_mode", "wal");
+      setPragma(db, "synchronous", 1);
+      setPragma(db, "wal_autocheckpoint", 0);
+      setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
+      setPragma(db, "temp_store", 2);
+      setPragma(db, "journal_size_limit", walBytesKept);
+      if (isNew) createTables(db, settings.format);
+      checkLength(db, settings.path);
+      return db;
+    } catch (error) {
+      db.close();
+      throw error;
+    }
+  });
+}
+
+/**
+ * Makes a database that nobody reads before it is whole: it has no journal on disk, and nothing is synced. The file has to be thrown away when
+ * something fails. @throws MvccError "mvcc/cannot-open" when there is one already.
+ */
+export function openForBuilding(settings: WriterSettings): Connection {
+  return withOpenFaults(settings.path, () => {
+    if (fileBytes(settings.path) > 0) throw withCode("mvcc/file-exists", new Error("there is a file already"));
+    createPrivateFile(settings.path);
+    return openForCopy(settings);
+  });
+}
+
+/** As `openForBuilding`, in an empty file. @throws SQLite's error. */
+export function openForCopy(settings: WriterSettings): Connection {
+  const db = new Database(settings.path);
+  try {
+    setPragma(db, "page_size", settings.pageBytes);
+    setPragma(db, "auto_vacuum", 2);
+    setPragma(db, "journal_mode", "memory");
+    setPragma(db, "synchronous", 0);
+    setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
+    setPragma(db, "temp_store", 2);
+    createTables(db, settings.format);
+    return db;
+  } catch (error) {
+    db.close();
+    throw error;
+  }
+}
+
+/** Opens the database for reading. */
+export function openForReading(settings: { path: string; cacheBytes: number }): Connection {
+  return withOpenFaults(settings.path, () => {
+    const db = new Database(settings.path, { readonly: true });
+    db.pragma("busy_timeout = 5000");
+    setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
+    return db;
+  });
+}
+
+/**
+ * Opens a whole file that is nobody's at the moment, for a look. Nothing beside it counts.
+ * @throws MvccError as `openForWriting`, and when the file is empty.
+ */
+export function openWhole<T>(path: string, look: (db: Connection) => T): T {
+  return withOpenFaults(path, () => {
+    const db = new Database(path, { readonly: true });
+    try {
+      if (checkOwner(db, path)) throw new MvccError({ code: "mvcc/foreign-file", path, reason: "an empty database" });
+      checkLength(db, path);
+      for (const table of ["latest", "history", "versions", "fences"])
+        db.prepare(`SELECT * FROM ${table} LIMIT 1`).get();
+      return look(db);
+    } finally {
+      db.close();
+    }
+  });
+}
+
+function createTables(db: Connection, format: DataFormat = formatVersion): void {
+  db.exec("BEGIN IMMEDIATE");
+  db.exec(Object.values(schemaOf(format)).join(";"));
+  if (format === 1) db.exec("INSERT INTO fences VALUES (x'', 0)");
+  else {
+    db.exec(`INSERT INTO fences VALUES (x'', 0, ${fenceChecksum(Buffer.alloc(0), 0)})`);
+    db.exec(`INSERT INTO meta VALUES ('checksum', ${metaChecksum(new Map())})`);
+  }
+  db.pragma(`application_id = ${applicationId}`);
+  db.pragma(`user_version = ${format}`);
+  db.exec("COMMIT");
+}
+
+/** True when the file is empty and ours to fill. */
+function checkOwner(db: Connection, path: string): boolean {
+  const owner = db.pragma("application_id", { simple: true });
+  const format = db.pragma("user_version", { simple: true }) as number;
+  if (owner === applicationId) {
+    if (format < 1) throw new MvccError({ code: "mvcc/corrupt", path, reason: `the format is given as ${format}` });
+    if (format > formatVersion) {
+      throw new MvccError({ code: "mvcc/newer-format", path, format, supported: formatVersion });
+    }
+    db.transaction(() => checkSchema(db))();
+    return false;
+  }
+  const objects = db.prepare("SELECT count(*) FROM sqlite_schema").pluck().get();
+  if (owner !== 0 || format !== 0 || objects !== 0) {
+    throw new MvccError({ code: "mvcc/foreign-file", path, reason: "an SQLite database of another program" });
+  }
+  return true;
+}
+
+/** An altered definition would otherwise look like a mistake in a statement. Call it in a transaction. */
+export function checkSchema(db: Connection): void {
+  const rows = db.prepare("SELECT name, sql FROM sqlite_schema").raw().all() as [string, unknown][];
+  const found = new Map(rows.map(([name, sql]) => [name, String(sql).replace(/\s+/g, " ")]));
+  for (const [name, sql] of Object.entries(schemaOf(formatOf(db)))) {
+    if (found.get(name) !== sql) throw corruption(db.name, `the definition of "${name}" is altered`);
+  }
+}
+
+/** A file cut short opens without complaint and fails much later. Say so now. */
+function checkLength(db: Connection, path: string): void {
+  if (fileBytes(`${realPathOf(path)}-wal`) > 0) return;
+  const pages = db.pragma("page_count", { simple: true }) as number;
+  const bytes = pages * (db.pragma("page_size", { simple: true }) as number);
+  const found = fileBytes(path);
+  if (found < bytes) {
+    throw new MvccError({ code: "mvcc/corrupt", path, reason: `${found} bytes, ${bytes} expected` });
+  }
+}
+
+function setPragma(db: Connection, name: string, value: number | string): void {
+  db.pragma(`${name} = ${value}`);
+  const found = db.pragma(name, { simple: true });
+  if (found !== value)
+    throw withCode("mvcc/setting-refused", new Error(`SQLite keeps ${name} at ${found}, asked for ${value}`));
+}
+
+/** Names the path and the case of whatever SQLite and the file system answer to an attempt to open. */
+export function withOpenFaults<T>(path: string, open: () => T): T {
+  try {
+    return open();
+  } catch (error) {
+    if (error instanceof MvccError) throw error;
+    throw new MvccError(openFault(path, error), { cause: error });
+  }
+}
+
+function openFault(path: string, error: unknown): MvccFault {
+  const code = (error as { code?: unknown }).code;
+  const reason = error instanceof Error ? error.message : String(error);
+  if (code === "SQLITE_NOTADB") return { code: "mvcc/foreign-file", path, reason: "not an SQLite database" };
+  if (isCorruption(error)) return { code: "mvcc/corrupt", path, reason };
+  // SQLite calls this a "disk I/O error", which suggests a broken disk.
+  if (code === "SQLITE_IOERR_SHMSIZE") return { code: "mvcc/cannot-open", path, reason: "no space left on device" };
+  return { code: "mvcc/cannot-open", path, reason };
+}
+
+/** True for SQLite's errors that mean a damaged file. */
+export function isCorruption(error: unknown): boolean {
+  const code = (error as { code?: unknown }).code;
+  // Outside a statement, SQLite reports an unreadable sector as SQLITE_IOERR_CORRUPTFS.
+  return typeof code === "string" && /^SQLITE_(CORRUPT|NOTADB|IOERR_CORRUPTFS)/.test(code);
+}

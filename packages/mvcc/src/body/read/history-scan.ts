@@ -1,0 +1,82 @@
+import type { Statement } from "better-sqlite3";
+import { decoderOf } from "../format/body-state.js";
+import { corruption } from "../verify/corruption.js";
+import { noteGarbage } from "../threads/garbage.js";
+import { isStandIn, join, joinedRecord } from "./large-records.js";
+import type { RecordDecoder } from "../format/record-decoder.js";
+import { rowSqlOf } from "../format/row-checksums.js";
+import { type Connection, formatOf, givenLimit } from "../format/schema.js";
+
+/** Bytes that one slice reads, about: a few milliseconds. */
+const sliceBytesMax = 1024 * 1024;
+
+/** A verified row of the history. Its record lies in `bytes` as it is stored, with its trailer from `end` on. */
+export type ScannedRow = Readonly<{
+  seq: number;
+  main: number;
+  sub: number;
+  kind: number;
+  bytes: Uint8Array;
+  start: number;
+  end: number;
+}>;
+
+/** Reads the history in order and in slices of bounded size. It verifies every row, and decompresses none. */
+export class HistoryScan {
+  readonly decoder: RecordDecoder;
+  readonly #path: string;
+  readonly #rows: Statement;
+  readonly #record: Statement;
+  /** Bytes of an average record of the slice before. */
+  #averageBytes = 1024;
+
+  /** @param origin the database that the rows were copied from, which is to blame for corrupt ones. */
+  constructor(db: Connection, origin: Connection = db) {
+    this.#path = origin.name;
+    this.decoder = decoderOf(origin);
+    const record = joinedRecord({ size: "NULL" }, rowSqlOf(formatOf(db)).isSound);
+    this.#rows = db
+      .prepare(
+        `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind)
+         FROM (SELECT seq, main, sub, kind, ${record} AS r FROM history h
+               WHERE seq >= ? AND seq < ? ORDER BY seq ${givenLimit})`,
+      )
+      .raw();
+    this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
+  }
+
+  /** The next rows from `fromSeq` on and before `endSeq`: at most `limit`, and one at least if there is any. */
+  *slice(fromSeq: number, endSeq: number, limit: number): Generator<ScannedRow> {
+    const rows = Math.min(limit, Math.ceil(sliceBytesMax / this.#averageBytes));
+    const [bytes, text] = this.#rows.get(fromSeq, endSeq, rows) as [Uint8Array | null, string | null];
+    if (bytes === null || text === null) return;
+    const { starts, ends } = this.decoder.split(bytes);
+    const numbers = text.split(",");
+    if (numbers.length !== 4 * starts.length) throw corruption(this.#path, "a row of the history has no record");
+    let [count, largeBytes] = [0, 0];
+    for (let last = fromSeq - 1; count < starts.length && largeBytes < sliceBytesMax; count++) {
+      const seq = Number(numbers[4 * count]);
+      if (!(seq > last)) throw corruption(this.#path, "the rows of the history are out of order");
+      last = seq;
+      const row = {
+        seq,
+        main: Number(numbers[4 * count + 1]),
+        sub: Number(numbers[4 * count + 2]),
+        kind: Number(numbers[4 * count + 3]),
+        bytes,
+        start: starts[count] as number,
+        end: ends[count] as number,
+      };
+      if (bytes[row.start + 1] === 0 && isStandIn(bytes.subarray(row.start, row.end))) {
+        row.bytes = (this.#record.get(seq) as Uint8Array | undefined) ?? new Uint8Array(0);
+        row.start = 0;
+        row.end = this.decoder.verify(row.bytes);
+        largeBytes += row.end;
+        noteGarbage(row.end);
+      }
+      yield row;
+    }
+    this.#averageBytes = Math.max(1, (bytes.length + largeBytes) / count);
+    noteGarbage(bytes.length);
+  }
+}

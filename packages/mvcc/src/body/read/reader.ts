@@ -1,0 +1,408 @@
+import { equalBytes, type LeaseId, type Revision } from "@quorate/common";
+import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../../record/key-range.js";
+import type { Attachment, KeyVolume } from "../../mvcc.js";
+import type { Block } from "../../record/block.js";
+import { isBlank, keyLatin1Of, keyOf, modRevisionOf } from "../../record/record.js";
+import { decoderOf } from "../format/body-state.js";
+import { corruption, unsoundRow } from "../verify/corruption.js";
+import { isStandIn, seqOfStandIn } from "./large-records.js";
+import { NumberList } from "./number-list.js";
+import { type Piece, PieceReader, type PieceRequest } from "./piece-reader.js";
+import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
+import type { DecodeOptions, RecordDecoder } from "../format/record-decoder.js";
+import { type LatestNumbers, latestChecksum } from "../format/row-checksums.js";
+import { type Connection, formatOf, rowKind } from "../format/schema.js";
+
+/** What the body knows of a key beside its value. */
+export type BodyMeta = Readonly<{
+  kind: "put";
+  seq: number;
+  revision: Revision;
+  createRevision: Revision;
+  version: number;
+  lease: LeaseId | undefined;
+}>;
+
+/** One row of the history, without its record. */
+export type BodyRow = Readonly<{
+  seq: number;
+  revision: number;
+  isDeletion: boolean;
+  hasSignpost: boolean;
+  previous: number;
+}>;
+
+/** A position in the order of table `versions`. */
+export type SignpostPosition = Readonly<{ key: Uint8Array; revision: number; seq: number }>;
+
+type Signpost = SignpostPosition & Readonly<{ matches: number }>;
+
+/** A key with its numbers, value unread. */
+export type BodyKey = Readonly<{
+  key: string;
+  seq: number;
+  createRevision: number;
+  modRevision: number;
+  version: number;
+}>;
+
+/** A row of the history with its place, as `history` walks it. A large record has a stand-in: see `BodyReader.whole`. */
+export type HistoryRow = Readonly<{
+  seq: number;
+  main: number;
+  sub: number;
+  isDeletion: boolean;
+  /** The row that it supersedes; 0: none. */
+  previous: number;
+  record: Uint8Array;
+}>;
+
+/** SQLite passes this many rows in the time of one lookup. */
+const skippedRowsPerLookup = 16;
+const nothing = Buffer.alloc(0);
+const keysOnly: DecodeOptions = { lengthsOnly: true };
+
+/**
+ * Reads the body at one state: that of the last confirmed flush. A read transaction stays open between two `refresh` calls, so
+ * that a point read costs no locks (1 to 3 instead of 4 to 10 microseconds) and head and body fit together exactly.
+ * The file is not memory-mapped, because an unreadable sector in a mapping would kill the process.
+ * What it returns has been verified; otherwise it throws "mvcc/corrupt".
+ */
+export class BodyReader {
+  /** Bytes of all records that were read one at a time. A scan reads some that it does not return. */
+  recordBytesRead = 0;
+  /** Statements that looked up one row, and rows that were read in key order. Readers size their steps by them. */
+  lookups = 0;
+  scannedRows = 0;
+  #db: Connection;
+  #sql: ReadStatements;
+  #pieces: PieceReader | undefined;
+  readonly #decoder: RecordDecoder;
+
+  constructor(db: Connection) {
+    this.#db = db;
+    this.#sql = prepareReads(db);
+    this.#decoder = decoderOf(db);
+    this.#begin();
+  }
+
+  /** Moves on to what has been committed since. */
+  refresh(): void {
+    this.rest();
+    this.#begin();
+  }
+
+  /** Moves on to another file with the same content, and closes the old one. */
+  reconnect(db: Connection): void {
+    const sql = prepareReads(db);
+    this.#db.close();
+    [this.#db, this.#sql] = [db, sql];
+    this.#pieces = undefined;
+    this.#begin();
+  }
+
+  /** Holds no state of the file, until `refresh`. */
+  rest(): void {
+    // SQLite refuses to commit a transaction in which a read has met a corrupt page.
+    if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
+  }
+
+  /** The place of the last change in the file, and the revision that it was compacted to, logically. */
+  bounds(): { lastSeq: number; compacted: Revision | undefined } {
+    const [lastSeq, compactedPlusOne] = this.#sql.bounds.get() as [number | null, number | null];
+    return { lastSeq: lastSeq ?? 0, compacted: compactedPlusOne ? ((compactedPlusOne - 1) as Revision) : undefined };
+  }
+
+  /** Frees the pages that it keeps. */
+  releasePages(): void {
+    this.#db.pragma("shrink_memory");
+  }
+
+  /** The keys that hang on a lease, lease by lease. */
+  *attachments(): IterableIterator<Attachment> {
+    const sql = "SELECT lease, key FROM latest INDEXED BY leased WHERE lease IS NOT NULL ORDER BY lease, key";
+    for (const row of this.#db.prepare(sql).raw().safeIntegers().iterate()) {
+      const [lease, key] = row as [LeaseId, Uint8Array];
+      yield { lease, key };
+    }
+  }
+
+  close(): void {
+    this.#db.close();
+  }
+
+  meta(key: Uint8Array): BodyMeta | undefined {
+    this.lookups++;
+    const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
+    if (row === undefined) return undefined;
+    const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
+    const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
+    this.#verifyLatest(key, 0, key.length, numbers, row[5]);
+    return { kind: "put", seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
+  }
+
+  /** The record of a row that is known to be there. */
+  record(seq: number, options?: DecodeOptions): Uint8Array {
+    this.lookups++;
+    const stored = this.#sql.record.get(seq);
+    if (!(stored instanceof Uint8Array)) throw corruption(this.#db.name, "an index names a record that is missing");
+    const record = this.#decoder.decode(stored, options);
+    this.recordBytesRead += record.length;
+    return record;
+  }
+
+  /** As `record`, for a row that an index without checksums has named for a key. */
+  recordOf(key: Uint8Array, seq: number): Uint8Array {
+    const record = this.record(seq);
+    if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "an index names another key's record", key);
+    return record;
+  }
+
+  /** True while the file may hold records without checksums. */
+  get acceptsUnchecked(): boolean {
+    return this.#decoder.acceptsUnchecked;
+  }
+
+  /** What a reader thread does, on this connection. */
+  piece(request: PieceRequest): Piece {
+    this.#pieces ??= new PieceReader(this.#db);
+    return this.#pieces.read(request, this);
+  }
+
+  /** Checks a record against the index entry that has led to it. */
+  verifyLocated(record: Uint8Array, { key, modRevision }: Pick<BodyKey, "key" | "modRevision">): void {
+    if (keyLatin1Of(record) === key && modRevisionOf(record) === modRevision) return;
+    throw corruption(this.#db.name, "an index names another record", bytesFromLatin1(key));
+  }
+
+  row(seq: number): BodyRow | undefined {
+    this.lookups++;
+    const row = this.#sql.row.get(seq) as [number, number, number, number] | undefined;
+    if (row === undefined) return undefined;
+    if (row[3] === 0) throw corruption(this.#db.name, unsoundRow);
+    return {
+      seq,
+      revision: row[0],
+      isDeletion: row[1] === rowKind.deletion,
+      hasSignpost: row[1] !== rowKind.put,
+      previous: row[2],
+    };
+  }
+
+  /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
+  latest(span: TextSpan, limit: number): Block {
+    const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null);
+    this.scannedRows += block.length;
+    return this.#inSpan(block, span);
+  }
+
+  /** The latest records of a span that were written after `seq`, in key order, and how many others there are. */
+  changedSince(span: TextSpan, seq: number): { changed: Block; unchanged: number } {
+    const start = bytesFromLatin1(span.start);
+    const { bounded, open } = this.#sql.changedSince;
+    const row = span.end === undefined ? open.get(seq, start) : bounded.get(seq, start, bytesFromLatin1(span.end));
+    const [bytes, unchanged] = row as [Uint8Array | null, number];
+    return { changed: this.#inSpan(this.#decoder.decodeAll(bytes), span), unchanged };
+  }
+
+  /** The record itself, when a stand-in was read for it. */
+  whole(record: Uint8Array): Uint8Array {
+    return isStandIn(record) ? this.record(seqOfStandIn(record)) : record;
+  }
+
+  /** The latest record of a key. */
+  latestOf(key: Uint8Array): Uint8Array | undefined {
+    this.lookups++;
+    const stored = this.#sql.latestOne.get(key);
+    if (stored === undefined) return undefined;
+    const record = stored instanceof Uint8Array && stored[0] !== 0 ? this.#decoder.decode(stored) : nothing;
+    if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "a key has lost its value", key);
+    return record;
+  }
+
+  /** Up to `limit` keys of the latest state with their numbers, in key order. Long keys are read when it is their turn. */
+  keys(span: TextSpan, limit: number): Generator<BodyKey> {
+    return this.#splitKeys(runSpan(this.#sql.keys, span, limit));
+  }
+
+  /** As `keys`: those from `start` on that are attached to a lease. */
+  leasedKeys(lease: LeaseId, start: string, limit: number): Generator<BodyKey> {
+    return this.#splitKeys(this.#sql.leasedKeys.get(lease, bytesFromLatin1(start), limit));
+  }
+
+  *#splitKeys(row: unknown): Generator<BodyKey> {
+    const [bytes, text] = row as [Uint8Array | null, string | null];
+    if (bytes === null || text === null) return;
+    const numbers = new NumberList(text);
+    for (let at = 0; !numbers.isOver; ) {
+      const size = numbers.number();
+      const seq = numbers.number();
+      const source = size > 0 ? bytes : keyOf(this.record(seq));
+      const start = size > 0 ? at : 0;
+      const end = size > 0 ? at + size : source.length;
+      const found = {
+        key: latin1FromSlice(source, start, end),
+        seq,
+        createRevision: numbers.number(),
+        modRevision: numbers.number(),
+        version: numbers.number(),
+        lease: numbers.lease(),
+      };
+      this.#verifyLatest(source, start, end, found, numbers.numberOrNull());
+      this.scannedRows++;
+      yield found;
+      at += size;
+    }
+  }
+
+  /** The key lies in `bytes` from `start` to `end`. */
+  #verifyLatest(bytes: Uint8Array, start: number, end: number, row: LatestNumbers, checksum: number | null): void {
+    if (checksum === null ? this.#decoder.acceptsUnchecked : checksum === latestChecksum(bytes, start, end, row))
+      return;
+    throw corruption(this.#db.name, "an index entry does not match its checksum", bytes.subarray(start, end));
+  }
+
+  /** Counts by walking: for stretches known to be short. */
+  count(span: TextSpan): number {
+    return runSpan(this.#sql.count, span) as number;
+  }
+
+  volume(span: TextSpan): KeyVolume {
+    return volumeOf(runSpan(this.#sql.volume, span));
+  }
+
+  leaseVolume(lease: LeaseId): KeyVolume {
+    return volumeOf(this.#sql.leaseVolume.get(lease));
+  }
+
+  /** The key's first signpost after a revision. */
+  signpostAfter(key: Uint8Array, revision: number): number | undefined {
+    this.lookups++;
+    const row = this.#sql.signpost.get(key, revision) as [number, number] | undefined;
+    return row === undefined ? undefined : this.#verifiedSignpost(key, row[0], row[1]);
+  }
+
+  /** The first key of the span that has a signpost after a revision, and the first such signpost. */
+  nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
+    this.lookups++;
+    const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number, number] | undefined;
+    return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: this.#verifiedSignpost(...row) };
+  }
+
+  /** The key of the signpost that comes after the first `rows` of a span. */
+  signedKeyAfter(span: TextSpan, rows: number): string | undefined {
+    const key = runSpan(this.#sql.signedKeyAfter, span, rows);
+    if (key === undefined) return undefined;
+    this.lookups += rows / skippedRowsPerLookup;
+    if (key instanceof Uint8Array && spanHas(span, latin1FromBytes(key))) return latin1FromBytes(key);
+    throw corruption(this.#db.name, "the index of old versions is out of order");
+  }
+
+  /** The signpost that follows a position, if its key is below `end`. It has not been verified. */
+  nextSignpost({ key, revision, seq }: SignpostPosition, end: Uint8Array | undefined): Signpost | undefined {
+    const { bounded, open } = this.#sql.nextSignpost;
+    const found = end === undefined ? open.get(key, revision, seq) : bounded.get(key, revision, seq, end);
+    const row = found as [Uint8Array, number, number, number] | undefined;
+    if (row === undefined) return undefined;
+    const order = row[0] instanceof Uint8Array ? Buffer.compare(row[0], key) || row[1] - revision || row[2] - seq : 0;
+    if (order > 0) return { key: row[0], revision: row[1], seq: row[2], matches: row[3] };
+    throw corruption(this.#db.name, "the index of old versions is out of order", key);
+  }
+
+  verifySignpost({ key, seq, matches }: Signpost): void {
+    this.#verifiedSignpost(key, seq, matches);
+  }
+
+  /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
+  #verifiedSignpost(key: Uint8Array, seq: number, matches: number): number {
+    if (matches === 1) return seq;
+    throw corruption(this.#db.name, "the index of old versions differs from the history", key);
+  }
+
+  /** A corrupt key in `latest` can lead to a record outside the span that was read. */
+  verifyInSpan(record: Uint8Array, span: TextSpan): void {
+    if (isStandIn(record) || spanHas(span, keyLatin1Of(record))) return;
+    throw corruption(this.#db.name, "an index entry differs from its record's key", keyOf(record));
+  }
+
+  /** Rows have vanished from the history after `seq`. */
+  lostRows(seq: number): Error {
+    return corruption(this.#db.name, `the history lacks the change after number ${seq}`);
+  }
+
+  /** Records lie in the order of their real keys, so the first and the last stand for all. */
+  #inSpan(block: Block, span: TextSpan): Block {
+    if (block.length === 0) return block;
+    for (const place of [0, block.length - 1]) this.verifyInSpan(block.record(place), span);
+    return block;
+  }
+
+  /** Up to `limit` rows of the history from `seq` on. */
+  history(seq: number, limit: number, options?: DecodeOptions): HistoryRow[] {
+    return this.#historyRows(this.#sql.history.get(seq, limit), limit, options);
+  }
+
+  /** The rows of the history with these ascending numbers, which an index has named. */
+  historyAt(seqs: readonly number[], options?: DecodeOptions): HistoryRow[] {
+    const rows = this.#historyRows(this.#sql.historyAt.get(JSON.stringify(seqs), seqs.length), seqs.length, options);
+    const lost = seqs.find((seq, i) => rows[i]?.seq !== seq);
+    if (lost !== undefined) throw this.lostRows(lost - 1);
+    return rows;
+  }
+
+  #historyRows(joined: unknown, limit: number, options: DecodeOptions | undefined): HistoryRow[] {
+    const [bytes, text] = joined as [Uint8Array | null, string | null];
+    if (bytes === null || text === null) return [];
+    const places = text.split(";");
+    return this.#decoder
+      .decodeAll(bytes, options)
+      .records(0, limit)
+      .map((record, i) => {
+        const [at, main, sub, kind, previous] = (places[i] as string).split(",");
+        return {
+          seq: Number(at),
+          main: Number(main),
+          sub: Number(sub),
+          isDeletion: Number(kind) === rowKind.deletion,
+          previous: Number(previous),
+          record,
+        };
+      });
+  }
+
+  /** The rows from `first` to `last` that made (1) or removed (-1) a key. Large records are read when it is their turn. */
+  *countChanges(first: number, last: number): Generator<{ key: string; change: number }> {
+    const [bytes, kinds] = this.#sql.changes.get(first, last) as [Uint8Array | null, string | null];
+    const records = this.#decoder.decodeAll(bytes, keysOnly).records(0, Number.POSITIVE_INFINITY);
+    for (const [i, joined] of records.entries()) {
+      const record = isStandIn(joined) ? this.record(seqOfStandIn(joined), keysOnly) : joined;
+      const isDeletion = Number((kinds as string)[i * 2]) === rowKind.deletion;
+      yield { key: keyLatin1Of(record), change: isDeletion ? -1 : isBlank(record) ? 0 : 1 };
+    }
+  }
+
+  /** The first row at or after `seq`: its place and revision. */
+  mainAt(seq: number): { seq: number; main: number } | undefined {
+    return this.#sql.mainAt(seq);
+  }
+
+  #begin(): void {
+    this.#db.exec("BEGIN");
+    // A transaction sees the state of its first read, so it reads something now.
+    this.#sql.meta.get(nothing);
+    if (!this.#decoder.acceptsUnchecked) return;
+    if (this.#sql.format !== formatOf(this.#db)) this.#sql = prepareReads(this.#db);
+    this.#decoder.acceptsUnchecked = this.#sql.format === 1 || Boolean(this.#sql.unconverted.get());
+  }
+}
+
+function runSpan(statement: SpanStatement, span: TextSpan, ...rest: number[]): unknown {
+  const start = bytesFromLatin1(span.start);
+  if (span.end === undefined) return statement.open.get(start, ...rest);
+  return statement.bounded.get(start, bytesFromLatin1(span.end), ...rest);
+}
+
+function volumeOf(row: unknown): KeyVolume {
+  const [keys, bytes] = row as [number, number];
+  return { keys, bytes };
+}

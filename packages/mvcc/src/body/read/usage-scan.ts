@@ -1,0 +1,105 @@
+import { varintLength } from "@quorate/common";
+import type { Statement } from "better-sqlite3";
+import { parseRecord } from "../../record/record.js";
+import { type UsageQuery, type UsageReport, UsageTally } from "../../record/usage-tally.js";
+import { readState } from "../format/body-state.js";
+import { HistoryScan, type ScannedRow } from "./history-scan.js";
+import type { BodyState } from "../jobs.js";
+import { isCompressedAt, originalAt } from "../format/record-decoder.js";
+import { trailer } from "../format/record-encoder.js";
+import { addSavings, noSavings } from "../format/savings.js";
+import { type Connection, rowKind } from "../format/schema.js";
+import { SeqSet } from "../write/seq-set.js";
+
+const sliceRows = 1024;
+/** New changes that one slice follows: far more than are written between two slices. */
+const followedRowsMax = 65_536;
+/** What a row of a table or an index typically takes beside its record or key. */
+const rowOverheadBytes = 24;
+
+type Reading = Readonly<{ db: Connection; history: HistoryScan; latest: Statement; superseded: Statement }>;
+
+/**
+ * Adds up the history by prefix, as of the file's revision at the start. It decompresses nothing.
+ * Between its slices the file may be written, rewritten, and compacted up to that revision.
+ */
+export class UsageScan {
+  readonly #tally: UsageTally;
+  readonly #start: BodyState;
+  /** Rows that were live at the start, and no longer are. */
+  readonly #superseded = new SeqSet();
+  #reading: Reading;
+  #followedSeq: number;
+  #nextSeq = 0;
+  #rows = 0;
+
+  constructor(db: Connection, query: UsageQuery) {
+    this.#tally = new UsageTally(query);
+    this.#start = readState(db);
+    this.#followedSeq = this.#start.lastSeq;
+    this.#reading = readingOf(db);
+  }
+
+  /**
+   * Does one slice on the present connection, whose history ends at `lastSeq`.
+   * @returns the report, or until then the progress from 0 to 1.
+   */
+  advance(db: Connection, lastSeq: number): UsageReport | number {
+    if (db !== this.#reading.db) this.#reading = readingOf(db);
+    if (this.#followedSeq < lastSeq) this.#follow(Math.min(lastSeq, this.#followedSeq + followedRowsMax));
+    // Outside a transaction, each lookup would take and release a file lock.
+    if (this.#followedSeq === lastSeq && db.transaction(() => this.#countSlice())() === 0) {
+      const report = this.#tally.endPass(this.#start.revision);
+      if (report !== undefined) return report;
+      this.#nextSeq = this.#rows = 0;
+    }
+    return this.#tally.progress(this.#rows / Math.max(1, this.#start.historyRows));
+  }
+
+  #follow(toSeq: number): void {
+    const seqs = this.#reading.superseded.all(this.#followedSeq, toSeq, this.#start.lastSeq) as number[];
+    for (const seq of seqs) this.#superseded.add(seq);
+    this.#followedSeq = toSeq;
+  }
+
+  #countSlice(): number {
+    const before = this.#rows;
+    for (const row of this.#reading.history.slice(this.#nextSeq, this.#start.lastSeq + 1, sliceRows)) {
+      this.#count(row);
+      this.#nextSeq = row.seq + 1;
+      this.#rows += 1;
+    }
+    return this.#rows - before;
+  }
+
+  #count({ seq, kind, bytes, start, end }: ScannedRow): void {
+    const { keyStart, keyEnd, valueStart, valueEnd, lease } = parseRecord(bytes, start, end);
+    const key = bytes.subarray(keyStart, keyEnd);
+    if (!this.#tally.covers(key)) return;
+    const isLive = kind !== rowKind.deletion && (this.#superseded.has(seq) || this.#reading.latest.get(key) === seq);
+    let valueBytes = valueEnd - valueStart;
+    let recordBytes = end - start + trailer.plainBytes;
+    if (isCompressedAt(bytes, end)) {
+      const originalBytes = originalAt(bytes, end).bytes;
+      // The original differs only in the value and in the length before it.
+      const fieldBytes = originalBytes - (end - start) + valueBytes + varintLength(valueBytes);
+      valueBytes = fieldBytes - 1;
+      while (valueBytes + varintLength(valueBytes) > fieldBytes) valueBytes--;
+      recordBytes = end - start + trailer.compressedBytes;
+      recordBytes += addSavings(noSavings, originalBytes, recordBytes).extremeBytes;
+    }
+    // The key is repeated in `latest`, `leased` and `versions`.
+    const indexRows = Number(isLive) + Number(isLive && lease !== undefined) + Number(kind !== rowKind.put);
+    const storedBytes = recordBytes + rowOverheadBytes + indexRows * (key.length + rowOverheadBytes);
+    this.#tally.add({ key, valueBytes, storedBytes, isLive });
+  }
+}
+
+function readingOf(db: Connection): Reading {
+  return {
+    db,
+    history: new HistoryScan(db),
+    latest: db.prepare("SELECT seq FROM latest WHERE key = ?").pluck(),
+    superseded: db.prepare("SELECT previous FROM history WHERE seq > ? AND seq <= ? AND previous <= ?").pluck(),
+  };
+}

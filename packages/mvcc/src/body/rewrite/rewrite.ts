@@ -1,0 +1,326 @@
+import { parseJsonText } from "@quorate/common";
+import type { Statement } from "better-sqlite3";
+import { keyOf } from "../../record/record.js";
+import { metaChecksumName, readMeta, readState, stateNames } from "../format/body-state.js";
+import { inconsistency } from "../verify/corruption.js";
+import { createFileLike, fileBytes, removeFile, syncFile } from "../file/files.js";
+import { HistoryScan } from "../read/history-scan.js";
+import type { BodyState } from "../jobs.js";
+import { scannedLength } from "../read/large-records.js";
+import { LeaseIndexCopy } from "./lease-index-copy.js";
+import { latestChecksum, leaseFromText, metaChecksum, rowSqlOf } from "../format/row-checksums.js";
+import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "../format/schema.js";
+import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
+import { isCompressedAt, originalAt } from "../format/record-decoder.js";
+import { trailer } from "../format/record-encoder.js";
+import { addSavings, noSavings } from "../format/savings.js";
+import type { SeqSet } from "../write/seq-set.js";
+import { writeSlack } from "../format/slack.js";
+import { stepsOfRange } from "../file/write-back.js";
+import { WrittenFile } from "../file/written-file.js";
+
+const cacheBytes = 4 * 1024 * 1024;
+/** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
+const extraRowsMax = 250_000;
+const noKey = Buffer.alloc(0);
+/** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile. */
+const batchBytes = 1024 * 1024;
+
+/** Rows of the history that the new file leaves out. Their signposts must be gone already. */
+export type OmittedRows = Pick<SeqSet, "has">;
+
+type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null];
+type Signpost = [key: Uint8Array, main: number, seq: number];
+
+/**
+ * Writes the database into a new file, each table in its order, while flushes go on between the slices.
+ *
+ * No row of the history may be removed or rewritten meanwhile. The indexes are copied first, and are
+ * inconsistent then. The history follows, and each change that is newer than the start has the index
+ * rows of its key copied again. Rows are verified, and copied with the checksums that they have.
+ */
+export class Rewrite {
+  readonly path: string;
+  readonly #source: Connection;
+  readonly #copy: Connection;
+  readonly #start: BodyState;
+  readonly #scan: HistoryScan;
+  readonly #sql: Statements;
+  readonly #leases: LeaseIndexCopy;
+  readonly #indexSlices: Generator<void>;
+  readonly #file: WrittenFile;
+  readonly #omitted: OmittedRows | undefined;
+  #syncedBytes = 0;
+  #batchRows = 64;
+  /** Of the rows that the copy has. */
+  #savings = noSavings;
+  /** The last row of the history that was copied or omitted. */
+  #copiedSeq = 0;
+  /** The end of the history when `catchUp` last ran. */
+  #seenSeq: number | undefined;
+  /** Of the copy. `signposts` is the number that the index has, less the number that the history calls for. */
+  readonly #counts = { keys: 0, rows: 0, omitted: 0, signposts: 0 };
+
+  /** @param paths `from` is the file that `source` has open. */
+  constructor(source: Connection, paths: Readonly<{ from: string; to: string }>, omitted?: OmittedRows) {
+    this.#omitted = omitted;
+    this.path = paths.to;
+    this.#source = source;
+    this.#start = readState(source);
+    const shape = { format: formatOf(source), pageBytes: source.pragma("page_size", { simple: true }) as number };
+    let copy: Connection | undefined;
+    try {
+      createFileLike(paths.to, paths.from);
+      copy = openForCopy({ path: paths.to, cacheBytes, ...shape });
+      // A journal would take memory, and the file is discarded after any failure.
+      copy.unsafeMode(true).exec("PRAGMA journal_mode = OFF").unsafeMode(false);
+      copy.prepare("ATTACH ? AS source").run(paths.from);
+      copy.pragma(`source.cache_size = -${cacheBytes / 1024}`);
+      this.#scan = new HistoryScan(copy, source);
+      this.#leases = new LeaseIndexCopy(source, copy);
+      this.#sql = prepareStatements(source, copy);
+      this.#file = new WrittenFile(paths.to);
+    } catch (error) {
+      copy?.close();
+      removeFile(paths.to);
+      throw error;
+    }
+    this.#copy = copy;
+    this.#indexSlices = this.#copyIndexes();
+  }
+
+  /** Copies one slice. @returns true when the copy has everything that was there at the start. */
+  advance(): boolean {
+    return this.#inTransaction(() => {
+      if (this.#indexSlices.next().done !== true) return false;
+      return this.#copyHistory(0) || this.#copiedSeq >= this.#start.lastSeq;
+    });
+  }
+
+  /** After `advance`: copies later changes, faster than they come. @returns true when none is left. */
+  catchUp(): boolean {
+    const { lastSeq } = readState(this.#source);
+    const added = lastSeq - (this.#seenSeq ?? lastSeq);
+    this.#seenSeq = lastSeq;
+    return this.#inTransaction(() => this.#copyHistory(Math.min(added, extraRowsMax)));
+  }
+
+  /** Completes, syncs and closes the file. Nothing may have been written since `catchUp` returned true. */
+  finish(): void {
+    const copy = this.#copy;
+    this.#inTransaction(() => {
+      for (const table of ["meta", "bucket", "fences"]) {
+        copy.exec(`DELETE FROM main.${table}; INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table}`);
+      }
+      if (this.#counts.omitted > 0) this.#writeCounts();
+      writeSlack(copy, 0);
+    });
+    copy.exec("DETACH source");
+    this.#verifyCounts();
+    this.#leases.finish();
+    // Done later, this would need a rollback journal, and a kill would leave one that read-only tools cannot use.
+    copy.pragma("journal_mode = WAL");
+    copy.close();
+    this.#file.sync();
+    this.#file.close();
+    syncFile(this.path);
+  }
+
+  discard(): void {
+    this.#copy.close();
+    this.#file.close();
+    for (const suffix of ["", "-wal", "-shm"]) removeFile(this.path + suffix);
+  }
+
+  #inTransaction<T>(run: () => T): T {
+    try {
+      this.#copy.exec("BEGIN");
+      const result = run();
+      this.#copy.exec("COMMIT");
+      this.#sync();
+      return result;
+    } catch (error) {
+      if (!String((error as { code?: unknown }).code).startsWith("SQLITE_CONSTRAINT")) throw error;
+      throw inconsistency(this.#source.name, `a row is repeated or has a wrong type: ${(error as Error).message}`);
+    }
+  }
+
+  #sync(): void {
+    const bytes = fileBytes(this.path);
+    this.#file.writeBack(stepsOfRange([this.#syncedBytes, bytes]));
+    this.#file.sync();
+    this.#syncedBytes = bytes;
+  }
+
+  #writeCounts(): void {
+    const meta = readMeta(this.#source)
+      .set(stateNames.historyRows, this.#counts.rows)
+      .set(stateNames.savedBytes, this.#savings.savedBytes)
+      .set(stateNames.extremeBytes, this.#savings.extremeBytes);
+    const put = this.#copy.prepare("INSERT OR REPLACE INTO main.meta VALUES (?, ?)");
+    for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);
+  }
+
+  *#copyIndexes(): Generator<void> {
+    yield* this.#copyLatest();
+    yield* this.#leases.copySlices();
+    yield* this.#copySignposts();
+  }
+
+  /** It ends at the greatest key that it finds at first, so that it does not chase ascending writes. */
+  *#copyLatest(): Generator<void> {
+    const { latest, copyLatest } = this.#sql;
+    const last = this.#source.prepare("SELECT max(key) FROM latest").pluck().get();
+    for (let after: Uint8Array = noKey; ; yield) {
+      const from = after;
+      const count = takeSlice(latest.iterate(from, last, sliceRows), (row: LatestRow) => {
+        this.#verifyLatest(row, after);
+        if (row[5] !== null) this.#leases.noteLeasedKey();
+        after = row[0];
+      });
+      if (count === 0) return;
+      this.#counts.keys += copyLatest.run(from, count).changes;
+    }
+  }
+
+  #verifyLatest(row: LatestRow, after: Uint8Array): void {
+    const [key, seq, modRevision, createRevision, version, lease, checksum] = row;
+    const { name } = this.#source;
+    if (!(key instanceof Uint8Array) || Buffer.compare(key, after) <= 0) {
+      throw inconsistency(name, "keys are out of order", after);
+    }
+    const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
+    const isSound =
+      checksum === null
+        ? this.#scan.decoder.acceptsUnchecked
+        : checksum === latestChecksum(key, 0, key.length, numbers);
+    if (!isSound) throw inconsistency(name, "an index entry does not match its checksum", key);
+  }
+
+  *#copySignposts(): Generator<void> {
+    const { signposts, copySignposts } = this.#sql;
+    const last = this.#source.prepare("SELECT max(key) FROM versions").pluck().get();
+    const { lastSeq, compactedPlusOne } = this.#start;
+    for (let after: Signpost = [noKey, 0, 0]; ; yield) {
+      const from = after;
+      const count = takeSlice(signposts.iterate(...from, last, lastSeq, sliceRows), (row: Signpost) => {
+        if (row[1] >= compactedPlusOne) this.#counts.signposts++;
+        after = row;
+      });
+      if (count === 0) return;
+      copySignposts.run(...from, lastSeq, count);
+    }
+  }
+
+  /** Copies a slice, after `extraRows` rows that do not count for it. @returns true at the end of the history. */
+  #copyHistory(extraRows: number): boolean {
+    for (let [rows, bytes] = [-extraRows, 0]; rows < sliceRows && bytes < sliceBytes; ) {
+      const after = this.#copiedSeq;
+      const batch = this.#copyBatch();
+      if (batch.rows === 0) return true;
+      this.#verifyCopied(after);
+      rows += batch.rows;
+      if (rows > 0) bytes += batch.copiedBytes;
+    }
+    return false;
+  }
+
+  /** Copies the next rows, each run between two omitted ones with one statement. */
+  #copyBatch(): Readonly<{ rows: number; copiedBytes: number }> {
+    const { listHistory, copyHistory } = this.#sql;
+    const listed = listHistory.get(this.#copiedSeq, this.#batchRows) as [string, string];
+    const [seqs, lengths] = listed.map((list) => parseJsonText(list)) as [number[], number[]];
+    let [rows, bytes, copiedBytes, runAfter] = [0, 0, 0, this.#copiedSeq];
+    const copyRun = (): void => {
+      if (this.#copiedSeq > runAfter) this.#counts.rows += copyHistory.run(runAfter, this.#copiedSeq).changes;
+    };
+    for (; rows < seqs.length && copiedBytes < batchBytes; rows++) {
+      const [seq, length] = [seqs[rows] as number, lengths[rows] as number];
+      if (seq <= this.#copiedSeq) throw inconsistency(this.#source.name, "the rows of the history are out of order");
+      bytes += length;
+      if (this.#omitted?.has(seq) === true) {
+        copyRun();
+        runAfter = seq;
+        this.#counts.omitted++;
+      } else copiedBytes += length;
+      this.#copiedSeq = seq;
+    }
+    copyRun();
+    if (rows > 0) this.#batchRows = Math.min(sliceRows, Math.ceil((rows * batchBytes) / bytes));
+    return { rows, copiedBytes };
+  }
+
+  /** Reads the rows back from the new file, and copies the index rows of those that are newer than the start. */
+  #verifyCopied(afterSeq: number): void {
+    const { lastSeq, compactedPlusOne } = this.#start;
+    for (let [before, after] = [-1, afterSeq]; after > before; ) {
+      before = after;
+      for (const row of this.#scan.slice(after + 1, Number.MAX_SAFE_INTEGER, sliceRows)) {
+        const { bytes, start, end } = row;
+        after = row.seq;
+        if (isCompressedAt(bytes, end)) {
+          this.#savings = addSavings(
+            this.#savings,
+            originalAt(bytes, end).bytes,
+            end - start + trailer.compressedBytes,
+          );
+        }
+        if (row.kind !== rowKind.put && row.main >= compactedPlusOne) this.#counts.signposts--;
+        if (row.seq > lastSeq) this.#copyIndexRows(keyOf(bytes.subarray(start, end)), row);
+      }
+    }
+  }
+
+  #copyIndexRows(key: Uint8Array, row: Readonly<{ seq: number; main: number; kind: number }>): void {
+    const { copyKey, removeKey, copySignpost } = this.#sql;
+    this.#leases.remove(key);
+    this.#counts.keys -= removeKey.run(key).changes;
+    this.#counts.keys += copyKey.run(key).changes;
+    this.#leases.add(key);
+    if (row.kind !== rowKind.put) this.#counts.signposts += copySignpost.run(key, row.main, row.seq).changes;
+  }
+
+  /** A corrupt page can hide rows from a scan. They would be lost for good with the old file. */
+  #verifyCounts(): void {
+    const { keys, signposts } = this.#counts;
+    const rows = this.#counts.rows + this.#counts.omitted;
+    const { name } = this.#source;
+    const counted = this.#source.prepare("SELECT total(count) FROM fences").pluck().get();
+    if (keys !== counted) throw inconsistency(name, `there are ${keys} keys, and ${counted} are counted`);
+    const { historyRows } = readState(this.#source);
+    if (rows !== historyRows) throw inconsistency(name, `there are ${rows} changes, and ${historyRows} are counted`);
+    if (signposts !== 0) throw inconsistency(name, "the index of old versions has lost or gained entries");
+  }
+}
+
+type Statements = Readonly<
+  Record<"latest" | "signposts" | "copyLatest" | "copySignposts" | "copyHistory", Statement> &
+    Record<"listHistory" | "removeKey" | "copyKey" | "copySignpost", Statement>
+>;
+
+function prepareStatements(source: Connection, copy: Connection): Statements {
+  const insert = (table: string, rows: string): Statement =>
+    copy.prepare(`INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table} WHERE ${rows}`);
+  const columns = `key, seq, mod, created, version, CAST(lease AS TEXT), ${rowSqlOf(formatOf(source)).latestChecksum}`;
+  const [afterSignpost, signpostOrder] = ["(key, main, seq) > (?, ?, ?)", `ORDER BY key, main, seq ${givenLimit}`];
+  return {
+    latest: source
+      .prepare(`SELECT ${columns} FROM latest l WHERE key > ? AND key <= ? ORDER BY key ${givenLimit}`)
+      .raw(),
+    signposts: source
+      .prepare(`SELECT key, main, seq FROM versions WHERE ${afterSignpost} AND key <= ? AND seq <= ? ${signpostOrder}`)
+      .raw(),
+    copyLatest: insert("latest", `key > ? ORDER BY key ${givenLimit}`),
+    copySignposts: insert("versions", `${afterSignpost} AND seq <= ? ${signpostOrder}`),
+    listHistory: copy
+      .prepare(
+        `SELECT json_group_array(seq), json_group_array(bytes)
+         FROM (SELECT seq, ${scannedLength} AS bytes FROM source.history WHERE seq > ? ORDER BY seq ${givenLimit})`,
+      )
+      .raw(),
+    copyHistory: insert("history", "seq > ? AND seq <= ?"),
+    removeKey: copy.prepare("DELETE FROM main.latest WHERE key = ?"),
+    copyKey: insert("latest", "key = ?"),
+    copySignpost: insert("versions", "key = ? AND main = ? AND seq = ?"),
+  };
+}

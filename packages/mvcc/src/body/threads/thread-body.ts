@@ -1,0 +1,150 @@
+import { Worker } from "node:worker_threads";
+import { withCode } from "@quorate/common";
+import { MvccError, type MvccFault } from "../../mvcc-error.js";
+import type { FileIdentities } from "../file/file-identity.js";
+import type { Body, BodyJob, BodyOpened, BodyResult } from "../jobs.js";
+import { LocalBody } from "./local-body.js";
+import type { WriterSettings } from "../format/schema.js";
+
+/** What the store thread starts with: the files that its owner has opened, or a file to put in their place. */
+export type ThreadStart = Readonly<
+  { settings: WriterSettings } & ({ kind: "take-over"; files: FileIdentities } | { kind: "replace"; by: string })
+>;
+
+/** From the core to the store thread. */
+export type ToThread = { kind: "job"; job: BodyJob } | { kind: "close" };
+
+/** An error as it crosses threads: its class does not survive the way. */
+export type SentError = {
+  message: string;
+  code: string | undefined;
+  errno: number | undefined;
+  stack: string | undefined;
+  fault: MvccFault | undefined;
+};
+
+/** From the store thread to the core. */
+export type FromThread =
+  | { kind: "done"; result: BodyResult }
+  | { kind: "failed"; error: SentError }
+  /** The file that replaces the database is in place, but there is no space to open it yet. */
+  | { kind: "no-space"; error: SentError }
+  | { kind: "replaced"; opened: BodyOpened }
+  /** The thread cannot go on. */
+  | { kind: "lost"; error: SentError };
+
+type ThreadPorts = Readonly<{ fatal: (error: Error) => void }>;
+
+// Run from the sources (as tests do) the thread still needs the built file: a worker is started by Node alone.
+const workerUrl = new URL(
+  import.meta.url.endsWith(".ts") ? "../../../dist/body/threads/worker.js" : "./worker.js",
+  import.meta.url,
+);
+
+/** What the thread may use for young objects stays resident. */
+const youngBytesDefault = 24 * 1024 * 1024;
+
+/**
+ * Opens the database in this thread, so that whatever is wrong with it is thrown to the caller. All
+ * jobs run in the store thread, which starts with the first one.
+ */
+export function openThreadBody(settings: WriterSettings, ports: ThreadPorts): Body {
+  const here = new LocalBody(settings);
+  let thread: StoreThread | undefined;
+  // Only one connection writes. The store's reader is open by now, so SQLite does not clean up in between.
+  const takeOver = (): StoreThread => {
+    void here.close(); // done when the call returns
+    return new StoreThread({ kind: "take-over", settings, files: here.files }, ports);
+  };
+  return {
+    opened: here.opened,
+    run: (job, done, failed) => {
+      thread ??= takeOver();
+      thread.run(job, done, failed);
+    },
+    close: () => (thread ?? here).close(),
+  };
+}
+
+/** Starts a store thread that puts the file `by` in the place of the database and opens it. */
+export function replaceInThread(
+  settings: WriterSettings,
+  by: string,
+  ports: ThreadPorts & Readonly<{ noSpace: (error: Error) => void }>,
+): Promise<Body> {
+  return new Promise((resolve, reject) => {
+    let fatal: (error: Error) => void = reject;
+    const replaced = (opened: BodyOpened): void => {
+      fatal = ports.fatal;
+      resolve({ opened, run: (job, done, failed) => thread.run(job, done, failed), close: () => thread.close() });
+    };
+    const listener = { fatal: (error: Error) => fatal(error), noSpace: ports.noSpace, replaced };
+    const thread = new StoreThread({ kind: "replace", settings, by }, listener);
+  });
+}
+
+type ThreadListener = ThreadPorts & Readonly<{ noSpace?(error: Error): void; replaced?(opened: BodyOpened): void }>;
+
+/** The store thread, as its owner sees it. Jobs run there one after the other. */
+class StoreThread implements Omit<Body, "opened"> {
+  readonly #listener: ThreadListener;
+  readonly #worker: Worker;
+  readonly #exited: Promise<void>;
+  /** Whoever waits for the job that runs. */
+  #waiter: { done: (result: BodyResult) => void; failed: (error: Error) => void } | undefined;
+  #isExitExpected = false;
+
+  constructor(start: ThreadStart, listener: ThreadListener) {
+    const resourceLimits = {
+      maxYoungGenerationSizeMb: (start.settings.threadYoungBytes ?? youngBytesDefault) / 2 ** 20,
+    };
+    this.#listener = listener;
+    this.#worker = new Worker(workerUrl, { workerData: start, name: "mvcc-store", resourceLimits });
+    this.#worker.on("message", (message: FromThread) => this.#receive(message));
+    this.#worker.on("error", (error) => this.#lose(error as Error));
+    this.#exited = new Promise((resolve) => {
+      this.#worker.once("exit", () => {
+        resolve();
+        if (!this.#isExitExpected) this.#lose(withCode("mvcc/thread-ended", new Error("the store thread has ended")));
+      });
+    });
+  }
+
+  run(job: BodyJob, done: (result: BodyResult) => void, failed: (error: Error) => void): void {
+    this.#waiter = { done, failed };
+    const message: ToThread = { kind: "job", job };
+    this.#worker.postMessage(message, job.kind === "flush" ? job.runs.map((run) => run.buffer) : []);
+  }
+
+  async close(): Promise<void> {
+    this.#isExitExpected = true;
+    this.#worker.postMessage({ kind: "close" } satisfies ToThread);
+    await this.#exited;
+  }
+
+  #receive(message: FromThread): void {
+    if (message.kind === "lost") return this.#lose(errorFrom(message.error));
+    if (message.kind === "no-space") return this.#listener.noSpace?.(errorFrom(message.error));
+    if (message.kind === "replaced") return this.#listener.replaced?.(message.opened);
+    const waiter = this.#waiter;
+    this.#waiter = undefined;
+    if (message.kind === "failed") waiter?.failed(errorFrom(message.error));
+    else waiter?.done(message.result);
+  }
+
+  #lose(error: Error): void {
+    this.#isExitExpected = true;
+    this.#waiter = undefined;
+    this.#listener.fatal(error);
+  }
+}
+
+function errorFrom(sent: SentError): Error {
+  if (sent.fault !== undefined) return new MvccError(sent.fault);
+  const error = Object.assign(
+    withCode("mvcc/thread-failed", new Error(sent.message)),
+    sent.code === undefined ? {} : { code: sent.code, errno: sent.errno },
+  );
+  if (sent.stack !== undefined) error.stack = sent.stack;
+  return error;
+}

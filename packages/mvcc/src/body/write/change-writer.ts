@@ -1,0 +1,122 @@
+import type { DataFormat } from "../../mvcc.js";
+import { keyEndOf, keyStartOf, parseRecord } from "../../record/record.js";
+import type { PackedChanges } from "../../record/run.js";
+import { BulkInsert } from "./bulk-insert.js";
+import type { FenceKeeper } from "./fence-keeper.js";
+import { LatestRemover } from "./latest-remover.js";
+import { RecordEncoder } from "../format/record-encoder.js";
+import { historyChecksum, latestChecksum } from "../format/row-checksums.js";
+import { noSavings, type Savings } from "../format/savings.js";
+import { type Connection, rowKind } from "../format/schema.js";
+import { KeyList, type SortedKeys } from "./sorted-keys.js";
+
+/** With their index pages, so many bytes of records fill about one step of the write-back. */
+const stepBytes = 768 * 1024;
+
+/**
+ * Writes changes into the tables of keys and records. When a row is refused, the whole transaction is taken back. So SQLite
+ * need not keep copies of pages to take back a single statement, which `OR FAIL` tells it.
+ */
+export class ChangeWriter {
+  readonly #fences: FenceKeeper;
+  readonly #history: BulkInsert;
+  readonly #latest: BulkInsert;
+  readonly #versions: BulkInsert;
+  readonly #remover: LatestRemover;
+  readonly #keys = new KeyList();
+  /** Absent in format 1. */
+  readonly #encoder: RecordEncoder | undefined;
+
+  /** Call it outside a transaction. */
+  constructor(db: Connection, fences: FenceKeeper, format: DataFormat) {
+    this.#fences = fences;
+    this.#encoder = format === 1 ? undefined : new RecordEncoder(() => this.#history.finish());
+    const [size, checksum] = format === 1 ? [[], []] : ([["optional"], ["count"]] as const);
+    const columns = {
+      history: ["count", "count", "count", "count", "optional", "bytes", ...size, ...checksum],
+      latest: ["bytes", "count", "count", "count", "count", "identity", ...checksum],
+      versions: ["bytes", "count", "count"],
+    } as const;
+    this.#history = new BulkInsert(db, "INSERT OR FAIL INTO history", columns.history);
+    this.#latest = new BulkInsert(db, "INSERT OR REPLACE INTO latest", columns.latest);
+    this.#versions = new BulkInsert(db, "INSERT OR FAIL INTO versions", columns.versions);
+    this.#remover = new LatestRemover(db);
+  }
+
+  /**
+   * Call it in a transaction.
+   * @param firstSeq belongs to the first of the changes.
+   * @param step is called before each `stepBytes` of stored records.
+   * @returns what compression has saved.
+   */
+  write(changes: PackedChanges, firstSeq: number, step: () => void = () => {}): Savings {
+    this.#keys.clear();
+    const savings = this.#appendHistory(changes, firstSeq, step);
+    this.#writeKeys(changes, this.#keys.sorted(), firstSeq);
+    return savings;
+  }
+
+  #appendHistory(changes: PackedChanges, firstSeq: number, step: () => void): Savings {
+    const [rows, encoder] = [this.#history, this.#encoder];
+    for (let place = 0, untilStep = 0; place < changes.length; place++) {
+      for (; untilStep <= 0; untilStep += stepBytes) step();
+      changes.moveTo(place);
+      const { run, recordStart, recordEnd } = changes;
+      this.#keys.add(run, keyStartOf(run, recordStart), keyEndOf(run, recordStart));
+      encoder?.encode(run, recordStart, recordEnd);
+      if (encoder === undefined) rows.row(run, recordStart, recordEnd);
+      else rows.row(encoder.bytes, encoder.start, encoder.end);
+      untilStep -= encoder === undefined ? recordEnd - recordStart : encoder.end - encoder.start;
+      rows.count(firstSeq + place);
+      rows.count(changes.main);
+      rows.count(changes.sub);
+      rows.count(changes.kind);
+      rows.count(changes.previous);
+      if (encoder === undefined) continue;
+      rows.count(encoder.originalBytes);
+      rows.count(historyChecksum(firstSeq + place, changes, encoder.originalBytes));
+    }
+    rows.finish();
+    return encoder?.finish() ?? noSavings;
+  }
+
+  /** Keys in order, each once: the pages of `latest` are visited from left to right. */
+  #writeKeys(changes: PackedChanges, keys: SortedKeys, firstSeq: number): void {
+    const { bytes, starts, places } = keys;
+    const removed: number[] = [];
+    for (let first = 0, next = 0; first < places.length; first = next) {
+      next = keys.nextKey(first);
+      const [start, end] = [starts[first] as number, starts[first + 1] as number];
+      if (start === end) continue; // a blank record has no key
+      changes.moveTo(places[first] as number);
+      const existed = changes.previous !== 0;
+      for (let i = first; i < next; i++) {
+        const place = places[i] as number;
+        changes.moveTo(place);
+        if (changes.kind === rowKind.put) continue;
+        this.#versions.row(bytes, starts[i] as number, starts[i + 1] as number);
+        this.#versions.count(changes.main);
+        this.#versions.count(firstSeq + place);
+      }
+      const exists = changes.kind !== rowKind.deletion;
+      if (exists) {
+        const { createRevision, version, lease } = parseRecord(changes.run, changes.recordStart, changes.recordEnd);
+        const seq = firstSeq + (places[next - 1] as number);
+        this.#latest.row(bytes, start, end);
+        this.#latest.count(seq);
+        this.#latest.count(changes.main);
+        this.#latest.count(createRevision);
+        this.#latest.count(version);
+        this.#latest.identity(lease);
+        if (this.#encoder !== undefined) {
+          const numbers = { seq, modRevision: changes.main, createRevision, version, lease };
+          this.#latest.count(latestChecksum(bytes, start, end, numbers));
+        }
+      } else if (existed) removed.push(first);
+      this.#fences.note(bytes, start, end, existed === exists ? 0 : exists ? 1 : -1);
+    }
+    this.#remover.remove(keys, removed);
+    this.#latest.finish();
+    this.#versions.finish();
+  }
+}

@@ -1,0 +1,207 @@
+import type { Statement } from "better-sqlite3";
+import { keyOf } from "../../record/record.js";
+import { corruption, unsoundRow } from "../verify/corruption.js";
+import { scannedLength } from "../read/large-records.js";
+import { rowSqlOf } from "../format/row-checksums.js";
+import { noSavings, type Savings, savingsSql } from "../format/savings.js";
+import { type Connection, formatOf, givenLimit, rowKind } from "../format/schema.js";
+import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "../read/seq-search.js";
+import { SeqSet } from "./seq-set.js";
+
+/** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
+export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
+
+/** All rows that a compaction has to remove. Their sizes are estimated from the rows that supersede them. */
+export type Removal = Readonly<{
+  to: number;
+  rows: Pick<SeqSet, "has">;
+  bytes: number;
+  /** Without overflow pages, which are freed without being written. */
+  leafBytes: number;
+}>;
+
+/** What a row takes beside its record, about. */
+const rowOverheadBytes = 24;
+/** Bytes of records that one slice removes at most, about: their space is given back page by page. */
+const sliceBytesMax = 16 * 1024 * 1024;
+/** Longer records are read one at a time, when their keys are needed. */
+const shortBytesMax = 2048;
+/** To look at a row takes a fraction of what removing one does. */
+const lookedPerRemoved = 4;
+/** Rows that one slice looks at, whatever the batch limit. */
+const lookedMax = 262_144;
+/** Memory for the rows that are found before any is removed: enough for a history of 33 million changes. */
+const foundBytesDefault = 4 * 1024 * 1024;
+
+/** Rows that were looked at: how many, the last one, their bytes, what they supersede, whether all are sound, and those with signposts. Lists are separated by commas. */
+type Stretch = [
+  count: number,
+  last: number | null,
+  bytes: number | null,
+  previous: string | null,
+  isSound: number | null,
+  posts: string | null,
+  supersedingBytes: number,
+  supersedingLeafBytes: number,
+];
+/** A row with a signpost. */
+type Post = [seq: number, main: number, kind: number, record: Uint8Array | null];
+
+/** Where a compaction stands. */
+type Walk = {
+  readonly to: number;
+  /** The last row that was looked at. */
+  afterSeq: number;
+  isOver: boolean;
+  /** Rows that have to go, as they are found. */
+  found: SeqSet;
+  /** The same in order, while they are removed. `next` is the first that is still there. */
+  doomed: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
+  /** The size of a row, about. */
+  averageBytes: number;
+  /** As in `Removal`, for `found`. */
+  bytes: number;
+  leafBytes: number;
+};
+
+const nothingFound = () => ({ found: new SeqSet(), doomed: undefined, averageBytes: 0, bytes: 0, leafBytes: 0 });
+
+/**
+ * Removes what nobody can read any more. Walks the changes between the last finished compaction and this one, in order, and removes
+ * what each supersedes; what is older and still there was live then, so nothing else can be superseded. A deletion goes too, but one
+ * made exactly at the compaction revision stays for watchers that begin there, and goes next time.
+ *
+ * What is superseded lies all over the table, and every page that a slice touches is written. So many rows are found first and then
+ * removed in their order, page by page. By that a row goes before the one that names it: an interrupted compaction can begin again.
+ */
+export class Compactor {
+  readonly #path: string;
+  readonly #stretch: Statement;
+  readonly #posts: Statement;
+  readonly #record: Statement;
+  readonly #probe: RowProbe;
+  readonly #saved: Statement;
+  readonly #removeRows: Statement;
+  readonly #removeSignpost: Statement;
+  readonly #foundBytesMax: number;
+  #walk: Walk | undefined;
+
+  constructor(db: Connection, { foundBytesMax } = { foundBytesMax: foundBytesDefault }) {
+    this.#foundBytesMax = foundBytesMax;
+    const { isSound, size } = rowSqlOf(formatOf(db));
+    this.#path = db.name;
+    const pageBytes = db.pragma("page_size", { simple: true }) as number;
+    const superseding = `iif(previous IS NOT NULL, bytes + ${rowOverheadBytes})`;
+    // Rows beyond the revision are verified too: one of them may only seem to be.
+    this.#stretch = db
+      .prepare(
+        `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq)),
+           total(${superseding}), total(min(${superseding}, ${pageBytes}))
+         FROM (SELECT iif(main <= @to, seq) AS seq, iif(main <= @to, previous) AS previous,
+                 iif(main <= @to, ${scannedLength}) AS bytes, kind, ${isSound} AS sound
+               FROM history h WHERE h.seq > ? ORDER BY h.seq ${givenLimit})`,
+      )
+      .raw();
+    this.#posts = db
+      .prepare(
+        `SELECT seq, main, kind, CASE WHEN length(record) <= ${shortBytesMax} THEN record END
+         FROM history WHERE seq IN (SELECT value FROM json_each(?))`,
+      )
+      .raw();
+    this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
+    this.#probe = prepareProbe(db);
+    this.#saved = db.prepare(`SELECT ${savingsSql(size)} FROM history h WHERE seq >= ? AND seq <= ?`).raw();
+    this.#removeRows = db.prepare("DELETE FROM history WHERE seq >= ? AND seq <= ?");
+    this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
+  }
+
+  /** What is left to remove, between the slice that has found the last row and the next one. */
+  removalOf(slice: CompactionSlice): Removal | undefined {
+    const walk = this.#walk;
+    if (walk?.to !== slice.to || !walk.isOver || walk.doomed !== undefined) return undefined;
+    return { to: walk.to, rows: walk.found, bytes: walk.bytes, leafBytes: walk.leafBytes };
+  }
+
+  /**
+   * Does one slice; call it in a transaction. When that fails, another compactor has to go on, which begins again.
+   * @returns where the next one goes on, undefined when it is over.
+   */
+  advance(
+    slice: CompactionSlice,
+    end: HistoryEnd,
+    file: Readonly<{ hasCompressed: boolean; rewriteBytesMin?: number | undefined }>,
+  ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings } {
+    const walk = this.#walkOf(slice, end);
+    let [rows, gone] = [0, { removed: 0, savings: noSavings }];
+    if (walk.doomed === undefined) {
+      if (!walk.isOver) {
+        rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
+        const mayRewrite = walk.isOver && walk.leafBytes >= (file.rewriteBytesMin ?? Number.POSITIVE_INFINITY);
+        if (mayRewrite) return { afterSeq: walk.afterSeq, rows, ...gone };
+      }
+      if (walk.isOver || walk.found.bytes >= this.#foundBytesMax) {
+        const rest = walk.found.ascending();
+        walk.doomed = { rest, next: rest.next().value };
+      }
+    }
+    if (walk.doomed !== undefined) gone = this.#remove(walk, walk.doomed, slice.rows, file);
+    const isDone = walk.isOver && walk.doomed === undefined;
+    if (isDone) this.#walk = undefined;
+    return { afterSeq: isDone ? undefined : walk.afterSeq, rows, ...gone };
+  }
+
+  #walkOf(slice: CompactionSlice, end: HistoryEnd): Walk {
+    const walk = this.#walk;
+    if (walk !== undefined && walk.to === slice.to && walk.afterSeq === slice.afterSeq) return walk;
+    const afterSeq = this.#firstSeq(slice.from, end) - 1;
+    this.#walk = { to: slice.to, afterSeq, isOver: false, ...nothingFound() };
+    return this.#walk;
+  }
+
+  /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
+  #look(walk: Walk, limit: number): number {
+    const [count, last, bytes, previous, isSound, posts, foundBytes, leafBytes] = this.#stretch.get(
+      walk.afterSeq,
+      limit,
+      {
+        to: walk.to,
+      },
+    ) as Stretch;
+    if (isSound === 0) throw corruption(this.#path, unsoundRow);
+    walk.isOver = count < limit;
+    if (last === null) return 0;
+    if (previous !== null) for (const seq of previous.split(",")) walk.found.add(Number(seq));
+    for (const [seq, main, kind, record] of this.#posts.all(`[${posts ?? ""}]`) as Post[]) {
+      if (kind === rowKind.deletion && main < walk.to) walk.found.add(seq);
+      this.#removeSignpost.run(keyOf(record ?? (this.#record.get(seq) as Uint8Array)), main, seq);
+    }
+    walk.afterSeq = last;
+    walk.bytes += foundBytes;
+    walk.leafBytes += leafBytes;
+    walk.averageBytes = Math.max(walk.averageBytes, (bytes ?? 0) / count);
+    return count;
+  }
+
+  /** Removes the next rows of those that were found. @returns how many were still there, and how the savings of compression have changed. */
+  #remove(walk: Walk, doomed: NonNullable<Walk["doomed"]>, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
+    let left = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
+    let [removed, savedBytes, extremeBytes] = [0, 0, 0];
+    while (doomed.next !== undefined && left > 0) {
+      const first = doomed.next;
+      let end = first;
+      for (; doomed.next === end && left > 0; end++, left--) doomed.next = doomed.rest.next().value;
+      if (file.hasCompressed) {
+        const [saved, extreme] = this.#saved.get(first, end - 1) as [number, number];
+        savedBytes -= saved;
+        extremeBytes -= extreme;
+      }
+      removed += this.#removeRows.run(first, end - 1).changes;
+    }
+    if (doomed.next === undefined) Object.assign(walk, nothingFound());
+    return { removed, savings: { savedBytes, extremeBytes } };
+  }
+
+  #firstSeq(revision: number, end: HistoryEnd): number {
+    return seqOfRevision(end, revision, this.#probe);
+  }
+}

@@ -1,0 +1,37 @@
+import type { Statement } from "better-sqlite3";
+import { type Connection, givenValue } from "../format/schema.js";
+import type { SortedKeys } from "./sorted-keys.js";
+
+/** Keys that are tried as one range, at most and at least. */
+const rangeKeysMax = 256;
+const rangeKeysMin = 8;
+
+/** Removes rows of `latest`. Neighbouring ones go in one statement, which costs a fraction of one for each. */
+export class LatestRemover {
+  readonly #one: Statement;
+  readonly #range: Statement;
+  readonly #isNth: Statement;
+
+  constructor(db: Connection) {
+    this.#one = db.prepare("DELETE FROM latest WHERE key = ?");
+    this.#range = db.prepare(`DELETE FROM latest WHERE key >= ${givenValue} AND key <= ${givenValue}`);
+    this.#isNth = db
+      .prepare(`SELECT key = ? FROM latest WHERE key >= ${givenValue} ORDER BY key LIMIT 1 OFFSET ?`)
+      .pluck();
+  }
+
+  /** @param positions ascending, of different keys that all have a row. */
+  remove({ bytes, starts }: SortedKeys, positions: readonly number[]): void {
+    const keyAt = (i: number): Uint8Array => {
+      const position = positions[i] as number;
+      return bytes.subarray(starts[position], starts[position + 1]);
+    };
+    for (let first = 0; first < positions.length; first += rangeKeysMax) {
+      const count = Math.min(rangeKeysMax, positions.length - first);
+      const [firstKey, lastKey] = [keyAt(first), keyAt(first + count - 1)];
+      const hasNoOthers = count >= rangeKeysMin && this.#isNth.get(lastKey, firstKey, count - 1) === 1;
+      if (hasNoOthers) this.#range.run(firstKey, lastKey);
+      else for (let i = first; i < first + count; i++) this.#one.run(keyAt(i));
+    }
+  }
+}

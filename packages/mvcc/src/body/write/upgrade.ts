@@ -1,0 +1,43 @@
+import { metaChecksumName, readMeta, stateNames, stateOf } from "../format/body-state.js";
+import { bucketChecksum, fenceChecksum, metaChecksum } from "../format/row-checksums.js";
+import { type Connection, schemaOf } from "../format/schema.js";
+
+/**
+ * Makes a file of format 1 one of format 2, in one transaction that reads no key or record. `Converter`
+ * gives those their checksums afterwards. Statements that were prepared before do not see the new columns.
+ */
+export function upgradeFormat(db: Connection): void {
+  db.function("fence_checksum", (key, count) => BigInt(fenceChecksum(key as Uint8Array, count as number)));
+  db.function("bucket_checksum", (name, key, value) =>
+    BigInt(bucketChecksum(name as string, key as Uint8Array, value as Uint8Array)),
+  );
+  db.exec("BEGIN IMMEDIATE");
+  const meta = readMeta(db);
+  addColumns(db);
+  db.exec("UPDATE fences SET checksum = fence_checksum(first_key, count)");
+  const { changes } = db.prepare("UPDATE bucket SET checksum = bucket_checksum(name, key, value)").run();
+  meta.set(stateNames.bucketRows, changes);
+  if (stateOf(meta).historyRows > 0) meta.set(stateNames.unconvertedSeq, 1);
+  const put = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
+  for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);
+  db.pragma("user_version = 2");
+  db.exec("COMMIT");
+}
+
+/**
+ * ALTER TABLE would read every row of a STRICT table. Columns that may be NULL can be added by editing the schema.
+ * @see https://sqlite.org/lang_altertable.html#otheralter
+ */
+function addColumns(db: Connection): void {
+  const version = db.pragma("schema_version", { simple: true }) as number;
+  db.unsafeMode(true);
+  try {
+    db.pragma("writable_schema = ON");
+    const edit = db.prepare("UPDATE sqlite_schema SET sql = ? WHERE name = ?");
+    for (const [name, sql] of Object.entries(schemaOf(2))) edit.run(sql, name);
+    db.pragma(`schema_version = ${version + 1}`);
+  } finally {
+    db.pragma("writable_schema = RESET");
+    db.unsafeMode(false);
+  }
+}

@@ -1,0 +1,166 @@
+import type { BucketChange, DataFormat } from "../../mvcc.js";
+import { assert } from "@quorate/common";
+import type { Statement } from "better-sqlite3";
+import { bytesFromLatin1 } from "../../record/key-range.js";
+import { PackedChanges } from "../../record/run.js";
+import { metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "../format/body-state.js";
+import { ChangeWriter } from "./change-writer.js";
+import { FenceKeeper } from "./fence-keeper.js";
+import type { FenceEdits } from "../format/fences.js";
+import type { BodyOpened, BodySize, BodyState } from "../jobs.js";
+import { bucketChecksum, metaChecksum } from "../format/row-checksums.js";
+import { noSavings, type Savings } from "../format/savings.js";
+import { type Connection, formatOf } from "../format/schema.js";
+import { readSlack, writeSlack } from "../format/slack.js";
+
+/** What a flush writes. */
+type FlushedChanges = Readonly<{
+  runs: readonly Uint8Array[];
+  bucketChanges: readonly BucketChange[];
+  state: Partial<BodyState> & Pick<BodyState, "lastSeq" | "revision">;
+  isPart?: boolean;
+}>;
+
+/** The writing side of the body: turns runs into rows. Belongs to one connection and one thread. */
+export class BodyWriter {
+  readonly #db: Connection;
+  readonly #fences: FenceKeeper;
+  readonly #format: DataFormat;
+  /** Table `meta` as this writer has left it. After a failed transaction, a new writer is needed. */
+  readonly #meta: Map<string, number>;
+  #end: { lastSeq: number; lastRevision: number };
+  readonly #pageBytes: number;
+  #slackPages: number | undefined;
+  #changes: ChangeWriter | undefined;
+  readonly #putBucket: Statement;
+  readonly #deleteBucket: Statement;
+  readonly #putMeta: Statement;
+
+  constructor(db: Connection) {
+    this.#db = db;
+    this.#format = formatOf(db);
+    this.#fences = new FenceKeeper(db);
+    this.#pageBytes = db.pragma("page_size", { simple: true }) as number;
+    this.#putBucket = db.prepare(`INSERT OR REPLACE INTO bucket VALUES (?, ?, ?${this.#format === 1 ? "" : ", ?"})`);
+    this.#deleteBucket = db.prepare("DELETE FROM bucket WHERE name = ? AND key = ?");
+    this.#putMeta = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
+    this.#meta = readMeta(db);
+    this.#slackPages = readSlack(db);
+    this.#end = { lastSeq: this.state.lastSeq, lastRevision: this.state.revision };
+  }
+
+  get state(): BodyState {
+    return stateOf(this.#meta);
+  }
+
+  /** Reads all that is kept in memory: a few thousand rows, never the keys. */
+  readOpened(): BodyOpened {
+    const { fences } = this.#fences;
+    return {
+      state: this.state,
+      fences: Array.from({ length: fences.length }, (_, i) => ({ key: fences.keyAt(i), count: fences.countAt(i) })),
+      buckets: readBuckets(this.#db),
+      size: this.size(),
+    };
+  }
+
+  /** Where the history ends, and how many keys there are. */
+  end(): { lastSeq: number; lastRevision: number; keyCount: number } {
+    return { ...this.#end, keyCount: this.#fences.fences.total };
+  }
+
+  /** Writes runs of changes that follow each other, and what goes with them, in one transaction. */
+  flush(job: FlushedChanges, step?: () => void): FenceEdits {
+    const { bucketChanges, state } = job;
+    const changes = new PackedChanges(job.runs);
+    const firstSeq = this.#end.lastSeq + 1;
+    assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
+    const writer = changes.length === 0 ? undefined : this.#changeWriter();
+    const write = (): FenceEdits => {
+      const savings = writer?.write(changes, firstSeq, step) ?? noSavings;
+      let { bucketRows } = this.state;
+      for (const change of bucketChanges) bucketRows += this.#changeBucket(change);
+      this.writeState(this.#format === 1 || bucketChanges.length === 0 ? state : { ...state, bucketRows });
+      this.count(changes.length, savings);
+      return this.#fences.settle();
+    };
+    const edits = this.inTransaction(write, { staysOpen: job.isPart === true });
+    this.#end = { lastSeq: state.lastSeq, lastRevision: state.revision };
+    return edits;
+  }
+
+  /** Takes note of rows that came or went, and of what compression saves on them; in the transaction that wrote them. */
+  count(rows: number, { savedBytes, extremeBytes }: Savings): void {
+    const { state } = this;
+    if (rows !== 0) this.writeState({ historyRows: state.historyRows + rows });
+    if (savedBytes !== 0) this.writeState({ savedBytes: state.savedBytes + savedBytes });
+    if (extremeBytes !== 0) this.writeState({ extremeBytes: state.extremeBytes + extremeBytes });
+  }
+
+  writeState(state: Partial<BodyState>): void {
+    for (const [field, value] of Object.entries(state)) {
+      const name = stateNames[field as keyof BodyState];
+      this.#meta.set(name, value);
+      this.#putMeta.run(name, value);
+    }
+    if (this.#format === 2) this.#putMeta.run(metaChecksumName, metaChecksum(this.#meta));
+  }
+
+  /** Call it in a transaction. */
+  writeSlack(pages: number | undefined): void {
+    writeSlack(this.#db, pages);
+    this.#slackPages = pages;
+  }
+
+  size(): BodySize {
+    const { lastSeq, historyRows, savedBytes, extremeBytes, unconvertedSeq } = this.state;
+    return {
+      pageBytes: this.#pageBytes,
+      pages: this.#db.pragma("page_count", { simple: true }) as number,
+      freePages: this.#db.pragma("freelist_count", { simple: true }) as number,
+      slackPages: this.#slackPages,
+      lastSeq,
+      historyRows,
+      savedBytes,
+      extremeBytes,
+      format: this.#format,
+      isConverted: this.#format === 2 && unconvertedSeq === 0,
+      walBytes: this.#db.inTransaction ? 0 : this.#uncheckpointedFrames() * this.#pageBytes,
+    };
+  }
+
+  /** @param options `staysOpen`: the next call continues the transaction. */
+  inTransaction<T>(run: () => T, { staysOpen } = { staysOpen: false }): T {
+    if (!this.#db.inTransaction) this.#db.exec("BEGIN IMMEDIATE");
+    try {
+      const result = run();
+      if (!staysOpen) this.#db.exec("COMMIT");
+      return result;
+    } catch (error) {
+      if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
+      throw error;
+    }
+  }
+
+  /** Frames of the log file that are not in the database file yet. NOOP only looks. */
+  #uncheckpointedFrames(): number {
+    const [row] = this.#db.pragma("wal_checkpoint(NOOP)") as { log: number; checkpointed: number }[];
+    return row === undefined ? 0 : row.log - row.checkpointed;
+  }
+
+  /** Made when there is something to write: a start does not wait for it. */
+  #changeWriter(): ChangeWriter {
+    this.#changes ??= new ChangeWriter(this.#db, this.#fences, this.#format);
+    return this.#changes;
+  }
+
+  /** @returns how the number of rows has changed. */
+  #changeBucket({ bucket, key: text, value }: BucketChange): number {
+    const key = bytesFromLatin1(text);
+    const removed = this.#deleteBucket.run(bucket, key).changes;
+    if (value === undefined) return -removed;
+    if (this.#format === 1) this.#putBucket.run(bucket, key, value);
+    else this.#putBucket.run(bucket, key, value, bucketChecksum(bucket, key, value));
+    return 1 - removed;
+  }
+}

@@ -7,9 +7,9 @@ export default sharedConfig({
     // Real processes and threads.
     "test/threads/front-threads.test.ts",
     "test/join/processes.test.ts",
-    "test/start/{outcomes,processes}.test.ts",
+    "test/start/{outcomes,processes,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
-    "test/process/{without-quorum,start-errors}.test.ts",
+    "test/process/without-quorum.test.ts",
     // Much data, or long histories.
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times}.test.ts",

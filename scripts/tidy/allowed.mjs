@@ -101,6 +101,7 @@ export const floors = {
     "proxy/words",
     "process",
     "start",
+    "start/cluster",
     "join",
     "threads",
     "clients",

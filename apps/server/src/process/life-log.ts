@@ -1,7 +1,6 @@
 import type { ClusterId, Logger, MemberId } from "@quorate/common";
 import type { Directories, MemberRecord } from "@quorate/datadir";
 import type { Config, ListenerPlan } from "../config/config.js";
-import type { LogLine } from "../config/log-line.js";
 import { goArchitecture, type Runtime, serverVersion } from "../config/usage.js";
 import { buildVersion } from "../ports/build-version.js";
 
@@ -116,12 +115,4 @@ export class LifeLog {
 
 function addressText({ address }: ListenerPlan): string {
   return "path" in address ? address.path : `${address.host}:${address.port}`;
-}
-
-/** Writes lines that were decided before there was a logger. */
-export function writeLines(
-  logger: { write(level: LogLine["level"], message: string, fields?: LogLine["fields"]): void },
-  lines: readonly LogLine[],
-): void {
-  for (const { level, message, fields } of lines) logger.write(level, message, fields);
 }

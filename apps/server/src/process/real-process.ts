@@ -8,7 +8,7 @@ import type { ProcessView } from "../http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry";
 import { lookUpAddresses, lookUpService, RealClock } from "@quorate/common";
 import { openJournalSocket } from "../ports/journal-socket.js";
-import { askPeer } from "./ask-peer.js";
+import { askPeer } from "../start/cluster/ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
 import { defaultHostOf } from "./default-host.js";
 import { endAtOnce } from "./end-at-once.js";
@@ -79,7 +79,7 @@ export function realMachine(): Pick<
     resolve: lookUpAddresses,
     resolveService: lookUpService,
     // Few members need it, and it takes as long to load as a tenth of a start.
-    openRegistry: async (settings) => (await import("./registry-client.js")).openRegistry(settings),
+    openRegistry: async (settings) => (await import("../start/cluster/registry-client.js")).openRegistry(settings),
   };
 }
 

@@ -5,10 +5,10 @@ import { peerTlsOf } from "../listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import type { Identified, StartHost } from "../start/host.js";
 import type { StartContext } from "./daemon.js";
-import { discoverCluster } from "./discover-cluster.js";
-import { writeLines } from "./life-log.js";
-import type { AskUrl } from "./remote-cluster.js";
-import { guardRepeatedForce } from "./repeated-force.js";
+import { discoverCluster } from "../start/cluster/discover-cluster.js";
+import { writeLines } from "../config/log-line.js";
+import type { AskUrl } from "../start/cluster/remote-cluster.js";
+import { guardRepeatedForce } from "../start/cluster/repeated-force.js";
 
 /** Beside the election timeout: how long a peer may take to answer while the start waits for it. */
 const askBaseMs = 1000;
@@ -49,7 +49,7 @@ export class DaemonHost implements StartHost {
         return found === "other-log" ? "none" : found;
       },
       convert: async () => {
-        const { convertDirectory } = await import("./convert-directory.js");
+        const { convertDirectory } = await import("../start/convert-directory.js");
         const refusal = await convertDirectory(config, { logger, notifyInit: world.notifyInit });
         if (refusal !== undefined) throw new FailedStart(withAdvice(bootstrapFailed(refusal.error), refusal.advice));
       },
@@ -57,7 +57,7 @@ export class DaemonHost implements StartHost {
     this.join = join && {
       urls: join.endpoints.map(({ url }) => url),
       peerUrls: advertisedPeerUrls.map(({ text }) => text),
-      load: async () => (await import("./join-access.js")).joinAccess(config, join, { ask, instance }),
+      load: async () => (await import("../start/cluster/join-access.js")).joinAccess(config, join, { ask, instance }),
     };
   }
 

@@ -6,7 +6,7 @@ import { errorText, methodNotAllowed, notFound, withoutBody } from "../../http/a
 import { type ProcessView, profilePage } from "../../http/debug-pages.js";
 import { metricsPage } from "../../http/metrics-page.js";
 import { Profiler, type Wait } from "../../http/profiles.js";
-import type { AskPeer } from "../../process/ask-peer.js";
+import type { AskPeer } from "../../start/cluster/ask-peer.js";
 import type { Members } from "../members/members.js";
 import { membersHealth, proxyHealth } from "./health.js";
 

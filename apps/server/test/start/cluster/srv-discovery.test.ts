@@ -1,6 +1,6 @@
 import { parseInitialCluster, parseUrls } from "@quorate/datadir";
 import { describe, expect, it } from "vitest";
-import { discoverByService, type ServiceRecord } from "../../src/process/srv-discovery.js";
+import { discoverByService, type ServiceRecord } from "../../../src/start/cluster/srv-discovery.js";
 
 const addresses: Readonly<Record<string, string>> = { "a.example.com": "10.0.0.1", "b.example.com": "10.0.0.2" };
 

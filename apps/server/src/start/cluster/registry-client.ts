@@ -1,5 +1,5 @@
 import { type Client, ClientError, createClient, prefix as below, StatusCode } from "@quorate/client";
-import type { RegistrySettings } from "../config/config.js";
+import type { RegistrySettings } from "../../config/config.js";
 import { type Registry, RegistryRefusal } from "./registry-discovery.js";
 
 /** A member may take more frequent pings for an attack, and ends the connection. Go's client keeps to this, too. */

@@ -3,8 +3,9 @@ import { convertInThread, DatadirError, type DatadirFault } from "@quorate/datad
 import type { Config } from "../config/config.js";
 import { repairPath, replaceMember } from "../failure/advice.js";
 import { trimAllocator } from "../ports/process-memory.js";
-import type { Refusal } from "./etcd-cluster.js";
-import type { NotifyInit } from "./init-notice.js";
+import type { Refusal } from "./cluster/etcd-cluster.js";
+
+type NotifyInit = (notice: `STATUS=${string}`) => Promise<void>;
 
 /** With each report, systemd is asked to wait this much longer. The last sync reports nothing meanwhile. */
 const extensionMicroseconds = 300_000_000;

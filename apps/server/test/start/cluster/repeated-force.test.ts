@@ -2,9 +2,9 @@ import { join } from "node:path";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
 import { filesBeside } from "@quorate/datadir";
 import { describe, expect, it } from "vitest";
-import type { AskUrl } from "../../src/process/remote-cluster.js";
-import { guardRepeatedForce } from "../../src/process/repeated-force.js";
-import { scratchDirectory } from "./scratch.js";
+import type { AskUrl } from "../../../src/start/cluster/remote-cluster.js";
+import { guardRepeatedForce } from "../../../src/start/cluster/repeated-force.js";
+import { scratchDirectory } from "../../process/scratch.js";
 
 const other = { id: 2n as MemberId, name: "b", peerURLs: ["http://b:2380"], clientURLs: [], isLearner: false };
 const found = { cluster: 0xc1n as ClusterId, others: [other] };

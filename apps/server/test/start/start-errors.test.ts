@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { createClient, prefix } from "@quorate/client";
 import { CodedError } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import { explainFailure, type FatalFault } from "../../src/process/explain-failure.js";
+import { explainFailure, type FatalFault } from "../../src/start/explain-failure.js";
 import { serve } from "../support/serving-member.js";
-import { scratchDirectory } from "./scratch.js";
+import { scratchDirectory } from "../process/scratch.js";
 
 describe("explainFailure", () => {
   const member = { name: "m7", dataDir: "/data", walDir: "/fast", bootstrap: { advertisedPeerUrls: [] } };

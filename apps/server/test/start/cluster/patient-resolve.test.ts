@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { patientResolve } from "../../src/process/patient-resolve.js";
+import { patientResolve } from "../../../src/start/cluster/patient-resolve.js";
 
 function build({ knownAtMs }: { knownAtMs: number }) {
   const clock = new SimulatedClock();

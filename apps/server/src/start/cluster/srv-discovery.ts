@@ -1,6 +1,6 @@
 import type { MemberUrl, Resolve } from "@quorate/datadir";
-import type { LogLine } from "../config/log-line.js";
-import { reasonOf } from "../failure/system-error.js";
+import type { LogLine } from "../../config/log-line.js";
+import { reasonOf } from "../../failure/system-error.js";
 
 /** One server of a service, as the domain name system has it. */
 export type ServiceRecord = Readonly<{ name: string; port: number; priority: number; weight?: number }>;

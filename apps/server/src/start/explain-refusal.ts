@@ -3,8 +3,8 @@ import type { Config } from "../config/config.js";
 import { addMember, emptyDirectories } from "../failure/advice.js";
 import { bootstrapFailed, exitCodes, FailedStart, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { JoinRefused } from "../join/join-ports.js";
-import { type HostRefusal, StartRefused } from "../start/host.js";
-import { migrationSetting, type Refusal } from "./etcd-cluster.js";
+import { type HostRefusal, StartRefused } from "./host.js";
+import { migrationSetting, type Refusal } from "./cluster/etcd-cluster.js";
 import { explainFailure } from "./explain-failure.js";
 
 /** The last lines and the exit status of a start that has thrown. */

@@ -7,7 +7,7 @@ import {
   type Registry,
   type RegistryEntry,
   RegistryRefusal,
-} from "../../src/process/registry-discovery.js";
+} from "../../../src/start/cluster/registry-discovery.js";
 
 const size = "/_etcd/registry/t/_config/size";
 const memberKey = (name: string) => `/_etcd/registry/t/members/${name}`;

@@ -13,12 +13,12 @@ import { RealDisk } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
 import { readConfig } from "../../src/config/read-config.js";
 import type { StartContext } from "../../src/process/daemon.js";
-import { failureOfStart } from "../../src/process/explain-refusal.js";
+import { failureOfStart } from "../../src/start/explain-refusal.js";
 import { memberSettings } from "../../src/process/member-settings.js";
 import { DaemonHost } from "../../src/process/start-host.js";
 import { runStart } from "../../src/start/run.js";
 import type { StartPorts } from "../../src/start/start-ports.js";
-import { scratchDirectory } from "./scratch.js";
+import { scratchDirectory } from "../process/scratch.js";
 
 /** The directory of an etcd member that has not received an entry yet. */
 function etcdDirectory(): string {

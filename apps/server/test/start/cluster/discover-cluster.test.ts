@@ -1,9 +1,9 @@
 import { createLogger } from "@quorate/telemetry";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { readConfig } from "../../src/config/read-config.js";
-import { discoverCluster } from "../../src/process/discover-cluster.js";
-import { startNameServer, type Zone } from "../support/name-server.js";
+import { readConfig } from "../../../src/config/read-config.js";
+import { discoverCluster } from "../../../src/start/cluster/discover-cluster.js";
+import { startNameServer, type Zone } from "../../support/name-server.js";
 
 const hosts = { "a.example.test": "10.0.0.1", "b.example.test": "10.0.0.2", "c.example.test": "10.0.0.3" };
 const servers = Object.keys(hosts).map((name) => ({ name, port: 2380 }));

@@ -1,7 +1,7 @@
 import type { Identity } from "@quorate/datadir";
 import { describe, expect, it } from "vitest";
-import { readConfig } from "../../src/config/read-config.js";
-import { foundCluster } from "../../src/process/found-cluster.js";
+import { readConfig } from "../../../src/config/read-config.js";
+import { foundCluster } from "../../../src/start/cluster/found-cluster.js";
 
 type World = Readonly<{
   hosts?: Readonly<Record<string, string>>;

@@ -1,16 +1,16 @@
 import type { Clock } from "@quorate/common";
 import { directoriesOf, memberIdOf } from "@quorate/datadir";
 import type { AppLogger } from "@quorate/telemetry";
-import type { Config, RegistrySettings } from "../config/config.js";
+import type { Config, RegistrySettings } from "../../config/config.js";
 import {
   bootstrapFailed,
   discoveryFailed,
   registryFailed,
   type StartFailure,
   withAdvice,
-} from "../failure/start-failure.js";
+} from "../../failure/start-failure.js";
 import { type FoundPorts, type Founding, foundCluster } from "./found-cluster.js";
-import { writeLines } from "./life-log.js";
+import { writeLines } from "../../config/log-line.js";
 import { patientResolve } from "./patient-resolve.js";
 import { joinByRegistry, type Registry } from "./registry-discovery.js";
 import type { AskUrl } from "./remote-cluster.js";

@@ -5,9 +5,9 @@ import type { AppLogger } from "@quorate/telemetry";
 import { type DirectoryLock, lockDirectory, RealDisk } from "@quorate/wal";
 import type { Config } from "../config/config.js";
 import type { StartFailure } from "../failure/start-failure.js";
-import { hasSegments } from "../start/inspect.js";
+import { hasSegments } from "./inspect.js";
 import { prepareDirectories } from "./data-directory.js";
-import { writeLines } from "./life-log.js";
+import { writeLines } from "../config/log-line.js";
 
 /** The directories of a member, which exist and are locked. */
 export type Prepared = Readonly<{

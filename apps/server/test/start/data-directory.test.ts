@@ -2,9 +2,9 @@ import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node
 import { join } from "node:path";
 import { directoriesOf } from "@quorate/datadir";
 import { describe, expect, it } from "vitest";
-import { identifyDataDirectory, prepareDirectories } from "../../src/process/data-directory.js";
-import { hasLog } from "../../src/process/prepare-start.js";
-import { scratchDirectory } from "./scratch.js";
+import { identifyDataDirectory, prepareDirectories } from "../../src/start/data-directory.js";
+import { hasLog } from "../../src/start/prepare-start.js";
+import { scratchDirectory } from "../process/scratch.js";
 
 describe("identifyDataDirectory", () => {
   it("takes a directory that is not there for an empty one", () => {

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { askPeer } from "../../src/process/ask-peer.js";
+import { askPeer } from "../../../src/start/cluster/ask-peer.js";
 
 const servers: Server[] = [];
 

@@ -14,8 +14,8 @@ import {
   type Resolve,
   whyDifferent,
 } from "@quorate/datadir";
-import type { Config } from "../config/config.js";
-import type { LogLine } from "../config/log-line.js";
+import type { Config } from "../../config/config.js";
+import type { LogLine } from "../../config/log-line.js";
 import { judgeCluster } from "./etcd-cluster.js";
 import {
   type AskUrl,
@@ -28,8 +28,8 @@ import {
   type RemoteCluster,
   retryTimeouts,
 } from "./remote-cluster.js";
-import { addMember, replaceMember } from "../failure/advice.js";
-import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { addMember, replaceMember } from "../../failure/advice.js";
+import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 
 /** What finding a cluster needs of the world. */
 export type FoundPorts = Readonly<{ resolve: Resolve; ask: AskUrl }>;

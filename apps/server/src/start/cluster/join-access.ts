@@ -1,10 +1,10 @@
 import type { MemberRecord } from "@quorate/datadir";
-import type { Config } from "../config/config.js";
-import type { JoinSettings } from "../config/join-settings.js";
-import type { LogLine } from "../config/log-line.js";
-import { instanceHeader } from "../http/peer-pages.js";
-import { connectEndpoint } from "../join/connect-endpoint.js";
-import { type JoinAccess, JoinDelayed, JoinRefused, type Occupant } from "../join/join-ports.js";
+import type { Config } from "../../config/config.js";
+import type { JoinSettings } from "../../config/join-settings.js";
+import type { LogLine } from "../../config/log-line.js";
+import { instanceHeader } from "../../http/peer-pages.js";
+import { connectEndpoint } from "../../join/connect-endpoint.js";
+import { type JoinAccess, JoinDelayed, JoinRefused, type Occupant } from "../../join/join-ports.js";
 import { judgeCluster } from "./etcd-cluster.js";
 import { type AskUrl, fetchVersions, hasFormat2, isCompatible, isDecided } from "./remote-cluster.js";
 

@@ -1,5 +1,5 @@
 import type { MigrationRecord } from "@quorate/datadir";
-import type { Config } from "../config/config.js";
+import type { Config } from "../../config/config.js";
 import { type AskUrl, isTimeout, type RemoteVersion, timeoutAttemptsMax } from "./remote-cluster.js";
 
 /** Why a member cannot take part in a cluster, and the next step. */

@@ -1,6 +1,6 @@
 import type { ClusterId, MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import type { LogLine } from "../config/log-line.js";
+import type { LogLine } from "../../config/log-line.js";
 import type { PeerAnswer } from "./ask-peer.js";
 
 /** A running cluster as the member at `url` describes it. */

@@ -1,10 +1,11 @@
 // Measures the model tests and the differential suite on a copy of HEAD. docs/testing.md has the results.
-// Usage: main.ts coverage|faults [--seed N] [--only N,N]
+// Usage: main.ts coverage|faults [--seed N] [--count N] [--only N,N] [--package NAME]...
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { instrument } from "./branches.ts";
 import { describeFault, drawFaults, type Fault, plant } from "./faults.ts";
+import { packageFaults } from "./package-faults.ts";
 import { Workspace } from "./workspace.ts";
 
 const packages = ["mvcc", "state-machine"];
@@ -26,10 +27,16 @@ const unitTests = `${vitest("packages/state-machine")} && ${vitest("packages/mvc
 
 const { positionals, values: options } = parseArgs({
   allowPositionals: true,
-  options: { seed: { type: "string", default: "1" }, only: { type: "string" } },
+  options: {
+    seed: { type: "string", default: "1" },
+    count: { type: "string", default: "20" },
+    only: { type: "string" },
+    package: { type: "string", multiple: true },
+  },
 });
 const measure = { coverage, faults }[positionals.join()];
-if (measure === undefined) throw new Error("usage: main.ts coverage|faults [--seed N] [--only N,N]");
+if (measure === undefined)
+  throw new Error("usage: main.ts coverage|faults [--seed N] [--count N] [--only N,N] [--package NAME]...");
 {
   using workspace = new Workspace();
   await workspace.run("sh scripts/setup.sh");
@@ -68,8 +75,14 @@ async function coverage(workspace: Workspace): Promise<void> {
   }
 }
 
-/** Plants the decompression bug of 0.2.0 as fault 0, and 20 random faults. Each suite gets the survivors of the one before. */
+/** Plants the decompression bug of 0.2.0 as fault 0, and random faults. Each suite gets the survivors of the one before. */
 async function faults(workspace: Workspace): Promise<void> {
+  const count = Number(options.count);
+  if (options.package !== undefined) {
+    for (const name of options.package)
+      await packageFaults(workspace, name, { seed: options.seed, count, only: options.only });
+    return;
+  }
   const sources = workspace.read(readAndWritePaths);
   const sourceOf = ({ path }: Pick<Fault, "path">) => sources.get(path) as string;
   const path = "packages/mvcc/src/body/format/record-decoder.ts";
@@ -77,7 +90,7 @@ async function faults(workspace: Workspace): Promise<void> {
   if (start < 0) throw new Error(`the place of the decompression bug in ${path} has changed`);
   const all = [
     { path, start, end: start + "(valueAt, tailAt)".length, text: "(valueAt)" },
-    ...drawFaults(sources, options.seed, 20),
+    ...drawFaults(sources, options.seed, count),
   ];
   let left = all.filter((_, number) => options.only?.split(",").includes(String(number)) ?? true);
   const numbersOf = (some: readonly Fault[]): string => some.map((fault) => all.indexOf(fault)).join(",") || "none";

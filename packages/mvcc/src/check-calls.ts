@@ -39,6 +39,7 @@ const storeChecks: Checks<Mvcc> = {
   openRange: checkQuery,
   openSnapshot: (options) => checkOptionalRevision(options?.oldest),
   openRevision: checkRevision,
+  openHistory: noArguments,
   leasedKeys(lease, from) {
     checkLease(lease);
     if (from !== undefined) checkKey(from);

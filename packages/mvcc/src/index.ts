@@ -63,6 +63,7 @@ export type {
   RangeTotals,
   ReadMemory,
   RevisionReader,
+  HistoryReader,
   ScrubOptions,
   ScrubResult,
   Snapshot,
@@ -93,6 +94,7 @@ export { prefixRange } from "./prefix-range.js";
 export { lockFileWithSqlite } from "./sqlite-lock.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";
 export type {
+  HistoryRetention,
   LargeBatch,
   WatchBatch,
   Watcher,

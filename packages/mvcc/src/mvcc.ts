@@ -313,6 +313,13 @@ export interface RevisionReader {
   close(): void;
 }
 
+/** Reads the history, including later writes, as if no later compaction had happened. It holds those off physically until it is closed. */
+export interface HistoryReader extends Pick<Mvcc, "revision" | "compactedRevision" | "history" | "openRevision"> {
+  /** False after `close`, and when the store has been closed or replaced. */
+  readonly isOpen: boolean;
+  close(): void;
+}
+
 /** Changes of whole revisions, ascending. */
 export type HistoryBatch = Readonly<{
   changes: readonly Change[];
@@ -508,6 +515,8 @@ export interface Mvcc {
   openSnapshot(options?: Readonly<{ oldest?: Revision | undefined; memory?: ReadMemory | undefined }>): Snapshot;
   /** @throws as `range`. */
   openRevision(revision: Revision): RevisionReader;
+  /** Keeps the history that is readable now. The caller closes it. */
+  openHistory(): HistoryReader;
   /** The keys from `from` on that are attached to a lease, in byte order. Valid until the store changes. */
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array>;
   /**

@@ -22,6 +22,7 @@ import type {
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  HistoryReader,
   HistorySearch,
   HistorySearchLimits,
   MirrorPlace,
@@ -126,6 +127,10 @@ export class ReplaceableStore implements Mvcc {
 
   openRevision(revision: Revision): RevisionReader {
     return this.#store.openRevision(revision);
+  }
+
+  openHistory(): HistoryReader {
+    return this.#store.openHistory();
   }
 
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {

@@ -43,6 +43,7 @@ import type {
   HashKvResult,
   HistoryBatch,
   HistoryLimits,
+  HistoryReader,
   HistorySearch,
   HistorySearchLimits,
   LiveBackup,
@@ -69,7 +70,8 @@ import { isPassing, MvccError } from "./mvcc-error.js";
 import { LiveBackups } from "./jobs/live-backups.js";
 import { Pins } from "./jobs/pins.js";
 import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
-import { PinnedRevision } from "./read/pinned-revision.js";
+import { PinnedHistory } from "./read/pinned-history.js";
+import { PinnedRevision, type RevisionHost } from "./read/pinned-revision.js";
 import { unboundedMemory } from "./read/read-pace.js";
 import { type SnapshotHost, StoreSnapshot, type TracedRange } from "./read/snapshot.js";
 import { Cursor } from "./read/range-cursor.js";
@@ -430,10 +432,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   openRevision(revision: Revision): RevisionReader {
     checkReadable(revision, this.bounds);
+    return new PinnedRevision(this.#revisionHost(), revision, revision > (this.#compacted ?? 1));
+  }
+
+  openHistory(): HistoryReader {
+    return new PinnedHistory(this.#revisionHost(), () => this.#revision);
+  }
+
+  #revisionHost(): RevisionHost {
     const { view, head } = this;
     const pin = (oldest: Revision) => this.#pins.add(oldest);
-    const host = { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
-    return new PinnedRevision(host, revision, revision > (this.#compacted ?? 1));
+    return { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
   }
 
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {

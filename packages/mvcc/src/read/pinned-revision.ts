@@ -50,14 +50,14 @@ export type RevisionHost = Omit<HistorySource, "bounds"> &
   Readonly<{ pin(revision: Revision): () => void; check(): void }>;
 
 /** A change whose previous value does not depend on compactions that come while it is pinned. */
-class PinnedChange implements Change {
+export class PinnedChange implements Change {
   readonly kind: Change["kind"];
   readonly key: Uint8Array;
   readonly keyLatin1: string;
   readonly revision: Revision;
   readonly sub: number;
   readonly seq: number;
-  readonly record: Uint8Array;
+  readonly #change: Change;
   readonly #previous: () => Uint8Array | undefined;
 
   constructor(change: StoredChange, previous: () => Uint8Array | undefined) {
@@ -67,8 +67,12 @@ class PinnedChange implements Change {
     this.revision = change.revision;
     this.sub = change.sub;
     this.seq = change.seq;
-    this.record = change.record;
+    this.#change = change;
     this.#previous = previous;
+  }
+
+  get record(): Uint8Array {
+    return this.#change.record;
   }
 
   get previous(): Uint8Array | undefined {

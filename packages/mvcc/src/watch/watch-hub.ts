@@ -1,14 +1,24 @@
 import { assert, type Revision } from "@quorate/common";
 import { isDamage } from "../body/failures.js";
 import type { Change, Committed, HistoryBatch, HistorySearch, LargeCommit, RevisionReader } from "../mvcc.js";
+import type { KeyRange } from "../record/key-range.js";
 import { CatchUpQueue } from "./catch-up-queue.js";
 import type { EventList } from "./event-list.js";
 import { gatherRevisions, newGathering } from "./gathering.js";
 import { MeasuredBatch, Survey } from "./large-revisions.js";
+import { Retention } from "./retention.js";
 import { Searches } from "./searches.js";
-import type { Watcher, WatchProgress, WatchRequest, WatchSink, WatchSource, WatchStats } from "./watch-types.js";
-import { isSameInterest, WatcherIndex } from "./watcher-index.js";
-import { after, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
+import type {
+  HistoryRetention,
+  Watcher,
+  WatchProgress,
+  WatchRequest,
+  WatchSink,
+  WatchSource,
+  WatchStats,
+} from "./watch-types.js";
+import { isSameInterest, rangeOf, WatcherIndex } from "./watcher-index.js";
+import { after, isLagging, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
 
 /** Bounds of the catching up. */
 export type WatchHubOptions = Readonly<{
@@ -103,11 +113,42 @@ export class WatchHub<Handle> {
     if (!this.#isBusy && this.#large.size === 0) this.#endSurvey();
   }
 
+  /** A copy of the keys that it watches, so that the caller need not keep them. */
+  rangeOf(watcher: Watcher<Handle>): KeyRange {
+    return rangeOf((watcher as WatcherState<Handle>).interest);
+  }
+
   /** True when it has had all events up to the present revision, and a start in the future has been reached. */
   isSynced(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
     if (state.at !== "synced" || this.#published < this.#source.revision) return false;
     return !state.isStartGiven || state.startRevision <= this.#source.revision;
+  }
+
+  /** True when it is not synced only because events up to the present revision may still be due. */
+  isCatchingUp(watcher: Watcher<Handle>): boolean {
+    const state = watcher as WatcherState<Handle>;
+    return isLagging(state) || (state.at === "synced" && this.#published < this.#source.revision);
+  }
+
+  /**
+   * Call it just before the store is compacted to `revision`. The watchers that would miss events or previous
+   * values, and that `keeps` accepts, continue as if there had been no compaction. Watchers added later do not.
+   * @returns undefined when there are none. Otherwise the caller reviews it until it has ended.
+   */
+  retain(revision: Revision, keeps: (watcher: Watcher<Handle>) => boolean): HistoryRetention<Handle> | undefined {
+    const blocked = Array.from(this.#blockedOutlets, (outlet) => outlet.blocked);
+    const oldest = this.#source.compactedRevision ?? 0;
+    const watchers = [this.#behind.all, ...blocked, ...this.#large.values()]
+      .flatMap((group) => [...group])
+      .filter(({ next, retained }) => retained === undefined && next >= oldest && next <= revision)
+      .filter(keeps);
+    const history = watchers.length === 0 ? undefined : this.#source.openHistory?.();
+    return history && new Retention(this.#source, history, watchers);
+  }
+
+  #sourceOf({ retained }: WatcherState<Handle>): WatchSource {
+    return retained?.isOpen === true ? retained : this.#source;
   }
 
   stats(): WatchStats {
@@ -274,19 +315,20 @@ export class WatchHub<Handle> {
     const first = this.#firstReader(queue);
     if (first === undefined) return;
     const round = [...this.#behind.round(first, this.#options.watchersMax)]
+      .filter((watcher) => watcher.retained === first.retained)
       .filter((watcher) => watcher === first || (!this.#searches.has(watcher) && this.#needsRead(watcher)))
       .filter((watcher) => watcher.at === "behind");
     if (first.at !== "behind") return; // A sink removed it meanwhile.
     let search: ReturnType<Searches<Handle>["step"]>;
     try {
-      search = this.#searches.step(this.#source, first, round);
+      search = this.#searches.step(this.#sourceOf(first), first, round);
     } catch (error) {
       return this.#fail([first], error);
     }
     if (search === "scan") this.#scan(first, round, bytesMax);
     else if (search !== "searching") {
       const peers = round.filter((watcher) => isSameInterest(watcher.interest, first.interest));
-      this.#read(first.next, peers, bytesMax, search);
+      this.#read(this.#sourceOf(first), first.next, peers, bytesMax, search);
     }
   }
 
@@ -296,7 +338,7 @@ export class WatchHub<Handle> {
     // keep arriving there, so it does not wait for them twice in a row.
     const reach = first.hasWaited ? 1 : this.#options.revisionsMax;
     const nearby = round.map((watcher) => watcher.next).filter((position) => position > next - reach);
-    this.#read(Math.min(...nearby) as Revision, round, bytesMax, undefined);
+    this.#read(this.#sourceOf(first), Math.min(...nearby) as Revision, round, bytesMax, undefined);
     first.hasWaited = first.next === next;
     // Behind those that it took along, so that each gets to try a search.
     if (first.at === "behind") this.#continueFrom(first, first.next);
@@ -304,6 +346,7 @@ export class WatchHub<Handle> {
 
   /** One history read, for all in the round whose position lies in what was read. */
   #read(
+    source: WatchSource,
     from: Revision,
     round: readonly WatcherState<Handle>[],
     bytesMax: number,
@@ -314,7 +357,7 @@ export class WatchHub<Handle> {
     const limits = { revisionsMax, bytesMax, revisionBytesMax, rowsMax };
     let read: HistoryBatch;
     try {
-      read = search?.read(from, limits) ?? this.#source.history(from, limits);
+      read = search?.read(from, limits) ?? source.history(from, limits);
     } catch (error) {
       // The others may begin behind the corrupt record.
       return this.#fail(
@@ -381,11 +424,12 @@ export class WatchHub<Handle> {
     if (this.#survey !== undefined && !this.#large.has(this.#survey.revision)) this.#endSurvey();
     if (this.#survey === undefined) {
       const [revision, watchers] = this.#large.entries().next().value as [Revision, Set<WatcherState<Handle>>];
-      if (revision < (this.#source.compactedRevision ?? 0)) {
+      const source = Array.from(watchers, (watcher) => this.#sourceOf(watcher)).reduce(withLongerHistory);
+      if (revision < (source.compactedRevision ?? 0)) {
         for (const watcher of watchers) this.#continueFrom(watcher, revision); // to be told so
         return;
       }
-      this.#survey = new Survey(revision, this.#openRevision(revision), watchers);
+      this.#survey = new Survey(revision, openRevision(source, revision), watchers);
     }
     const { revision, reader, entries } = this.#survey;
     if (!this.#survey.advance(bytesMax)) return;
@@ -402,11 +446,6 @@ export class WatchHub<Handle> {
     this.#survey = undefined;
   }
 
-  #openRevision(revision: Revision): RevisionReader {
-    assert(this.#source.openRevision !== undefined, "a hub with `revisionBytesMax` has a source with `openRevision`");
-    return this.#source.openRevision(revision);
-  }
-
   #deliverLarge(watcher: WatcherState<Handle>, measured: Measured, reader: RevisionReader): void {
     const { sink } = watcher;
     assert(sink.deliverLarge !== undefined, "a hub with `revisionBytesMax` has sinks with `deliverLarge`");
@@ -421,7 +460,7 @@ export class WatchHub<Handle> {
 
   /** Offers again what a full sink has refused. @returns false when a compaction has changed the events since. */
   #deliverMeasured(watcher: WatcherState<Handle>, measured: Measured): boolean {
-    const reader = this.#openRevision(watcher.next);
+    const reader = openRevision(this.#sourceOf(watcher), watcher.next);
     watcher.measured = undefined;
     if (reader.hasPrevious === measured.hasPrevious) this.#deliverLarge(watcher, measured, reader);
     else reader.close();
@@ -440,7 +479,7 @@ export class WatchHub<Handle> {
   /** False for a watcher that is served without a read: its revisions are gone, or its next one has been surveyed. */
   #needsRead(watcher: WatcherState<Handle>): boolean {
     if (watcher.at !== "behind") return false;
-    const { compactedRevision } = this.#source;
+    const { compactedRevision } = this.#sourceOf(watcher);
     if (compactedRevision === undefined || watcher.next >= compactedRevision) {
       return watcher.measured === undefined || !this.#deliverMeasured(watcher, watcher.measured);
     }
@@ -578,4 +617,13 @@ export class WatchHub<Handle> {
     }
     this.#touchedOutlets.length = 0;
   }
+}
+
+function withLongerHistory(a: WatchSource, b: WatchSource): WatchSource {
+  return (b.compactedRevision ?? 0) < (a.compactedRevision ?? 0) ? b : a;
+}
+
+function openRevision(source: WatchSource, revision: Revision): RevisionReader {
+  assert(source.openRevision !== undefined, "a hub with `revisionBytesMax` has a source with `openRevision`");
+  return source.openRevision(revision);
 }

@@ -4,7 +4,7 @@ import type { Mvcc } from "../mvcc.js";
 
 /** What the hub reads of the store. */
 export type WatchSource = Pick<Mvcc, "revision" | "compactedRevision" | "history"> &
-  Partial<Pick<Mvcc, "openRevision" | "searchHistory">>;
+  Partial<Pick<Mvcc, "openRevision" | "openHistory" | "searchHistory">>;
 
 /** What to watch. */
 export type WatchRequest<Handle> = Readonly<{
@@ -83,6 +83,15 @@ export interface LargeBatch extends Pick<WatchBatch, "revision" | "firstRevision
   next(bytesMax: number): Readonly<{ parts: readonly Uint8Array[]; isLast: boolean }>;
   /** Lets physical compaction go on. */
   close(): void;
+}
+
+/** Compacted history that some watchers can still read. It delays physical compaction until `review` returns false. */
+export interface HistoryRetention<Handle> {
+  /**
+   * Releases the watchers that have passed the compacted revision, and those that `keeps` rejects.
+   * @returns true while a watcher is left.
+   */
+  review(keeps: (watcher: Watcher<Handle>) => boolean): boolean;
 }
 
 /** What is left to do after an `advance`: go on at once, wait until a sink has room, or nothing. */

@@ -1,4 +1,5 @@
 import type { Revision } from "@quorate/common";
+import type { HistoryReader } from "../mvcc.js";
 import type { EventList } from "./event-list.js";
 import type { Watcher, WatchRequest, WatchSink } from "./watch-types.js";
 import { type Indexed, type Interest, interestOf } from "./watcher-index.js";
@@ -55,6 +56,8 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   failure: Error | undefined = undefined;
   /** Its events in `next`, when that is a large revision and has been surveyed. */
   measured: Measured | undefined = undefined;
+  /** The history before a compaction that would have cancelled it. */
+  retained: HistoryReader | undefined = undefined;
   /** Events its sink refused. */
   pendingEvents = 0;
   /** Scan steps that it takes before it tries a search of the indexes again. */
@@ -77,6 +80,11 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   get sink(): WatchSink<Handle> {
     return this.outlet.sink;
   }
+}
+
+/** True when it has to read the history before it is up to date. */
+export function isLagging({ at }: Readonly<{ at: Place }>): boolean {
+  return at === "behind" || at === "blocked" || at === "large";
 }
 
 /** The revision that follows. */

@@ -1,0 +1,4 @@
+export {
+  type HistoryReader,
+  type HistoryRetention,
+} from "@quorate/mvcc";

@@ -10,8 +10,11 @@ export interface Clock {
   monotonicMs(): number;
   /** Milliseconds since the Unix epoch; may jump either way. For people to read, never for a decision. */
   wallMs(): number;
-  /** Runs `run` once, no earlier than `delayMs` from now. */
-  after(delayMs: number, run: () => void): Timer;
+  /**
+   * Runs `run` once, no earlier than `delayMs` from now.
+   * @param precision a `coarse` timer may wait about 100 ms longer, to share a wake-up with another timer.
+   */
+  after(delayMs: number, run: () => void, precision?: "coarse"): Timer;
 }
 
 /** Randomness. The simulated one is drawn from the seed of the run. */

@@ -3,12 +3,20 @@ import type { Clock, Timer } from "./clock.js";
 /** The longest delay a timer of Node's takes; a longer one is waited for in pieces. */
 const delayMsMax = 2 ** 31 - 1;
 
+/** How long a coarse timer waits for another one: a little more than the default interval of Raft's ticks. */
+const slackMs = 110;
+/** Node's timers count whole milliseconds and often fire early. From this delay on, waiting one more is cheaper than waking twice. */
+const paddedFromMs = 50;
+
+type CoarseTimer = Readonly<{ dueMs: number; run(): void }>;
+
 /** The wall time at which `performance.now()` was 0. All clocks of a thread share it, so that their times are in order. */
 let originMs: number | undefined;
 
 /** The machine's clock. */
 export class RealClock implements Clock {
   readonly #monotonicMs: () => number;
+  readonly #coarse = new Set<CoarseTimer>();
 
   /** @param monotonicMs for programs that are over before `performance`, which Node loads when it is first used, is worth its time. */
   constructor(monotonicMs: () => number = () => performance.now()) {
@@ -34,16 +42,44 @@ export class RealClock implements Clock {
     return nowMs;
   }
 
-  after(delayMs: number, run: () => void): Timer {
-    const nowMs = this.#monotonicMs;
-    const dueMs = nowMs() + delayMs;
-    let timer = setTimeout(ring, Math.min(Math.max(delayMs, 0), delayMsMax));
-    function ring(): void {
-      // Node counts from the beginning of the turn of its loop in which the timer was set, so it can ring too early.
-      const restMs = dueMs - nowMs();
-      if (restMs > 0) timer = setTimeout(ring, Math.min(restMs, delayMsMax));
-      else run();
-    }
-    return { cancel: () => clearTimeout(timer) };
+  after(delayMs: number, run: () => void, precision?: "coarse"): Timer {
+    if (precision === "coarse") return this.#afterCoarse(delayMs, run);
+    const dueMs = this.#monotonicMs() + delayMs;
+    let isCancelled = false;
+    const ring = (): void => {
+      const nowMs = this.#monotonicMs();
+      if (nowMs < dueMs) {
+        timer = setTimeout(ring, Math.min(dueMs - nowMs, delayMsMax));
+        return;
+      }
+      // Coarse timers run first, so those that repeat at this timer's interval are due again when it is.
+      for (const coarse of this.#coarse) if (coarse.dueMs < nowMs) coarse.run();
+      if (!isCancelled) run();
+    };
+    const waitMs = delayMs >= paddedFromMs ? Math.ceil(delayMs) + 1 : Math.max(delayMs, 0);
+    let timer = setTimeout(ring, Math.min(waitMs, delayMsMax));
+    return {
+      cancel: () => {
+        isCancelled = true;
+        clearTimeout(timer);
+      },
+    };
+  }
+
+  #afterCoarse(delayMs: number, run: () => void): Timer {
+    const cancel = (): void => {
+      this.#coarse.delete(coarse);
+      latest.cancel();
+    };
+    const coarse: CoarseTimer = {
+      dueMs: this.#monotonicMs() + Math.max(delayMs, 0),
+      run: () => {
+        cancel();
+        run();
+      },
+    };
+    const latest = this.after(delayMs + slackMs, coarse.run);
+    this.#coarse.add(coarse);
+    return { cancel };
   }
 }

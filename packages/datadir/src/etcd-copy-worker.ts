@@ -1,8 +1,7 @@
 import { workerData } from "node:worker_threads";
-import { type CopyRequest, lowerThreadPriority } from "@quorate/mvcc";
+import type { CopyRequest } from "@quorate/mvcc";
 import { copyAsEtcd } from "./etcd-copy.js";
 
 // A thread for one copy. It has time: where the processor is short, those who wait for an answer
 // come first.
-lowerThreadPriority();
 copyAsEtcd(workerData as CopyRequest);

@@ -23,6 +23,8 @@ export class Wheel {
   private size = 0;
   private tick = 0; // the last tick whose slot has been looked at
   private timer: Timer | undefined;
+  /** The tick for which the timer is set. It sleeps through empty slots. */
+  private timerTick = Number.POSITIVE_INFINITY;
 
   constructor(options: { tickMs: number; slots: number }, ports: { clock: Clock }) {
     this.clock = ports.clock;
@@ -46,7 +48,7 @@ export class Wheel {
     if (first !== undefined) first.wheelPrevious = entry;
     this.slots[slot] = entry;
     this.size++;
-    this.timer ??= this.clock.after(this.tickMs, this.turn);
+    this.wakeAt(Math.min(due, this.tick + this.slots.length));
   }
 
   /** Takes an entry out. Does nothing when it is not in. */
@@ -66,13 +68,22 @@ export class Wheel {
   close(): void {
     this.timer?.cancel();
     this.timer = undefined;
+    this.timerTick = Number.POSITIVE_INFINITY;
     for (let slot = 0; slot < this.slots.length; slot++) {
       for (let entry = this.slots[slot]; entry !== undefined; entry = this.slots[slot]) this.remove(entry);
     }
   }
 
+  private wakeAt(tick: number): void {
+    if (tick >= this.timerTick) return;
+    this.timer?.cancel();
+    this.timerTick = tick;
+    this.timer = this.clock.after(Math.max(1, Math.ceil(tick * this.tickMs - this.clock.monotonicMs())), this.turn);
+  }
+
   private readonly turn = (): void => {
     this.timer = undefined;
+    this.timerTick = Number.POSITIVE_INFINITY;
     const nowMs = this.clock.monotonicMs();
     const now = Math.floor(nowMs / this.tickMs);
     const last = Math.min(now, this.tick + this.slots.length);
@@ -86,6 +97,9 @@ export class Wheel {
     due.reverse().sort((a, b) => a.expiresMs - b.expiresMs); // those of one moment in the order in which they came
     for (const entry of due) this.remove(entry);
     for (const entry of due) entry.onExpire();
-    if (this.size > 0 && this.timer === undefined) this.timer = this.clock.after(this.tickMs, this.turn);
+    if (this.size === 0) return;
+    let next = this.tick + 1;
+    while (this.slots[next % this.slots.length] === undefined) next++;
+    this.wakeAt(next);
   };
 }

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Wheel, type WheelEntry } from "../src/wheel.js";
 import { ManualClock } from "./support/manual-clock.js";
 
@@ -37,6 +37,14 @@ describe("Wheel", () => {
         expect([wheel.entries, clock.pending]).toEqual([0, 0]);
       }),
     );
+  });
+
+  it("sleeps until the first entry is due", () => {
+    const clock = new ManualClock();
+    const [after, expired] = [vi.spyOn(clock, "after"), vi.fn()];
+    new Wheel({ tickMs: 10, slots: 1024 }, { clock }).add(entryAt(clock.monotonicMs() + 5000, expired));
+    clock.advance(5010);
+    expect([after.mock.calls.length, expired.mock.calls.length]).toEqual([1, 1]);
   });
 
   it("keeps one timer for all entries, and none when it is empty", () => {

@@ -84,7 +84,7 @@ class LogThread {
         this.#isRetiring = false;
         log.retire(() => {});
       } else if (this.#writeNext(log, receive)) {
-        hasSpaceToPrepare = true;
+        hasSpaceToPrepare = log.hasSpaceToPrepare;
         patienceMs = quietMs;
         if (!log.isDiskFull && log.isSpaceShort) log.prepareSpace();
       } else if (this.#releaseUpTo !== undefined) {

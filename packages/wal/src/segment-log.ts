@@ -213,6 +213,10 @@ export class SegmentLog {
     return this.#ahead.isShort(this.#place.offset);
   }
 
+  get hasSpaceToPrepare(): boolean {
+    return this.#ahead.hasWork(this.#place.offset);
+  }
+
   /** Prepares one slice of the space that batches will need. Batches may be written meanwhile. @returns whether there is more to prepare. */
   prepareSpace(): boolean {
     if (this.#hasFailed) return false;

@@ -87,6 +87,18 @@ export class SpaceAhead {
     return this.#nextFilled < this.#nextNeeds(offset);
   }
 
+  /** Whether `prepareSlice` has anything to do. */
+  hasWork(offset: number): boolean {
+    if (!this.#fills || this.#hasGivenUp || this.#isOvertaken) return false;
+    if (this.#isCurrentShort(offset)) return true;
+    const needed = this.#nextNeeds(offset);
+    return needed > 0 && this.#nextFilled < Math.min(this.#segmentBytesMax, needed + quietLeadBytes);
+  }
+
+  #isCurrentShort(offset: number): boolean {
+    return this.#filled < this.#segmentBytesMax && this.#filled - offset < quietLeadBytes;
+  }
+
   /** The next segment is filled twice as fast as the second half of this one is used. */
   #nextNeeds(offset: number): number {
     return Math.min(this.#segmentBytesMax, 2 * (offset - this.#segmentBytesMax / 2));
@@ -94,18 +106,14 @@ export class SpaceAhead {
 
   /** Writes and syncs one slice. @returns whether there is more to do. @throws what the disk throws, but for a full disk. */
   prepareSlice(offset: number): boolean {
-    if (!this.#fills || this.#hasGivenUp || this.#isOvertaken) return false;
+    if (!this.hasWork(offset)) return false;
     try {
-      const isCurrentShort = this.#filled < this.#segmentBytesMax && this.#filled - offset < quietLeadBytes;
-      if (isCurrentShort && this.#current !== undefined) {
+      if (this.#isCurrentShort(offset) && this.#current !== undefined) {
         this.#filler ??= this.#disk.open(this.#current, "write");
         this.#filled = this.#fill(this.#filler, Math.max(this.#filled, offset));
         return true;
       }
-      const needed = this.#nextNeeds(offset);
-      if (needed <= 0) return false;
       this.#next ??= this.#create();
-      if (this.#nextFilled >= Math.min(this.#segmentBytesMax, needed + quietLeadBytes)) return false;
       this.#nextFilled = this.#fill(this.#next, this.#nextFilled);
       return true;
     } catch (error) {

@@ -40,7 +40,7 @@ const threadFile = new URL(
 );
 
 /** The thread makes little garbage, and what it may use for it stays resident. */
-const maxYoungGenerationSizeMb = 24;
+const maxYoungGenerationSizeMb = 3;
 
 /** What waits for this runs as a microtask. `queueMicrotask` would make an async resource for each. */
 const settled = Promise.resolve();

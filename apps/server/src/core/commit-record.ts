@@ -44,14 +44,15 @@ export class CommitRecord {
 
   #lookAfter(delayMs: number): void {
     this.#isTimed = true;
-    this.#clock.after(delayMs, () => {
+    const look = (): void => {
       this.#isTimed = false;
       if (this.#waiting === undefined) return;
       // The state that this timer was set for may have gone with an entry: a later one has its own time.
       const restMs = this.#dueMs - this.#clock.monotonicMs();
       if (restMs >= 1) this.#lookAfter(restMs);
       else this.#write();
-    });
+    };
+    this.#clock.after(delayMs, look, "coarse");
   }
 
   #write(): void {

@@ -40,10 +40,11 @@ export class LeaderStreams {
   }
 
   #lookLater(): void {
-    this.#timer = this.#clock.after(this.#electionMs, () => {
+    const look = (): void => {
       this.#look();
       this.#lookLater();
-    });
+    };
+    this.#timer = this.#clock.after(this.#electionMs, look, "coarse");
   }
 
   #look(): void {

@@ -27,7 +27,7 @@ export class ThreadClock implements Clock {
     return this.#clock.wallMs();
   }
 
-  after(delayMs: number, run: () => void): Timer {
-    return this.#clock.after(delayMs, run);
+  after(delayMs: number, run: () => void, precision?: "coarse"): Timer {
+    return this.#clock.after(delayMs, run, precision);
   }
 }

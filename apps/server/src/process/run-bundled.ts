@@ -4,7 +4,6 @@ import { assert, explainAddonFailure } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
 import { holdEmbeddedFiles, holdInstalledFiles, type InstalledFiles, installedFiles } from "../ports/installation.js";
 import { openBundle } from "./bundle-loader.js";
-import { lowerHelperPriority } from "./helper-priority.js";
 import { sqliteAddon } from "./native-addons.js";
 
 // V8 complains about options that it does not have, so each is for the versions that are known to have it.
@@ -45,7 +44,6 @@ export function runBundled(file: string, embedded?: InstalledFiles): void {
   const { started } = code.run(file) as { started: Promise<boolean> };
   void started.then((isServing) => {
     if (!isServing) return;
-    lowerHelperPriority();
     setTimeout(() => preload(outside, "koffi"), keepAfterMs).unref();
     if (!code.hasNew) return tuneForServing();
     setTimeout(() => {

@@ -41,7 +41,7 @@ export class ChangeWitness {
   }
 
   start(): void {
-    this.#timer = this.#clock.after(probeEveryMs, () => this.start());
+    this.#timer = this.#clock.after(probeEveryMs, () => this.start(), "coarse");
     if (!this.#parts.raft.isLeader) this.#followed = this.#now();
     this.#probe();
   }

@@ -29,10 +29,11 @@ export class KeepNotes {
 
   start(): void {
     if (this.#file === undefined) return;
-    this.#timer = this.#clock.after(everyMs, () => {
+    const write = (): void => {
       void this.#write();
       this.start();
-    });
+    };
+    this.#timer = this.#clock.after(everyMs, write, "coarse");
   }
 
   stop(): void {

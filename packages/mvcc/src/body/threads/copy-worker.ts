@@ -3,11 +3,9 @@ import { parentPort, workerData } from "node:worker_threads";
 import { copyDatabaseInThread } from "../copy/copy.js";
 import { checkLiveFile, type LiveCheckRequest } from "../verify/live-check.js";
 import { type ScrubRequest, scrubDatabase } from "../verify/scrub.js";
-import { lowerThreadPriority } from "./thread-priority.js";
 
 // A thread for one backup or scrub: the store thread goes on writing. What it throws reaches its starter as an error.
 // It has time: where the processor is short, those who wait for an answer come first.
-lowerThreadPriority();
 const request = workerData as CopyRequest | ScrubRequest | LiveCheckRequest;
 const report = (message: unknown): void => parentPort?.postMessage(message);
 if ("scrubbed" in request) report(scrubDatabase(request, report));

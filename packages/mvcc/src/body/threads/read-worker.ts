@@ -4,7 +4,6 @@ import { FileGuard } from "../file/file-guard.js";
 import { PieceReader } from "../read/piece-reader.js";
 import type { FromReader, ReaderData, ToReader } from "./read-thread.js";
 import { type Connection, openForReading } from "../format/schema.js";
-import { lowerThreadPriority } from "./thread-priority.js";
 import { TransactionCount } from "./transaction-count.js";
 
 /** Each record is read once, so only the upper pages of the tables are worth keeping. */
@@ -17,7 +16,6 @@ const db = open(workerData as ReaderData);
 const transactions = new TransactionCount((workerData as ReaderData).transactions);
 const reader = new PieceReader(db);
 const read = db.transaction(reader.read.bind(reader));
-lowerThreadPriority();
 
 port.on("message", (message: ToReader) => {
   if (message === "close") {

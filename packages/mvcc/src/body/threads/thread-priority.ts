@@ -4,7 +4,10 @@ import { setPriority } from "node:os";
 /** Weight of the thread against others that want the processor: about a quarter of theirs. */
 const niceness = 6;
 
-/** Lets other threads come first from now on. Linux has priorities for single threads; elsewhere nothing happens, since a whole process is not meant. */
+/**
+ * Lowers the priority of the calling thread on Linux, and does nothing elsewhere.
+ * @deprecated Under a CPU limit this starves every thread that waits for the caller. The store's threads do not use it.
+ */
 export function lowerThreadPriority(): void {
   try {
     const thread = Number(readlinkSync("/proc/thread-self").split("/").at(-1));

@@ -8,7 +8,6 @@ import { replaceFile } from "../file/files.js";
 import { boundGarbage } from "./garbage.js";
 import type { WriterSettings } from "../format/schema.js";
 import type { FromThread, SentError, ThreadStart, ToThread } from "./thread-body.js";
-import { lowerThreadPriority } from "./thread-priority.js";
 
 /** An idle thread checks this often that the database still has its name. */
 const idleCheckMs = 500;
@@ -16,7 +15,6 @@ const noSpaceRetryMs = 1000;
 
 // The store thread: the only writer of the database file.
 assert(parentPort !== null, "the store thread is started as a worker");
-lowerThreadPriority();
 const port = parentPort;
 const executor = open(workerData as ThreadStart);
 /** The buffers of finished jobs may take as much as the young generation. */

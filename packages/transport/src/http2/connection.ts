@@ -6,7 +6,7 @@ import { AbuseGuard } from "./abuse-guard.js";
 import type { Application } from "./application.js";
 import { BlockCache } from "./block-cache.js";
 import type { Engine, PeerInfo } from "./engine.js";
-import { KeepAlive } from "./keep-alive.js";
+import { KeepAlive, noKeepAlive } from "./keep-alive.js";
 import { Output, ReplyBlocks, type Wire } from "./output.js";
 import {
   ConnectionError,
@@ -104,7 +104,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.openedMs = this.nowMs;
     this.acknowledgedMs = this.nowMs;
     this.initialWindow = limits.initialWindowBytes;
-    this.keepAlive = new KeepAlive(limits, this.nowMs);
+    this.keepAlive = new KeepAlive(peer.isTls && engine.keepAliveOverTls === false ? noKeepAlive : limits, this.nowMs);
     this.output.frame(FrameType.SETTINGS, 0, 0, settingsPayload(limits));
     this.writeWindowUpdate(0, limits.connectionWindowBytes - defaultWindow);
     this.receiveWindow = limits.connectionWindowBytes;

@@ -40,6 +40,8 @@ export class Counts {
 /** What the HTTP/2 connections of one listener share. */
 export interface Engine {
   readonly limits: Limits;
+  /** As in `ListenerOptions`. */
+  readonly keepAliveOverTls?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

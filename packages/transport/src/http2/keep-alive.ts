@@ -3,6 +3,16 @@ import type { Limits } from "../limits.js";
 /** What a connection has to do about silence. */
 export type KeepAliveAction = "nothing" | "ping" | "dead" | "drained";
 
+type KeepAliveLimits = Pick<Limits, keyof Limits & `keepAlive${string}`>;
+
+/** Sends no pings and accepts any. A flood still counts against `idleFrameBurst`. */
+export const noKeepAlive: KeepAliveLimits = {
+  keepAliveIntervalMs: 0,
+  keepAliveTimeoutMs: 0,
+  keepAliveMinPingMs: 0,
+  keepAliveWithoutStreams: true,
+};
+
 const drainWaitMs = 5000;
 const strikesMax = 2;
 const idlePingMs = 2 * 60 * 60 * 1000;
@@ -16,7 +26,7 @@ const aliveMark = 0xa1;
 export class KeepAlive {
   /** No stream is open. */
   isIdle = true;
-  private readonly limits: Limits;
+  private readonly limits: KeepAliveLimits;
   private lastHeardMs: number;
   private pingSentMs: number | undefined;
   private drainSentMs: number | undefined;
@@ -24,7 +34,7 @@ export class KeepAlive {
   private strikes = 0;
   private lastPingMs = Number.NEGATIVE_INFINITY;
 
-  constructor(limits: Limits, nowMs: number) {
+  constructor(limits: KeepAliveLimits, nowMs: number) {
     this.limits = limits;
     this.lastHeardMs = nowMs;
   }

@@ -57,6 +57,8 @@ export interface ListenerOptions {
   readonly accepts?: "combined" | "grpcOnly" | "httpOnly" | "http1Only";
   readonly tls?: TlsOptions;
   readonly limits?: Partial<Limits>;
+  /** False: the `keepAlive` limits apply only without TLS. Over TLS any ping is then answered and none is sent, as by Go's HTTP server. */
+  readonly keepAliveOverTls?: boolean;
   /** Room for connections that is shared with other listeners. Without it there is room for `maxConnections`. */
   readonly room?: ConnectionRoom;
   /** True: connections are taken and wait, unread, until `open` is called. */
@@ -184,6 +186,7 @@ class PortListener implements Listener {
     const deadlines = new Wheel({ tickMs: 10, slots: 1024 }, ports);
     this.engine = {
       limits: this.limits,
+      keepAliveOverTls: options.keepAliveOverTls !== false,
       clock,
       logger,
       random,
@@ -254,12 +257,11 @@ class PortListener implements Listener {
   private createAcceptor(): TlsAcceptor | undefined {
     if (this.options.tls === undefined) return undefined;
     return new TlsAcceptor(this.options.tls, {
-      handshakeMs: this.limits.handshakeMs,
       prefersHttp1: this.isHttp1Only,
       schedule: (socket, work) => this.schedule(socket, work),
       secured: (socket) => this.serveSecured(socket),
       failed: (socket, failure) => this.rejected(socket, failure),
-      timedOut: (socket) => this.engine.limitLog.connectionClosed("handshakeMs", socket, "TLS handshake timeout"),
+      deadline: (socket, expired) => this.handshakeTimer(socket, "TLS handshake timeout")(expired),
     });
   }
 
@@ -302,10 +304,13 @@ class PortListener implements Listener {
     else scheduler.defer(peerOf(socket, undefined), work, costMsMin);
   }
 
-  private handshakeTimer(socket: Socket): (run: () => void) => ReturnType<Clock["after"]> {
+  private handshakeTimer(
+    socket: Socket,
+    reason = "no request or handshake",
+  ): (run: () => void) => ReturnType<Clock["after"]> {
     return (run) =>
       this.ports.clock.after(this.limits.handshakeMs, () => {
-        this.engine.limitLog.connectionClosed("handshakeMs", socket, "no request or handshake");
+        this.engine.limitLog.connectionClosed("handshakeMs", socket, reason);
         run();
       });
   }

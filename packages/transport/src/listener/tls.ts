@@ -1,6 +1,6 @@
-import { constants, randomBytes, type X509Certificate } from "node:crypto";
+import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { createSecureContext, createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
+import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import {
   type Authorities,
   authoritiesOf,
@@ -9,8 +9,10 @@ import {
   loadPeerVerifier,
   type PeerVerifier,
   presentedCertificates,
+  type Timer,
   unmappedAddress,
 } from "@quorate/common";
+import { verificationErrorOf } from "@quorate/common/internal";
 
 /** TLS of a listener. */
 export interface TlsOptions {
@@ -36,76 +38,91 @@ export interface TlsOptions {
 /** How many clients' intermediate certificates are kept for the resumption of their sessions. */
 const resumableChainsMax = 256;
 
+type AcceptorSettings = Readonly<{
+  prefersHttp1: boolean;
+  /** Starts the time limit of a handshake. */
+  deadline: (socket: Socket, expired: () => void) => Timer;
+  /** Runs the verification of a client, now or later. */
+  schedule: (socket: TLSSocket, work: () => void) => void;
+  /** Gets each connection whose handshake is done. */
+  secured: (socket: TLSSocket) => void;
+  /** Gets the others, with the client's address. */
+  failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
+}>;
+
+/** `initial` begins each connection, and `verifying`, if there is one, then supplies the trusted certificates. */
+type Contexts = Readonly<{ options: SecureContextOptions; initial: SecureContext; verifying?: SecureContext }>;
+
 /** Does the server side of TLS handshakes, on sockets that somebody else has accepted. */
 export class TlsAcceptor {
   readonly options: TlsOptions;
-  private readonly server: Server;
-  private lastOptions: SecureContextOptions | undefined;
+  private readonly settings: AcceptorSettings;
+  private contexts: Contexts | undefined;
   private authorities: Authorities | undefined;
   private verifier: PeerVerifier | undefined;
   /** A session holds only the client's own certificate. These are the whole chains, by its fingerprint. */
   private readonly resumableChains = new Map<string, readonly X509Certificate[]>();
-  /** Where clients connect from. A socket that has been closed no longer tells. */
-  private readonly addresses = new WeakMap<Socket, string>();
 
-  /** `secured` gets each connection whose handshake is done, `failed` those whose handshake is not, with the client's address. */
-  constructor(
-    options: TlsOptions,
-    settings: {
-      handshakeMs: number;
-      prefersHttp1: boolean;
-      /** Runs the verification of a client, now or later. */
-      schedule: (socket: TLSSocket, work: () => void) => void;
-      secured: (socket: TLSSocket) => void;
-      failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
-      /** Runs before `failed` when the handshake has taken too long. */
-      timedOut: (socket: Socket) => void;
-    },
-  ) {
+  constructor(options: TlsOptions, settings: AcceptorSettings) {
     this.options = options;
-    this.server = createServer({
-      requestCert: (options.clientCertificate ?? "none") !== "none",
-      rejectUnauthorized: false, // looked at in `refusalOf`, which can say why
-      ALPNProtocols: settings.prefersHttp1 ? ["http/1.1", "h2"] : ["h2", "http/1.1"],
-      handshakeTimeout: settings.handshakeMs,
-    });
-    const fail = (socket: TLSSocket, reason: string): void =>
-      settings.failed(socket, { address: this.addresses.get(plainSocketOf(socket)) ?? addressOf(socket), reason });
-    const decide = (socket: TLSSocket, refusal: string | undefined): void => {
-      if (refusal === undefined) settings.secured(socket);
-      else fail(socket, refusal);
-    };
-    const verify = (socket: TLSSocket): void => {
-      const refusal = this.judge(socket);
-      if (!(refusal instanceof Promise)) return decide(socket, refusal);
-      refusal.then(
-        (text) => socket.destroyed || decide(socket, text),
-        (error: Error) => decide(socket, error.message),
-      );
-    };
-    this.server.on("secureConnection", (socket) => {
-      socket.on("error", () => {}); // it may go away meanwhile
-      settings.schedule(socket, () => socket.destroyed || verify(socket));
-    });
-    this.server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
-      if (error.code === "ERR_TLS_HANDSHAKE_TIMEOUT") settings.timedOut(socket);
-      fail(socket, reasonOf(error));
-    });
+    this.settings = settings;
   }
 
   /** Begins the handshake on a socket whose first bytes are still to be read. @throws what `context` throws, or OpenSSL's error for bad certificates. */
-  accept(socket: Socket): void {
+  accept(plain: Socket): void {
+    const { settings } = this;
+    const address = addressOf(plain); // A socket that has been closed no longer tells.
+    const socket = this.wrap(plain);
+    const fail = (reason: string): void => settings.failed(socket, { address, reason });
+    let isHandshaking = true;
+    const endHandshake = (failure?: string): void => {
+      if (!isHandshaking) return;
+      isHandshaking = false;
+      deadline.cancel();
+      if (failure !== undefined) return fail(failure);
+      if (this.asksForCertificate) {
+        const code = verificationErrorOf(socket);
+        Object.assign(socket, { authorized: code === undefined, authorizationError: code ?? null });
+      }
+      settings.schedule(socket, () => socket.destroyed || this.admit(socket, fail));
+    };
+    const deadline = settings.deadline(plain, () => endHandshake("TLS handshake timeout"));
+    socket.on("secure", () => endHandshake());
+    socket.on("error", (error) => endHandshake(reasonOf(error)));
+    socket.on("close", () => endHandshake("socket hang up"));
+  }
+
+  private get asksForCertificate(): boolean {
+    return (this.options.clientCertificate ?? "none") !== "none";
+  }
+
+  private wrap(plain: Socket): TLSSocket {
     const options = this.options.context();
-    if (options !== this.lastOptions) {
-      // A second handshake could bring a certificate that nobody verifies. Go refuses it too.
-      const once = { ...options, secureOptions: (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION };
-      this.server.setSecureContext(once);
-      if (options.allowPartialTrustChain === true) trustPartialChains(this.server, once);
+    if (options !== this.contexts?.options) {
+      this.contexts = contextsOf(options);
       this.authorities = authoritiesOf(options);
-      this.lastOptions = options;
     }
-    this.addresses.set(socket, addressOf(socket));
-    this.server.emit("connection", socket);
+    const { initial, verifying } = this.contexts;
+    const socket = new TLSSocket(plain, {
+      isServer: true,
+      secureContext: initial,
+      requestCert: this.asksForCertificate,
+      rejectUnauthorized: false, // looked at in `refusalOf`, which can say why
+      ALPNProtocols: this.settings.prefersHttp1 ? ["http/1.1", "h2"] : ["h2", "http/1.1"],
+    });
+    if (verifying !== undefined) socket.setKeyCert(verifying);
+    return socket;
+  }
+
+  private admit(socket: TLSSocket, fail: (reason: string) => void): void {
+    const decide = (refusal: string | undefined): void =>
+      refusal === undefined ? this.settings.secured(socket) : fail(refusal);
+    const refusal = this.judge(socket);
+    if (!(refusal instanceof Promise)) return decide(refusal);
+    refusal.then(
+      (text) => socket.destroyed || decide(text),
+      (error: Error) => decide(error.message),
+    );
   }
 
   /** A check that fails lets nobody in. */
@@ -156,8 +173,8 @@ export class TlsAcceptor {
 
   private remember(fingerprint: string, chain: readonly X509Certificate[]): void {
     if (this.resumableChains.size >= resumableChainsMax && !this.resumableChains.has(fingerprint)) {
-      // New ticket keys end all sessions, so the clients whose chains are dropped send them again.
-      this.server.setTicketKeys(randomBytes(48));
+      // A new context has new ticket keys. That ends all sessions, so the clients whose chains are dropped send them again.
+      this.contexts = undefined;
       this.resumableChains.clear();
     }
     this.resumableChains.set(fingerprint, chain);
@@ -166,11 +183,6 @@ export class TlsAcceptor {
 
 export function addressOf(socket: Socket): string {
   return joinHostPort(unmappedAddress(socket.remoteAddress ?? ""), socket.remotePort ?? 0);
-}
-
-/** The connection below TLS. Node has no documented name for it; a test of a handshake that is given up notices if it ever gets another. */
-function plainSocketOf(socket: TLSSocket): Socket {
-  return (socket as TLSSocket & { readonly _parent?: Socket })._parent ?? socket;
 }
 
 /** Why a certificate was not accepted, in Go's words, which operators look for. Rare reasons keep OpenSSL's name. */
@@ -194,13 +206,20 @@ function reasonOf(error: Error): string {
 }
 
 /**
- * Node's server drops `allowPartialTrustChain` from the options it is given, so it gets a whole context made of them. The field has no
- * documented name; a test with an intermediate authority notices if it ever gets another.
+ * OpenSSL appends issuers from the initial context's trusted certificates to the chain that it presents, and Go does not.
+ * So where the options ask for Go's rules, that context trusts nothing.
  */
-function trustPartialChains(server: Server, options: SecureContextOptions): void {
-  // Sessions are resumed only under the name of the server that began them.
-  const context = createSecureContext({ sessionIdContext: "quorate", honorCipherOrder: true, ...options });
-  Object.assign(server, { _sharedCreds: context });
+function contextsOf(options: SecureContextOptions): Contexts {
+  const all = {
+    sessionIdContext: "quorate", // Sessions are resumed only under the name of the server that began them.
+    honorCipherOrder: true,
+    ...options,
+    // A second handshake could bring a certificate that nobody verifies. Go refuses it too.
+    secureOptions: (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION,
+  };
+  const whole = createSecureContext(all);
+  if (options.allowPartialTrustChain !== true || options.cert === undefined) return { options, initial: whole };
+  return { options, initial: createSecureContext({ ...all, ca: [] }), verifying: whole };
 }
 
 /** Common name of the client's certificate. Only trustworthy when it was verified. */

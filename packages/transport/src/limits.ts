@@ -48,7 +48,7 @@ export interface Limits {
   readonly handshakeMs: number;
   /** An HTTP/2 header block, an HTTP/1.1 request head. */
   readonly headersMs: number;
-  /** An HTTP/1.1 connection without a request. */
+  /** An HTTP/1.1 connection without a request; 0: no limit. */
   readonly idleMs: number;
   /** Silence after which the server sends a PING; 0: never. */
   readonly keepAliveIntervalMs: number;

@@ -99,8 +99,15 @@ export class Http1Call implements HttpCall {
   }
 
   write(text: string): boolean {
-    if (this.#response.destroyed || this.#response.write(text)) return true;
-    // Newer versions of Node keep the text in the response, and hand it to the socket on the next tick.
+    const response = this.#response;
+    if (response.destroyed) return true;
+    // Each text is a chunk of its own. Node merges the writes of a tick into one chunk unless the socket is corked already.
+    const { socket } = response;
+    if (socket?.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(() => socket.uncork());
+    }
+    if (response.write(text)) return true;
     process.nextTick(() => this.#backlog.wrote(this.#request.socket));
     return false;
   }

@@ -33,6 +33,10 @@ export class Http1Exchange implements BodySource, ResponseSink {
     return this.body !== undefined && !this.request.complete && !this.response.writableEnded;
   }
 
+  get hasResponded(): boolean {
+    return this.response.headersSent;
+  }
+
   async run(handler: HttpHandler, info: HttpInfo, logger: Logger): Promise<void> {
     const { request } = this;
     const headers: [string, string][] = [];

@@ -4,6 +4,7 @@ import type { Clock, Logger } from "@quorate/common";
 import type { PeerInfo } from "../http2/engine.js";
 import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
+import { HeadNormalizer, normalizeInput } from "./head-normalizer.js";
 import { answerTo, badRequest, unknownCoding } from "./http1-errors.js";
 import { Http1Exchange } from "./http1-exchange.js";
 import { Http1Call } from "./http1-call.js";
@@ -19,6 +20,9 @@ import { requestsUpgradedIf } from "./upgrade-choice.js";
  * connection.
  */
 const substituteMethod = "SOURCE";
+
+/** How long a page may take after its client has closed the sending side. */
+const halfClosedMs = 1000;
 
 type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog; backlog: SocketBacklog }>;
 
@@ -43,6 +47,7 @@ export class Http1Server {
   private server: Server | undefined;
   private readonly peers = new WeakMap<Socket, PeerInfo>();
   private readonly pipelines = new WeakMap<Socket, PipelineBound>();
+  private readonly stopNormalizing = new WeakMap<Socket, () => void>();
   private readonly methods = new WeakMap<Socket, string>();
   private readonly running = new Map<Socket, Running>();
   private readonly ports: Http1Ports;
@@ -62,11 +67,24 @@ export class Http1Server {
     socket.on("close", () => this.running.delete(socket));
     const [known, method] = knownMethod(bytes);
     if (method !== undefined) this.methods.set(socket, method);
-    if (known.length > 0) socket.unshift(known);
+    const normalizer = new HeadNormalizer();
+    if (known.length > 0) socket.unshift(normalizer.normalize(known));
     this.server ??= this.open();
     this.server.emit("connection", socket);
+    this.stopNormalizing.set(socket, normalizeInput(socket, normalizer));
     this.pipelines.set(socket, new PipelineBound(socket));
+    socket.allowHalfOpen = true;
+    socket.on("end", () => this.onHalfClose(socket));
     socket.resume();
+  }
+
+  /** A probe such as `printf ... | nc` closes its side and still reads the page. Any other client has gone. */
+  private onHalfClose(socket: Socket): void {
+    const exchange = this.running.get(socket);
+    if (exchange instanceof Http1Exchange && !exchange.hasResponded) {
+      const timer = this.ports.clock.after(halfClosedMs, () => socket.end());
+      socket.once("close", () => timer.cancel());
+    } else socket.end();
   }
 
   /** Node's server, which is made for the first connection that needs it. */
@@ -89,6 +107,7 @@ export class Http1Server {
     server.on("checkExpectation", (request, response) => this.serve(request, response, "other"));
     server.on("connect", (request: IncomingMessage, socket: Socket) => this.serveConnect(request, socket));
     server.on("clientError", (error: Error, socket: Socket) => this.onClientError(error, socket));
+    Object.assign(server, { httpAllowHalfOpen: true }); // decided in `onHalfClose`
     server.maxHeadersCount = 0; // bytes are bounded
     server.emit("listening"); // starts its watch over slow requests
     return server;
@@ -163,6 +182,7 @@ export class Http1Server {
 
   /** The library is loaded by the first client that wants it: a start does not wait for it. */
   private serveUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    this.stopNormalizing.get(socket)?.();
     const calls = this.calls as HttpCalls;
     const info = infoOf(request, this.peers.get(socket) as PeerInfo, "GET");
     socket.on("error", () => {}); // "close" follows

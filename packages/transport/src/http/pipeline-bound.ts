@@ -23,12 +23,12 @@ export class PipelineBound {
   }
 
   readonly #closed = (): void => {
-    if (this.#open-- === openMax) this.#socket.resume();
+    // While Node has paused the socket for unsent responses, it must get no input. It resumes the socket itself.
+    const { _paused: isPausedByNode } = this.#socket as { _paused?: boolean };
+    if (this.#open-- === openMax && isPausedByNode !== true) this.#socket.resume();
   };
 
   #pauseIfFull(): void {
-    if (this.#open < openMax) return;
-    // Node's server stops reading on the event, which a socket that counts as paused would not emit again.
-    this.#socket.pause().emit("pause");
+    if (this.#open >= openMax) this.#socket.pause();
   }
 }

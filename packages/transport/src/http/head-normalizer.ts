@@ -1,0 +1,90 @@
+import type { Socket } from "node:net";
+
+const lineFeed = 10;
+const carriageReturn = 13;
+const crlf = Buffer.from("\r\n");
+/** Only this much of a line is kept. That is enough for every line that determines the framing. */
+const keptCharsMax = 256;
+
+/**
+ * Completes the bare line feeds in request heads, which Go accepts and Node's strict parser refuses. Node's lenient parser
+ * would accept them in chunk framing too, which allows request smuggling. Bodies pass unchanged, and the strict parser still
+ * validates everything.
+ */
+export class HeadNormalizer {
+  #state: "requestLine" | "headers" | "chunkSize" | "trailers" = "requestLine";
+  #bodyBytes = 0;
+  #contentLength = 0;
+  #isChunked = false;
+  #line = "";
+  #endsInReturn = false;
+
+  /** @returns `input` itself if it needs no change. */
+  normalize(input: Buffer): Buffer {
+    const parts: Buffer[] = [];
+    let copied = 0;
+    for (let at = 0; at < input.length; ) {
+      if (this.#bodyBytes > 0) {
+        const skipped = Math.min(this.#bodyBytes, input.length - at);
+        this.#bodyBytes -= skipped;
+        at += skipped;
+        continue;
+      }
+      const found = input.indexOf(lineFeed, at);
+      const end = found < 0 ? input.length : found;
+      this.#line += input.toString("latin1", at, end);
+      if (this.#line.length > keptCharsMax) this.#line = withoutPadding(this.#line).slice(0, keptCharsMax);
+      if (end > at) this.#endsInReturn = input[end - 1] === carriageReturn;
+      if (found < 0) break;
+      at = end + 1;
+      if (!this.#endsInReturn && (this.#state === "requestLine" || this.#state === "headers")) {
+        parts.push(input.subarray(copied, end), crlf);
+        copied = at;
+      }
+      this.#endLine();
+    }
+    return copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)]);
+  }
+
+  #endLine(): void {
+    const line = this.#line;
+    const isEmpty = line === "" || line === "\r";
+    this.#line = "";
+    this.#endsInReturn = false;
+    if (this.#state === "requestLine") {
+      this.#contentLength = 0;
+      this.#isChunked = false;
+      if (!isEmpty) this.#state = "headers";
+    } else if (this.#state === "chunkSize") {
+      const size = Number.parseInt(line, 16);
+      if (size > 0) this.#bodyBytes = size + crlf.length;
+      else this.#state = "trailers";
+    } else if (this.#state === "trailers") {
+      if (isEmpty) this.#state = "requestLine";
+    } else if (isEmpty) {
+      this.#state = this.#isChunked ? "chunkSize" : "requestLine";
+      this.#bodyBytes = this.#isChunked ? 0 : this.#contentLength;
+    } else if (/^content-length:/i.test(line)) this.#contentLength = Number(line.slice(line.indexOf(":") + 1));
+    else if (/^transfer-encoding:/i.test(line)) this.#isChunked = true;
+  }
+}
+
+/** Shortens runs of blanks, and the leading zeros of numbers. */
+function withoutPadding(line: string): string {
+  return line.replace(/[ \t]+/g, " ").replace(/\b0+/g, "0");
+}
+
+/**
+ * Normalizes all further input of a socket that has just been handed to Node's HTTP server.
+ * @returns a function that ends this, for a connection that changes to another protocol.
+ */
+export function normalizeInput(socket: Socket, normalizer: HeadNormalizer): () => void {
+  const { push } = socket;
+  socket.push = (input: Buffer | null) => push.call(socket, input && normalizer.normalize(input));
+  // Node's parser reads directly from the system unless somebody else listens for data.
+  const ignore = (): void => {};
+  socket.on("data", ignore).off("data", ignore);
+  return () => {
+    socket.push = push;
+  };
+}

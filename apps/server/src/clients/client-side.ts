@@ -1,5 +1,4 @@
 import type { Clock, Random, Tracer } from "@quorate/common";
-import { txnMessagesMax } from "@quorate/state-machine";
 import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
 import {
   type ConnectionRoom,
@@ -10,14 +9,14 @@ import {
   LocalCaller,
 } from "@quorate/transport";
 import type { Config, ListenerPlan } from "../config/config.js";
-import { grpcOverheadBytes } from "../core/contract/core-options.js";
+import { httpPolicy } from "../config/listener-policy.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import type { Front } from "../front/front.js";
 import { registerInterceptors } from "../front/interceptors.js";
 import { logRequestStats } from "../front/request-stats.js";
 import { Gateway } from "../gateway/gateway.js";
 import type { ClientObserver } from "../listen/observe-clients.js";
-import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
+import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
 import { CallMetrics } from "../metrics/call-metrics.js";
 import { type ClientLoad, collectTraffic } from "../metrics/collect-traffic.js";
 import type { Turn } from "../ports/turn.js";
@@ -148,32 +147,15 @@ export class ClientSide {
   }
 
   #optionsFor(plan: ListenerPlan): ListenerOptions {
-    const { http, tls, limits, keepAlive, memory } = this.#config;
-    // Ranges and watches stop at their own bounds. Beyond this, the client that has stalled longest is dropped.
-    const queuedBytes = Math.floor(1.25 * memory.responseBytes) + memory.watchBytes;
-    const heldBytes = Math.max(memory.requestBytes, 2 * messageBytesMaxOf(this.#config));
     return {
-      ...(plan.takesTls && tls !== undefined ? { tls: tlsOptionsOf(tls, plan, this.#ports) } : {}),
+      ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
       scheduler: this.#work,
       http: this.#servePage,
-      ...(http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
-      accepts: plan.accepts,
+      ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
       startsPaused: true,
       tracesRoots: true,
-      rejectedMessage: "rejected connection on client endpoint",
       room: this.#ports.room,
-      limits: {
-        maxConcurrentStreams: limits.concurrentStreamsMax,
-        queuedBytesPerConnection: queuedBytes,
-        queuedBytesTotal: queuedBytes,
-        admittedBytes: memory.admittedBytes,
-        heldBytesTotal: heldBytes,
-        maxReceiveBytes: messageBytesMaxOf(this.#config),
-        keepAliveMinPingMs: keepAlive.clientMinMs,
-        keepAliveIntervalMs: keepAlive.intervalMs,
-        keepAliveTimeoutMs: keepAlive.timeoutMs,
-      },
       onHandled: this.#onHandled,
     };
   }
@@ -199,19 +181,10 @@ export class ClientSide {
   };
 
   #openGateway(): Gateway {
-    const messageBytesMax = messageBytesMaxOf(this.#config);
-    const options = { services: this.#services, maxReceiveBytes: messageBytesMax, onHandled: this.#onHandled };
+    const policy = httpPolicy(this.#config);
+    const options = { services: this.#services, maxReceiveBytes: policy.messageBytesMax, onHandled: this.#onHandled };
     const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
     const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
-    const { http, limits, memory } = this.#config;
-    const nestedMessagesMax = txnMessagesMax(limits.txnOperationsMax);
-    return new Gateway(
-      { ...http, messageBytesMax, nestedMessagesMax, heldBytesMax: memory.requestBytes },
-      { caller, needsCallers, turn: (run, peer) => this.#work.defer(peer, run) },
-    );
+    return new Gateway(policy, { caller, needsCallers, turn: (run, peer) => this.#work.defer(peer, run) });
   }
-}
-
-function messageBytesMaxOf({ limits }: Config): number {
-  return limits.requestBytesMax + grpcOverheadBytes;
 }

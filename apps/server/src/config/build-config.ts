@@ -1,18 +1,15 @@
 import { assert } from "@quorate/common";
 import type { MaintenanceOptions } from "../core/contract/core-options.js";
-import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir";
-import { join } from "node:path";
-import { type OwnCertificate, ownCertificateFiles } from "../certificates/self-signed.js";
 import { backupSettings } from "./backup-settings.js";
-import type { Config, ListenerPlan, PeerTlsSettings, RegistrySettings, TlsSettings } from "./config.js";
+import type { Config, RegistrySettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
 import { joinSettings } from "./join-settings.js";
+import { listenerSettings, takesCertificateNames } from "./listener-policy.js";
 import type { LogSettings } from "./log-settings.js";
 import type { Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
 import { bcryptCosts, parseRetention } from "./start-checks.js";
-import { openSslSuite, parseTlsVersion, usualSuites } from "./tls-settings.js";
 import { planTokens, type TokenPlan } from "./token-plan.js";
 import { divideMemory } from "./memory-budget.js";
 
@@ -46,9 +43,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       learnersMax: settings["max-learners"],
     },
     advertisedClientUrls: settings["advertise-client-urls"].map((url) => url.text),
-    peerListeners: planListeners(settings, "listen-peer-urls", "combined"),
-    clientListeners: clientListeners(settings),
-    metricsListeners: planListeners(settings, "listen-metrics-urls", "httpOnly"),
+    ...listenerSettings(settings),
     raft: raftConfig(settings),
     store: storeConfig(settings),
     limits: limitsConfig(settings),
@@ -60,13 +55,6 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       availableBytes,
     },
     blockFile: { directory: settings["block-file-dir"] || undefined, bytesMax: settings["block-file-size"] },
-    keepAlive: {
-      clientMinMs: settings["grpc-keepalive-min-time"],
-      intervalMs: settings["grpc-keepalive-interval"],
-      timeoutMs: settings["grpc-keepalive-timeout"],
-    },
-    tls: tlsConfig(settings),
-    peerTls: peerTlsConfig(settings),
     http: {
       isGatewayOn: settings["enable-grpc-gateway"],
       corsOrigins: settings.cors,
@@ -78,7 +66,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     auth: {
       tokens: tokenPlan(settings),
       bcryptCost: bcryptCost(settings["bcrypt-cost"]),
-      takesCertificateNames: settings["client-cert-auth"],
+      takesCertificateNames: takesCertificateNames(settings),
     },
     log,
     metrics: metricsConfig(settings),
@@ -166,81 +154,6 @@ function limitsConfig(settings: Settings): Config["limits"] {
   };
 }
 
-function tlsConfig(settings: Settings): TlsSettings | undefined {
-  const given = { certFile: settings["cert-file"], keyFile: settings["key-file"] };
-  const own = settings["auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "client") : undefined;
-  const files = own === undefined ? given : ownCertificateFiles(own.directory);
-  if (!isAnyGiven(files)) return undefined;
-  return {
-    ...files,
-    // A member with a certificate of its own asks for none, as etcd.
-    trustedCaFile: own === undefined ? orUndefined(settings["trusted-ca-file"]) : undefined,
-    // A CA to check against makes etcd ask for certificates even when the flag is not set.
-    requiresClientCertificate:
-      own === undefined && (settings["client-cert-auth"] || settings["trusted-ca-file"] !== ""),
-    allowedCommonNames: [],
-    allowedHostnames: settings["client-cert-allowed-hostname"],
-    checksClientAddress: false,
-    revocationFile: orUndefined(settings["client-crl-file"]),
-    ownCertificate: own,
-    ...tlsVersions(settings),
-  };
-}
-
-function peerTlsConfig(settings: Settings): PeerTlsSettings | undefined {
-  const given = { certFile: settings["peer-cert-file"], keyFile: settings["peer-key-file"] };
-  const own = settings["peer-auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "peer") : undefined;
-  const files = own === undefined ? given : ownCertificateFiles(own.directory);
-  if (!isAnyGiven(files)) return undefined;
-  return {
-    ...files,
-    clientCertFile: orUndefined(settings["peer-client-cert-file"]) ?? files.certFile,
-    clientKeyFile: orUndefined(settings["peer-client-key-file"]) ?? files.keyFile,
-    trustedCaFile: orUndefined(settings["peer-trusted-ca-file"]),
-    requiresClientCertificate: settings["peer-client-cert-auth"] || settings["peer-trusted-ca-file"] !== "",
-    allowedCommonNames: settings["peer-cert-allowed-cn"],
-    allowedHostnames: settings["peer-cert-allowed-hostname"],
-    checksClientAddress: !settings["peer-skip-client-san-verification"],
-    revocationFile: orUndefined(settings["peer-crl-file"]),
-    ownCertificate: own,
-    ...tlsVersions(settings),
-  };
-}
-
-/** Files that were given count more than the wish for a certificate of one's own. */
-function isAnyGiven({ certFile, keyFile }: { certFile: string; keyFile: string }): boolean {
-  return certFile !== "" || keyFile !== "";
-}
-
-function ownCertificate(settings: Settings, kind: "client" | "peer"): OwnCertificate {
-  const urls =
-    kind === "peer"
-      ? settings["listen-peer-urls"]
-      : [...settings["listen-client-urls"], ...settings["listen-client-http-urls"]];
-  return {
-    directory: join(settings["data-dir"], "fixtures", kind),
-    hosts: [...new Set(urls.map((url) => url.host).filter((host) => host !== ""))],
-    validYears: settings["self-signed-cert-validity"],
-  };
-}
-
-function tlsVersions(settings: Settings): Pick<TlsSettings, "minVersion" | "maxVersion" | "ciphers"> {
-  const suites = settings["cipher-suites"].map(openSslSuite).filter((suite) => suite !== undefined);
-  const version = (name: string) => {
-    const parsed = parseTlsVersion(name);
-    return "version" in parsed ? parsed.version : undefined;
-  };
-  return {
-    minVersion: version(settings["tls-min-version"]),
-    maxVersion: version(settings["tls-max-version"]),
-    ciphers: (suites.length === 0 ? usualSuites : suites).join(":"),
-  };
-}
-
-function orUndefined(text: string): string | undefined {
-  return text === "" ? undefined : text;
-}
-
 function metricsConfig(settings: Settings): Config["metrics"] {
   const address = settings["metrics-export-address"];
   return {
@@ -293,47 +206,6 @@ function bcryptCost(given: number): number {
 
 function allWhenEmpty(names: readonly string[]): readonly string[] {
   return names.length === 0 || (names.length === 1 && names[0] === "") ? ["*"] : names;
-}
-
-function clientListeners(settings: Settings): readonly ListenerPlan[] {
-  const isSplit = settings["listen-client-http-urls"].length > 0;
-  const clients = planListeners(settings, "listen-client-urls", isSplit ? "grpcOnly" : "combined");
-  return [...clients, ...planListeners(settings, "listen-client-http-urls", "httpOnly")];
-}
-
-/** One socket for each address; the URLs say whether it takes TLS, plain connections, or both. */
-function planListeners(
-  settings: Settings,
-  name: "listen-peer-urls" | "listen-client-urls" | "listen-client-http-urls" | "listen-metrics-urls",
-  accepts: ListenerPlan["accepts"],
-): readonly ListenerPlan[] {
-  const plans = new Map<string, ListenerPlan>();
-  for (const url of settings[name]) {
-    const served = settings[name].find((other) => alsoServes(other, url)) ?? url;
-    const address = addressOf(served, { sharesPort: settings["socket-reuse-port"] });
-    const key = "path" in address ? address.path : `${address.host} ${address.port}`;
-    const known = plans.get(key);
-    plans.set(key, {
-      address,
-      urls: [...(known?.urls ?? []), url.text],
-      accepts,
-      takesPlain: known?.takesPlain === true || !isSecure(url),
-      takesTls: known?.takesTls === true || isSecure(url),
-    });
-  }
-  return [...plans.values()];
-}
-
-/** Whether the listener of one URL serves another too, which then could not be bound beside it. */
-function alsoServes(listener: MemberUrl, url: MemberUrl): boolean {
-  if (listener.scheme !== url.scheme || listener.port !== url.port || url.scheme.startsWith("unix")) return false;
-  if (listener.host === "0.0.0.0") return url.host.includes(":") || url.host === "localhost";
-  return listener.host === "127.0.0.1" && url.host === "localhost";
-}
-
-function addressOf(url: MemberUrl, { sharesPort }: { sharesPort: boolean }): ListenerPlan["address"] {
-  if (url.scheme.startsWith("unix")) return { path: socketPath(url) };
-  return { host: url.host, port: Number(url.port), ...(sharesPort ? { sharesPort } : {}) };
 }
 
 function deepFreeze<Value>(value: Value): Value {

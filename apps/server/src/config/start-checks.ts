@@ -72,6 +72,10 @@ function warn(message: string, fields?: LogLine["fields"]): LogLine {
   return fields === undefined ? { level: "warn", message } : { level: "warn", message, fields };
 }
 
+function withWarning(check: StartCheck, applies: boolean, message: string): StartCheck {
+  return applies ? { ...check, lines: [...check.lines, warn(message)] } : check;
+}
+
 function checkSuites(settings: Settings): StartCheck {
   const unknown = settings["cipher-suites"].find((suite) => suite !== "" && openSslSuite(suite) === undefined);
   return unknown === undefined ? fine : failed(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
@@ -172,7 +176,14 @@ function checkPeerFiles(settings: Settings, readFile: ReadFile): StartCheck {
       : undefined);
   if (error !== undefined) return failed(error, [{ level: "error", message: "bootstrap failed", fields: { error } }]);
   if (keyFile !== "") return fine;
-  if (settings["peer-auto-tls"]) return checkValidity(settings);
+  if (settings["peer-auto-tls"]) {
+    const verifiesPeers = settings["peer-client-cert-auth"] || settings["peer-trusted-ca-file"] !== "";
+    return withWarning(
+      checkValidity(settings),
+      verifiesPeers,
+      "peers with generated certificates will be rejected: --peer-auto-tls does not turn off --peer-client-cert-auth and --peer-trusted-ca-file, as it does in etcd",
+    );
+  }
   const secure = settings["listen-peer-urls"].find(isSecure);
   if (secure === undefined) return fine;
   const address = `${secure.scheme}://${secure.host}:${secure.port}`;
@@ -189,7 +200,14 @@ function checkClientFiles(settings: Settings, readFile: ReadFile): StartCheck {
   const certFile = settings["cert-file"];
   const keyFile = settings["key-file"];
   const areGiven = isGiven(certFile, keyFile);
-  if (settings["auto-tls"] && !areGiven) return checkValidity(settings);
+  if (settings["auto-tls"] && !areGiven) {
+    const verifiesClients = settings["client-cert-auth"] || settings["trusted-ca-file"] !== "";
+    return withWarning(
+      checkValidity(settings),
+      verifiesClients,
+      "clients need no certificate: --auto-tls turns off --client-cert-auth and --trusted-ca-file",
+    );
+  }
   const lines = settings["auto-tls"] ? [warn("ignoring client auto TLS since certs given")] : [];
   const urls = [
     ...settings["listen-client-urls"],

@@ -3,6 +3,7 @@ import { JsonStream } from "./json-stream.js";
 import { type ClientTurn, jsonPieces, sendPieces, sliceBytes } from "./large-answer.js";
 import { errorLine, type Refusal, refusalOf, streamRefusalOf } from "./refusals.js";
 import type { Route } from "./routes.js";
+import type { WholeChunks } from "./whole-chunks.js";
 
 const successHeaders: HeaderPairs = [
   ["content-type", "application/json"],
@@ -37,13 +38,15 @@ function jsonOf(route: Route, bytes: Uint8Array): string {
   return route.response.json.format(route.response.wire.decode(bytes) as object);
 }
 
+type PieceRecipient = Readonly<{ http: Pick<HttpCall, "write">; route: Route }>;
+
 /** Writes the JSON of a message that comes in pieces. */
 class PiecewiseJson {
-  readonly #to: Recipient;
+  readonly #to: PieceRecipient;
   readonly #around: readonly [before: string, after: string];
   #stream: JsonStream | undefined;
 
-  constructor(to: Recipient, around: readonly [before: string, after: string]) {
+  constructor(to: PieceRecipient, around: readonly [before: string, after: string]) {
     this.#to = to;
     this.#around = around;
   }
@@ -114,11 +117,13 @@ export class OneAnswer implements LocalReplies {
 export class ManyAnswers implements LocalReplies {
   readonly #to: Recipient;
   readonly #pieces: PiecewiseJson;
+  readonly #chunks: WholeChunks;
   #hasBegun = false;
 
-  constructor(to: Recipient) {
+  constructor(to: Recipient, chunks: WholeChunks) {
+    this.#chunks = chunks;
     this.#to = to;
-    this.#pieces = new PiecewiseJson(to, ['{"result":', "}\n"]);
+    this.#pieces = new PiecewiseJson({ http: chunks, route: to.route }, ['{"result":', "}\n"]);
   }
 
   message(parts: readonly Uint8Array[]): boolean {
@@ -141,7 +146,8 @@ export class ManyAnswers implements LocalReplies {
     if (status.code !== Code.OK && !this.#hasBegun)
       return refuse(this.#to.http, streamRefusalOf(status), this.#to.common);
     this.#begin();
-    if (this.#pieces.isUnfinished) this.#to.http.write("\n");
+    // An unfinished message that is still held is dropped. One that has left in part needs the end of its line.
+    if (this.#pieces.isUnfinished && this.#chunks.release() === "") this.#to.http.write("\n");
     if (status.code !== Code.OK) this.#to.http.write(errorLine(status));
     this.#to.http.end();
   }

@@ -1,24 +1,27 @@
 import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo, LocalCaller, LocalOrigin } from "@quorate/transport";
-import { allowedOrigin, corsHeaders, isHostAllowed, isHostWellFormed } from "../http/front-door.js";
-import { findPath, hostOfTarget } from "../http/request-path.js";
+import { type AccessPolicy, accessRefusal, allowedOrigin, corsHeaders } from "../http/front-door.js";
+import { findPath } from "../http/request-path.js";
 import { ManyAnswers, OneAnswer, refuse } from "./answers.js";
 import type { ClientTurn } from "./large-answer.js";
 import { type Origin, readOrigin } from "./origin.js";
 import { refusalOf, unknownPath, wrongMethod } from "./refusals.js";
 import { BodyBudget, encodeRequest, ManyMessages, WholeBody } from "./request-body.js";
 import { type Route, routes } from "./routes.js";
+import { type ChunkBudget, WholeChunks } from "./whole-chunks.js";
 
 /** What the gateway needs to know. */
-export type GatewayOptions = Readonly<{
-  corsOrigins: readonly string[];
-  hostWhitelist: readonly string[];
-  /** Largest message that a method takes, in bytes of protobuf. */
-  messageBytesMax: number;
-  /** Nested messages of one request. Only a transaction can have many. */
-  nestedMessagesMax?: number | undefined;
-  /** Bytes of all request bodies that are being received. */
-  heldBytesMax?: number | undefined;
-}>;
+export type GatewayOptions = AccessPolicy &
+  Readonly<{
+    corsOrigins: readonly string[];
+    /** Largest message that a method takes, in bytes of protobuf. */
+    messageBytesMax: number;
+    /** Nested messages of one request. Only a transaction can have many. */
+    nestedMessagesMax?: number | undefined;
+    /** Bytes of all request bodies that are being received. */
+    heldBytesMax?: number | undefined;
+    /** Bytes of all streamed messages that are being assembled into HTTP chunks. */
+    assembledBytesMax: number;
+  }>;
 
 /**
  * JSON takes more room than protobuf: base64 a third, names and quotes several times what they
@@ -44,6 +47,7 @@ export class Gateway implements HttpCalls {
   readonly #needsCallers: () => boolean;
   readonly #turn: ClientTurn;
   readonly #budget: BodyBudget;
+  readonly #chunkBudget: ChunkBudget;
   readonly #known = new WeakMap<HeaderPairs, Headers>();
 
   /** @param ports.needsCallers whether clients have to say who they are. */
@@ -52,6 +56,7 @@ export class Gateway implements HttpCalls {
     this.#caller = ports.caller;
     this.#needsCallers = ports.needsCallers;
     this.#turn = ports.turn;
+    this.#chunkBudget = { freeBytes: options.assembledBytesMax };
     const bytesMax = options.messageBytesMax * jsonPerMessage;
     this.webSocketBytesMax = bytesMax;
     this.#budget = new BodyBudget({
@@ -78,9 +83,7 @@ export class Gateway implements HttpCalls {
   };
 
   #isWelcome(info: HttpInfo): boolean {
-    if (!isHostWellFormed(info.host ?? "")) return false;
-    if (info.isTls) return info.commonName === undefined || !this.#needsCallers();
-    return isHostAllowed(hostOfTarget(info.target) ?? info.host, this.#options.hostWhitelist);
+    return accessRefusal(info, this.#options, this.#needsCallers) === undefined;
   }
 
   #serve(http: HttpCall, route: Route): void {
@@ -113,15 +116,7 @@ export class Gateway implements HttpCalls {
     const call = (body: Uint8Array): void => {
       const message = encodeRequest(route, body, this.#options.nestedMessagesMax);
       if ("code" in message) return refuse(http, refusalOf(message), common);
-      const Answer = route.answersMany ? ManyAnswers : OneAnswer;
-      const resume = (): void => local.resume();
-      const local = this.#caller.call(
-        route.path,
-        origin,
-        new Answer({ http, route, common, turn: this.#turn, resume }),
-      );
-      http.onGone(() => local.cancel());
-      if (route.answersMany) http.onDrain(resume);
+      const local = this.#call(http, route, origin, common);
       local.request(message);
       local.halfClose();
     };
@@ -131,15 +126,21 @@ export class Gateway implements HttpCalls {
   }
 
   #serveMany(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {
-    const resume = (): void => local.resume();
-    const local = this.#caller.call(
-      route.path,
-      origin,
-      new ManyAnswers({ http, route, common, turn: this.#turn, resume }),
-    );
-    http.onGone(() => local.cancel());
-    http.onDrain(resume);
+    const local = this.#call(http, route, origin, common);
     http.readBody(new ManyMessages(route, http, local, this.#budget, (run) => this.#turn(run, origin.peer)));
+  }
+
+  #call(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): ReturnType<LocalCaller["call"]> {
+    const resume = (): void => local.resume();
+    const to = { http, route, common, turn: this.#turn, resume };
+    const chunks = route.answersMany ? new WholeChunks(http, this.#chunkBudget) : undefined;
+    const local = this.#caller.call(route.path, origin, chunks ? new ManyAnswers(to, chunks) : new OneAnswer(to));
+    http.onGone(() => {
+      chunks?.release();
+      local.cancel();
+    });
+    if (route.answersMany) http.onDrain(resume);
+    return local;
   }
 }
 

@@ -66,10 +66,11 @@ function readTimeout(text: string): number | undefined {
 function webSocketHeaders(headers: HeaderPairs): HeaderPairs {
   const find = (wanted: string): string | undefined => headers.find(([name]) => name.toLowerCase() === wanted)?.[1];
   const agent = ["user-agent", find("user-agent") ?? ""] as const;
-  const [scheme, token] = (find("sec-websocket-protocol") ?? "").split(",").map((part) => part.trim());
-  if (scheme === "Bearer" && token !== undefined) return [agent, ["authorization", `Bearer ${token}`]];
   const cookie = /(?:^|;\s*)token=([^;]*)/.exec(find("cookie") ?? "")?.[1];
-  return cookie === undefined ? [agent] : [agent, ["authorization", `Bearer ${cookie}`]];
+  const [scheme, offered] = (find("sec-websocket-protocol") ?? "").split(",").map((part) => part.trim());
+  // As in etcd, the cookie takes precedence.
+  const token = cookie ?? (scheme === "Bearer" ? offered : undefined);
+  return token === undefined ? [agent] : [agent, ["authorization", `Bearer ${token}`]];
 }
 
 /** What is wrong with base64 with or without padding, in Go's words. */

@@ -1,12 +1,43 @@
+import type { HttpInfo } from "@quorate/transport";
 import { errorText } from "./answers.js";
+import { findPath, hostOfTarget } from "./request-path.js";
 
 const anything = "*";
+
+/** The part of a client port's policy that decides which HTTP requests are served. */
+export type AccessPolicy = Readonly<{
+  isGatewayOn: boolean;
+  /** Names in Host headers that are answered on connections without TLS; `*` for all. */
+  hostWhitelist: readonly string[];
+  /** A client certificate names a user. */
+  takesCertificateNames: boolean;
+}>;
+
+/** The response to a request that neither the pages nor the gateway may serve, or undefined. */
+export function accessRefusal(
+  info: HttpInfo,
+  policy: AccessPolicy,
+  isAuthEnabled: () => boolean,
+): Response | undefined {
+  if (!isHostWellFormed(info.host ?? "")) return malformedHost();
+  if (!info.isTls) {
+    const host = hostOfTarget(info.target) ?? info.host;
+    return isHostAllowed(host, policy.hostWhitelist) ? undefined : hostNotAllowed(host);
+  }
+  const namesUser = policy.takesCertificateNames && Boolean(info.commonName) && isAuthEnabled();
+  return namesUser && policy.isGatewayOn && isCallPath(findPath(info.target) ?? "") ? certificateIgnored() : undefined;
+}
+
+/** Where methods are called by HTTP: those of etcd's API and our own. */
+export function isCallPath(path: string): boolean {
+  return path.startsWith("/v3/") || path.startsWith("/quorate/");
+}
 
 /**
  * True when the name in a Host header may be used. The port does not count; everything else does,
  * case included.
  */
-export function isHostAllowed(host: string | undefined, whitelist: readonly string[]): boolean {
+function isHostAllowed(host: string | undefined, whitelist: readonly string[]): boolean {
   return whitelist.includes(anything) || whitelist.includes(nameOf(host ?? ""));
 }
 
@@ -17,18 +48,18 @@ function nameOf(host: string): string {
 }
 
 /** True when a Host header holds only what names, addresses and ports are made of. */
-export function isHostWellFormed(host: string): boolean {
+function isHostWellFormed(host: string): boolean {
   return /^[!$%&'()*+,\-.0-9:;=A-Z[\]_a-z~]*$/.test(host);
 }
 
 /** The answer to a Host header that is no name at all. */
-export function malformedHost(): Response {
+function malformedHost(): Response {
   const headers = { "content-type": "text/plain; charset=utf-8", connection: "close" };
   return new Response("400 Bad Request: malformed Host header", { status: 400, headers });
 }
 
 /** The answer to a host that is not on the list. */
-export function hostNotAllowed(host: string | undefined): Response {
+function hostNotAllowed(host: string | undefined): Response {
   return errorText(
     421,
     `
@@ -49,7 +80,7 @@ This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-201
  * The answer to a client whose certificate names it, while clients have to say who they are:
  * through the gateway the name would not count, and the client would be taken for nobody.
  */
-export function certificateIgnored(): Response {
+function certificateIgnored(): Response {
   return errorText(
     400,
     "CommonName of client sending a request against gateway will be ignored and not used as expected\n",

@@ -2,32 +2,22 @@ import type { HttpHandler, HttpInfo } from "@quorate/transport";
 import { errorText, methodNotAllowed, notFound, text, withoutBody } from "./answers.js";
 import { type ConsoleMode, ConsolePages, type ConsolePorts, consoleRoot } from "./console-pages.js";
 import { type ProcessView, profilePage, varsPage } from "./debug-pages.js";
-import {
-  addCorsHeaders,
-  allowedOrigin,
-  certificateIgnored,
-  hostNotAllowed,
-  isHostAllowed,
-  isHostWellFormed,
-  malformedHost,
-} from "./front-door.js";
+import { type AccessPolicy, accessRefusal, addCorsHeaders, allowedOrigin, isCallPath } from "./front-door.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";
 import { isProbePath, type Probe, probePage } from "./probe-pages.js";
 import { Profiler, type Wait } from "./profiles.js";
-import { cleanPath, currentPath, findPath, hostOfTarget, parseTarget, redirect } from "./request-path.js";
+import { cleanPath, currentPath, parseTarget, redirect } from "./request-path.js";
 
 /** What is served, and to whom. */
-export type HttpOptions = Readonly<{
-  isGatewayOn: boolean;
-  isPprofOn: boolean;
-  /** The web console, which works through the gateway and is off without it. */
-  console: ConsoleMode;
-  /** Origins of web pages that may read answers; `*` for all. */
-  corsOrigins: readonly string[];
-  /** Names in Host headers that are answered on connections without TLS; `*` for all. */
-  hostWhitelist: readonly string[];
-}>;
+export type HttpOptions = AccessPolicy &
+  Readonly<{
+    isPprofOn: boolean;
+    /** The web console, which works through the gateway and is off without it. */
+    console: ConsoleMode;
+    /** Origins of web pages that may read answers; `*` for all. */
+    corsOrigins: readonly string[];
+  }>;
 
 /** The world of the pages. */
 export type HttpPorts = HealthPorts &
@@ -60,12 +50,8 @@ export function createClientHandler(options: HttpOptions, ports: HttpPorts): Htt
     memberPages(ports),
   ]);
   return async (request, info) => {
-    const host = hostOfTarget(info.target) ?? info.host;
-    if (!isHostWellFormed(info.host ?? "")) return finish(malformedHost(), info);
-    if (!info.isTls && !isHostAllowed(host, options.hostWhitelist)) return finish(hostNotAllowed(host), info);
-    const isNamed = info.isTls && info.commonName !== undefined && ports.member.needsCallers();
-    if (isNamed && options.isGatewayOn && isCallPath(findPath(info.target) ?? ""))
-      return finish(certificateIgnored(), info);
+    const refusal = accessRefusal(info, options, () => ports.member.needsCallers());
+    if (refusal !== undefined) return finish(refusal, info);
     const origin = allowedOrigin(request.headers.get("origin") ?? undefined, options.corsOrigins);
     const answer =
       info.method === "OPTIONS"
@@ -120,11 +106,6 @@ async function route(pages: Pages, request: Request, info: HttpInfo, prefixes: r
 
 function gatewayPages(options: HttpOptions, ports: HttpPorts): Pages {
   return ({ path }) => (options.isGatewayOn && isCallPath(path) ? ports.strayCalls(path) : undefined);
-}
-
-/** Where methods are called by HTTP: those of etcd's API and our own. */
-function isCallPath(path: string): boolean {
-  return path.startsWith("/v3/") || path.startsWith("/quorate/");
 }
 
 function debugPages(options: HttpOptions, ports: HttpPorts): Pages {

@@ -6,7 +6,8 @@ import {
   type ListenerPorts,
   type TlsOptions,
 } from "@quorate/transport";
-import type { ListenerPlan, TlsSettings } from "../config/config.js";
+import type { Config, ListenerPlan, TlsSettings } from "../config/config.js";
+import { type ListenerKind, listenerPolicy } from "../config/listener-policy.js";
 import { listenFailed } from "../failure/listen-failure.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import { type CertificateCheck, clientCertificateCheck, type NameService } from "./client-certificate.js";
@@ -22,7 +23,7 @@ export type OpenListener = Readonly<{ plan: ListenerPlan; listener: Listener }>;
  */
 export async function openListeners(
   wanted: Readonly<{
-    kind: "peer" | "client" | "metrics";
+    kind: ListenerKind;
     plans: readonly ListenerPlan[];
     optionsFor(plan: ListenerPlan): ListenerOptions;
   }>,
@@ -39,6 +40,17 @@ export async function openListeners(
     opened.push({ plan, listener });
   }
   return undefined;
+}
+
+/** The policy of a port, as options of its listener. The caller adds the handlers. */
+export function listenerOptions(
+  config: Config,
+  kind: ListenerKind,
+  plan: ListenerPlan,
+  ports: Parameters<typeof tlsOptionsOf>[2],
+): ListenerOptions {
+  const { tls, ...options } = listenerPolicy(config, kind, plan);
+  return tls === undefined ? options : { ...options, tls: tlsOptionsOf(tls, plan, ports) };
 }
 
 /** TLS of a listener, with files that are read again at each handshake. */

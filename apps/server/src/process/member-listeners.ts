@@ -6,11 +6,11 @@ import {
   type HttpHandler,
   type ListenerOptions,
   type ListenerPorts,
-  peerLimitsFor,
 } from "@quorate/transport";
 import { ensureOwnCertificate } from "../certificates/self-signed.js";
 import { ClientSide } from "../clients/client-side.js";
 import type { ListenerPlan } from "../config/config.js";
+import { httpPolicy } from "../config/listener-policy.js";
 import { serverVersion } from "../config/usage.js";
 import { repairPath } from "../failure/advice.js";
 import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -25,7 +25,7 @@ import { createPeerHandler, type EtcdPages } from "../http/peer-pages.js";
 import type { Wait } from "../http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../listen/certificate-inventory.js";
 import { type ConnectionRooms, connectionRooms } from "../listen/connection-rooms.js";
-import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
+import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
 import type { Member } from "../member/member.js";
 import { collectCertificates } from "../metrics/collect-certificates.js";
 import { realConsoleFiles } from "../ports/console-files.js";
@@ -170,7 +170,7 @@ export class MemberListeners {
   #clientPages(): HttpHandler {
     const health = this.#healthPorts();
     const { process, wait } = this.#ports;
-    return createClientHandler(this.#context.config.http, {
+    return createClientHandler(httpPolicy(this.#context.config), {
       ...health,
       process,
       wait,
@@ -192,29 +192,13 @@ export class MemberListeners {
   }
 
   #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
-    const { peerTls, raft } = this.#context.config;
-    return {
-      ...(plan.takesTls && peerTls !== undefined ? { tls: tlsOptionsOf(peerTls, plan, this.#context) } : {}),
-      services: this.peerServices,
-      http,
-      accepts: "combined",
-      rejectedMessage: "rejected connection on peer endpoint",
-      room: this.#rooms.others,
-      limits: {
-        ...peerLimitsFor(this.#context.config.limits.requestBytesMax).listener,
-        keepAliveTimeoutMs: raft.readTimeoutMs,
-      },
-    };
+    const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
+    return { ...options, services: this.peerServices, http, room: this.#rooms.others };
   }
 
   #metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
-    const { tls } = this.#context.config;
-    const ports = { logger: this.#context.logger, observeClient: this.certificates.observeClient };
-    return {
-      ...(plan.takesTls && tls !== undefined ? { tls: tlsOptionsOf(tls, plan, ports) } : {}),
-      http,
-      accepts: "httpOnly",
-      room: this.#rooms.others,
-    };
+    const { config, logger } = this.#context;
+    const { observeClient } = this.certificates;
+    return { ...listenerOptions(config, "metrics", plan, { logger, observeClient }), http, room: this.#rooms.others };
   }
 }

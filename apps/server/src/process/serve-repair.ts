@@ -8,6 +8,7 @@ import {
   type ListenerOptions,
 } from "@quorate/transport";
 import type { ListenerPlan } from "../config/config.js";
+import { httpPolicy } from "../config/listener-policy.js";
 import { serverVersion } from "../config/usage.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import { refusalOf } from "../gateway/refusals.js";
@@ -16,7 +17,7 @@ import { createClientHandler, createMetricsHandler } from "../http/http-handler.
 import type { MemberView } from "../http/member-view.js";
 import { createPeerHandler } from "../http/peer-pages.js";
 import type { Wait } from "../http/profiles.js";
-import { type OpenListener, openListeners, tlsOptionsOf } from "../listen/open-listeners.js";
+import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
 import { realConsoleFiles } from "../ports/console-files.js";
 import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairEnd } from "../start/host.js";
@@ -46,7 +47,7 @@ export async function serveRepair(
 ): Promise<RepairEnd | StartFailure> {
   const message = (): string => `quorate: the member is repairing its database: ${repair.state}`;
   const health = { member: repairView(message), metrics, logger };
-  const pages = createClientHandler(config.http, {
+  const pages = createClientHandler(httpPolicy(config), {
     ...world,
     ...health,
     strayCalls: (path) => {
@@ -61,7 +62,7 @@ export async function serveRepair(
   const peerServices = new GrpcServices();
   network.register(peerServices);
   const clientOptions = (plan: ListenerPlan): ListenerOptions => ({
-    ...(plan.takesTls && config.tls !== undefined ? { tls: tlsOptionsOf(config.tls, plan, { logger }) } : {}),
+    ...listenerOptions(config, "client", plan, { logger }),
     http: pages,
     accepts: "http1Only",
     room: world.room,

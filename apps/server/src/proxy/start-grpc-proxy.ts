@@ -3,6 +3,7 @@ import type { Metrics } from "@quorate/telemetry";
 import { createLogger, createMeter, createMetrics } from "@quorate/telemetry";
 import { createListener, GrpcServices, type Listener, type ListenerOptions } from "@quorate/transport";
 import type { ListenerPlan } from "../config/config.js";
+import { httpTimeouts } from "../config/listener-policy.js";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { reasonOf } from "../failure/system-error.js";
 import { expiriesIn } from "../certificates/expiry.js";
@@ -111,6 +112,7 @@ class GrpcProxy implements RunningProgram {
       services: this.#services,
       http,
       limits: {
+        ...httpTimeouts,
         maxConcurrentStreams,
         streamHighWaterBytes,
         queuedBytesPerConnection: answerBytesMax,
@@ -194,7 +196,7 @@ class GrpcProxy implements RunningProgram {
 
   async #listenForMetrics(url: string, http: NonNullable<ListenerOptions["http"]>): Promise<void> {
     const { address, isSecure } = readPagesUrl(url);
-    await this.#listen(address, { http, accepts: "httpOnly" }, isSecure);
+    await this.#listen(address, { http, accepts: "httpOnly", limits: httpTimeouts, keepAliveOverTls: false }, isSecure);
     this.logger.info("gRPC proxy listening for metrics", { address: url });
   }
 

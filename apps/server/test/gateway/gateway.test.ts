@@ -6,7 +6,14 @@ import { Gateway, type GatewayOptions } from "../../src/gateway/gateway.js";
 import { RealClock } from "@quorate/common";
 import { FakeHttpCall } from "./fake-http-call.js";
 
-const open: GatewayOptions = { corsOrigins: ["*"], hostWhitelist: ["*"], messageBytesMax: 100 };
+const open: GatewayOptions = {
+  corsOrigins: ["*"],
+  hostWhitelist: ["*"],
+  isGatewayOn: true,
+  takesCertificateNames: true,
+  messageBytesMax: 100,
+  assembledBytesMax: 100,
+};
 
 /** A gateway before services that say what they were asked. */
 function build(options: Partial<GatewayOptions> = {}) {
@@ -222,6 +229,13 @@ describe("what is no call of a method", () => {
     const secure = { isTls: true, host: "evil.example" };
     expect(gateway.handle(new FakeHttpCall("/v3/kv/put", {}, secure))).toBe(true);
     expect(gateway.handle(new FakeHttpCall("/v3/kv/put", {}, { ...secure, commonName: "alice" }))).toBe(false);
+  });
+
+  it("does not include a certificate whose name stands for no user", () => {
+    const { gateway, calls } = build({ takesCertificateNames: false });
+    const call = new FakeHttpCall("/v3/lease/keepalive", {}, { isTls: true, commonName: "alice" });
+    expect([gateway.upgrades(call.info), gateway.handle(call)]).toEqual([true, true]);
+    expect(calls.map(({ peer }) => peer.commonName)).toEqual([undefined]);
   });
 
   it("is told to a WebSocket in a message", () => {

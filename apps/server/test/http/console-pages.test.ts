@@ -9,6 +9,7 @@ const open: HttpOptions = {
   console: "on",
   corsOrigins: ["*"],
   hostWhitelist: ["*"],
+  takesCertificateNames: true,
 };
 
 function build(options: Partial<HttpOptions> = {}) {

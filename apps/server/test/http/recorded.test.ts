@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import type { HttpHandler } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
+import { httpPolicy } from "../../src/config/listener-policy.js";
 import type { Config } from "../../src/config/config.js";
 import { readConfig } from "../../src/config/read-config.js";
 import { createClientHandler, createMetricsHandler } from "../../src/http/http-handler.js";
@@ -91,7 +92,7 @@ describe("recorded answers of etcd", () => {
     member.leads = !flags.some((flag) => flag.includes("m3="));
     const world = buildPorts(member);
     const handlers = new Map<string, HttpHandler>([["port2", createMetricsHandler(world)]]);
-    const clients = createClientHandler(configOf(flags).http, world);
+    const clients = createClientHandler(httpPolicy(configOf(flags)), world);
     if (flags.some((flag) => flag.startsWith("--listen-client-http-urls"))) handlers.set("port2", clients);
     for (const [index, step] of steps.entries()) {
       if (isOfListener(step)) continue;

@@ -1,0 +1,227 @@
+// What each port of a member does, for gRPC and HTTP alike: its protocols, TLS, callers' identity, pings and limits.
+// docs/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
+import { join } from "node:path";
+import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir";
+import { txnMessagesMax } from "@quorate/state-machine";
+import { type Limits, type ListenerOptions, peerLimitsFor } from "@quorate/transport";
+import { type OwnCertificate, ownCertificateFiles } from "../certificates/self-signed.js";
+import { grpcOverheadBytes } from "../core/contract/core-options.js";
+import type { Config, ListenerPlan, PeerTlsSettings, TlsSettings } from "./config.js";
+import type { Settings } from "./settings.js";
+import { openSslSuite, parseTlsVersion, usualSuites } from "./tls-settings.js";
+
+export type ListenerKind = "peer" | "client" | "metrics";
+
+type ListenerPolicy = Pick<ListenerOptions, "accepts" | "limits" | "keepAliveOverTls" | "rejectedMessage"> &
+  Readonly<{ tls: TlsSettings | undefined }>;
+
+/** As in etcd, an idle connection stays open: closing it would race with the next request from a client's pool. */
+export const httpTimeouts = { idleMs: 0, headersMs: 300_000 } as const;
+/** grpc-go raises a shorter interval to this. */
+const pingIntervalMinMs = 1000;
+
+/** The policy of one port. */
+export function listenerPolicy(
+  config: Config,
+  kind: ListenerKind,
+  { accepts, takesTls }: ListenerPlan,
+): ListenerPolicy {
+  const tls = takesTls ? config[kind === "peer" ? "peerTls" : "tls"] : undefined;
+  const common = {
+    tls,
+    accepts,
+    rejectedMessage: `rejected connection on ${kind === "peer" ? "peer" : "client"} endpoint`,
+  };
+  switch (kind) {
+    case "peer": {
+      const { listener } = peerLimitsFor(config.limits.requestBytesMax);
+      return { ...common, limits: { ...listener, keepAliveTimeoutMs: config.raft.readTimeoutMs } };
+    }
+    case "client":
+      // In etcd, Go's HTTP server handles every TLS port that serves HTTP, and it ignores the gRPC keep-alive settings.
+      return { ...common, limits: clientLimits(config), keepAliveOverTls: accepts === "grpcOnly" };
+    case "metrics":
+      // etcd checks a client's address on this port as it does for a peer.
+      return {
+        ...common,
+        tls: tls && { ...tls, checksClientAddress: true },
+        limits: httpTimeouts,
+        keepAliveOverTls: false,
+      };
+  }
+}
+
+/** The policy of the pages and the JSON gateway on client ports. */
+export function httpPolicy(config: Config) {
+  const { http, auth, limits, memory } = config;
+  return {
+    ...http,
+    takesCertificateNames: auth.takesCertificateNames,
+    messageBytesMax: messageBytesMax(config),
+    nestedMessagesMax: txnMessagesMax(limits.txnOperationsMax),
+    heldBytesMax: memory.requestBytes,
+    assembledBytesMax: Math.floor(memory.responseBytes / 4),
+  };
+}
+
+/** Whether a client certificate names a user. With a CA file alone, it only admits the connection. */
+export function takesCertificateNames(settings: Settings): boolean {
+  return settings["client-cert-auth"];
+}
+
+function messageBytesMax({ limits }: Config): number {
+  return limits.requestBytesMax + grpcOverheadBytes;
+}
+
+function clientLimits(config: Config): Partial<Limits> {
+  const { limits, keepAlive, memory } = config;
+  // Ranges and watches stop at their own bounds. Beyond this, the client that has stalled longest is dropped.
+  const queuedBytes = Math.floor(1.25 * memory.responseBytes) + memory.watchBytes;
+  const sendsPings = keepAlive.intervalMs > 0 && keepAlive.timeoutMs > 0;
+  return {
+    ...httpTimeouts,
+    maxConcurrentStreams: limits.concurrentStreamsMax,
+    queuedBytesPerConnection: queuedBytes,
+    queuedBytesTotal: queuedBytes,
+    admittedBytes: memory.admittedBytes,
+    heldBytesTotal: Math.max(memory.requestBytes, 2 * messageBytesMax(config)),
+    maxReceiveBytes: messageBytesMax(config),
+    keepAliveMinPingMs: keepAlive.clientMinMs,
+    keepAliveIntervalMs: sendsPings ? Math.max(keepAlive.intervalMs, pingIntervalMinMs) : 0,
+    keepAliveTimeoutMs: keepAlive.timeoutMs,
+  };
+}
+
+/** The part of the configuration that describes the ports. */
+export function listenerSettings(
+  settings: Settings,
+): Pick<Config, `${ListenerKind}Listeners` | "keepAlive" | "tls" | "peerTls"> {
+  return {
+    peerListeners: planListeners(settings, "listen-peer-urls", "combined"),
+    clientListeners: clientListeners(settings),
+    metricsListeners: planListeners(settings, "listen-metrics-urls", "httpOnly"),
+    keepAlive: {
+      clientMinMs: settings["grpc-keepalive-min-time"],
+      intervalMs: settings["grpc-keepalive-interval"],
+      timeoutMs: settings["grpc-keepalive-timeout"],
+    },
+    tls: tlsConfig(settings),
+    peerTls: peerTlsConfig(settings),
+  };
+}
+
+function tlsConfig(settings: Settings): TlsSettings | undefined {
+  const given = { certFile: settings["cert-file"], keyFile: settings["key-file"] };
+  const own = settings["auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "client") : undefined;
+  const files = own === undefined ? given : ownCertificateFiles(own.directory);
+  if (!isAnyGiven(files)) return undefined;
+  return {
+    ...files,
+    // A member with a certificate of its own asks for none, as etcd.
+    trustedCaFile: own === undefined ? orUndefined(settings["trusted-ca-file"]) : undefined,
+    // A CA to check against makes etcd ask for certificates even when the flag is not set.
+    requiresClientCertificate:
+      own === undefined && (settings["client-cert-auth"] || settings["trusted-ca-file"] !== ""),
+    allowedCommonNames: [],
+    allowedHostnames: settings["client-cert-allowed-hostname"],
+    checksClientAddress: false,
+    revocationFile: orUndefined(settings["client-crl-file"]),
+    ownCertificate: own,
+    ...tlsVersions(settings),
+  };
+}
+
+function peerTlsConfig(settings: Settings): PeerTlsSettings | undefined {
+  const given = { certFile: settings["peer-cert-file"], keyFile: settings["peer-key-file"] };
+  const own = settings["peer-auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "peer") : undefined;
+  const files = own === undefined ? given : ownCertificateFiles(own.directory);
+  if (!isAnyGiven(files)) return undefined;
+  return {
+    ...files,
+    clientCertFile: orUndefined(settings["peer-client-cert-file"]) ?? files.certFile,
+    clientKeyFile: orUndefined(settings["peer-client-key-file"]) ?? files.keyFile,
+    trustedCaFile: orUndefined(settings["peer-trusted-ca-file"]),
+    requiresClientCertificate: settings["peer-client-cert-auth"] || settings["peer-trusted-ca-file"] !== "",
+    allowedCommonNames: settings["peer-cert-allowed-cn"],
+    allowedHostnames: settings["peer-cert-allowed-hostname"],
+    checksClientAddress: !settings["peer-skip-client-san-verification"],
+    revocationFile: orUndefined(settings["peer-crl-file"]),
+    ownCertificate: own,
+    ...tlsVersions(settings),
+  };
+}
+
+/** Files that were given count more than the wish for a certificate of one's own. */
+function isAnyGiven({ certFile, keyFile }: { certFile: string; keyFile: string }): boolean {
+  return certFile !== "" || keyFile !== "";
+}
+
+function ownCertificate(settings: Settings, kind: "client" | "peer"): OwnCertificate {
+  const urls =
+    kind === "peer"
+      ? settings["listen-peer-urls"]
+      : [...settings["listen-client-urls"], ...settings["listen-client-http-urls"]];
+  return {
+    directory: join(settings["data-dir"], "fixtures", kind),
+    hosts: [...new Set(urls.map((url) => url.host).filter((host) => host !== ""))],
+    validYears: settings["self-signed-cert-validity"],
+  };
+}
+
+function tlsVersions(settings: Settings): Pick<TlsSettings, "minVersion" | "maxVersion" | "ciphers"> {
+  const suites = settings["cipher-suites"].map(openSslSuite).filter((suite) => suite !== undefined);
+  const version = (name: string) => {
+    const parsed = parseTlsVersion(name);
+    return "version" in parsed ? parsed.version : undefined;
+  };
+  return {
+    minVersion: version(settings["tls-min-version"]),
+    maxVersion: version(settings["tls-max-version"]),
+    ciphers: (suites.length === 0 ? usualSuites : suites).join(":"),
+  };
+}
+
+function orUndefined(text: string): string | undefined {
+  return text === "" ? undefined : text;
+}
+
+function clientListeners(settings: Settings): readonly ListenerPlan[] {
+  const isSplit = settings["listen-client-http-urls"].length > 0;
+  const clients = planListeners(settings, "listen-client-urls", isSplit ? "grpcOnly" : "combined");
+  return [...clients, ...planListeners(settings, "listen-client-http-urls", "httpOnly")];
+}
+
+/** One socket for each address; the URLs say whether it takes TLS, plain connections, or both. */
+function planListeners(
+  settings: Settings,
+  name: "listen-peer-urls" | "listen-client-urls" | "listen-client-http-urls" | "listen-metrics-urls",
+  accepts: ListenerPlan["accepts"],
+): readonly ListenerPlan[] {
+  const plans = new Map<string, ListenerPlan>();
+  for (const url of settings[name]) {
+    const served = settings[name].find((other) => alsoServes(other, url)) ?? url;
+    const address = addressOf(served, { sharesPort: settings["socket-reuse-port"] });
+    const key = "path" in address ? address.path : `${address.host} ${address.port}`;
+    const known = plans.get(key);
+    plans.set(key, {
+      address,
+      urls: [...(known?.urls ?? []), url.text],
+      accepts,
+      takesPlain: known?.takesPlain === true || !isSecure(url),
+      takesTls: known?.takesTls === true || isSecure(url),
+    });
+  }
+  return [...plans.values()];
+}
+
+/** Whether the listener of one URL serves another too, which then could not be bound beside it. */
+function alsoServes(listener: MemberUrl, url: MemberUrl): boolean {
+  if (listener.scheme !== url.scheme || listener.port !== url.port || url.scheme.startsWith("unix")) return false;
+  if (listener.host === "0.0.0.0") return url.host.includes(":") || url.host === "localhost";
+  return listener.host === "127.0.0.1" && url.host === "localhost";
+}
+
+function addressOf(url: MemberUrl, { sharesPort }: { sharesPort: boolean }): ListenerPlan["address"] {
+  if (url.scheme.startsWith("unix")) return { path: socketPath(url) };
+  return { host: url.host, port: Number(url.port), ...(sharesPort ? { sharesPort } : {}) };
+}

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runLoad } from "./load/unary.mjs";
-import { MemoryGroup } from "./memory-group.ts";
+import { ControlGroup } from "./control-group.ts";
 import { keys as keyScale } from "./scale/keys.mjs";
 import { quorateBinary, Server } from "./server.mjs";
 
@@ -68,7 +68,7 @@ try {
     const directory = await dataSet(keys);
     for (const limit of values.limits.split(",").map(Number)) {
       const size = Math.round(statSync(join(directory, "data/member/snap/db")).size / 1e6);
-      const group = limit === 0 ? undefined : new MemoryGroup(limit * 2 ** 20);
+      const group = limit === 0 ? undefined : new ControlGroup({ memoryBytes: limit * 2 ** 20 });
       const binary = group?.launcher(quorateBinary, join(directory, "launch")) ?? quorateBinary;
       const figures = await withMember(directory, binary, (server) => measure(server, keys)).finally(() =>
         group?.remove(),

@@ -5,7 +5,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { MemoryGroup } from "../memory-group.ts";
+import { ControlGroup } from "../control-group.ts";
 import { quorateBinary, Server } from "../server.mjs";
 import type { VolumeLimits } from "../volume/ration.ts";
 import { Volume } from "../volume/volume.ts";
@@ -41,7 +41,7 @@ export class PodsRun {
   readonly #server: Server;
   readonly #shape: Shape;
   readonly #program: string;
-  readonly #groups: MemoryGroup[] = [];
+  readonly #groups: ControlGroup[] = [];
   readonly #volumes = new Map<Member, Volume>();
   #client: ChildProcess | undefined;
 
@@ -57,7 +57,7 @@ export class PodsRun {
     const all: Member[] = await this.#server.prepare();
     const [founders, joiner] = [all.slice(0, -1), all.at(-1) as Member];
     for (const one of this.#shape.isLimited ? all : []) {
-      this.#groups.push(new MemoryGroup(memoryLimit));
+      this.#groups.push(new ControlGroup({ memoryBytes: memoryLimit }));
       one.binary = this.#groups.at(-1)?.launcher(one.binary, `${one.directory}/launch`);
     }
     const { volume } = this.#shape;

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, numberField } from "../../bench/load/wire.mjs";
-import { quorateBinary } from "../../bench/server.mjs";
+import { memberBinary } from "../harness/dist/index.js";
 import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster } from "./limited-cluster.ts";
@@ -52,14 +52,15 @@ const scenarios: Record<string, Scenario> = {
 
 async function untilQuorumIsKilled(cluster: LimitedCluster): Promise<void> {
   const deadlineMs = performance.now() + timeoutMs;
-  while (cluster.members.filter(({ hasEnded }) => hasEnded).length < 2) {
+  while (cluster.members.filter(({ isRunning }) => !isRunning).length < 2) {
     assert.ok(performance.now() < deadlineMs, "the release has survived the entry");
     await sleep(100);
   }
 }
 
 async function run(cluster: LimitedCluster, released: string, { provoke, expected }: Scenario): Promise<void> {
-  const clients = cluster.members.map(({ port }) => new Client(port, timeoutMs));
+  const clients = cluster.members.map(({ clientPort }) => new Client(clientPort, timeoutMs));
+  for (const member of cluster.members) member.explain("exit");
   cluster.install(released);
   await cluster.start();
   await provoke(clients[0] as Client);
@@ -71,7 +72,7 @@ async function run(cluster: LimitedCluster, released: string, { provoke, expecte
   await restart;
   const kills = cluster.kills;
 
-  cluster.install(quorateBinary);
+  cluster.install(memberBinary());
   await cluster.start();
   const countAll = message(bytesField(1, "\0"), bytesField(2, "\0"), numberField(9, 1));
   for (const client of clients) {
@@ -86,13 +87,13 @@ async function run(cluster: LimitedCluster, released: string, { provoke, expecte
 /** Upgrades one member after the other, and asks the first for a deletion above the release's limit. */
 async function runMixed(cluster: LimitedCluster, released: string): Promise<void> {
   const [first, ...others] = cluster.members;
-  const client = new Client(first.port, timeoutMs);
+  const client = new Client(first.clientPort, timeoutMs);
   cluster.install(released, others);
   await cluster.start();
   await fill(client, 500, 125);
   const everything = message(bytesField(1, "\0"), bytesField(2, "\0"));
   await assert.rejects(client.unary("KV/DeleteRange", everything), /upgrade all members/);
-  cluster.install(quorateBinary);
+  cluster.install(memberBinary());
   for (const member of others) {
     await member.stop("SIGTERM");
     await cluster.start([member]);

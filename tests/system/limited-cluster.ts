@@ -1,77 +1,71 @@
-// Three members on loopback, each in a memory cgroup of its own and without any memory flag.
+// Three members on loopback, each in a cgroup of its own and without any flag for its limits.
+import assert from "node:assert/strict";
 import { join } from "node:path";
-import { MemoryGroup } from "../../bench/memory-group.ts";
-import { quorateBinary, Server } from "../../bench/server.mjs";
+import { ControlGroup, type Limits } from "../../bench/control-group.ts";
+import { anonymousBytesOf } from "../../bench/process-usage.ts";
+import { Cluster, type MemberProcess, memberBinary, until } from "../harness/dist/index.js";
 
 export const limitBytes = 256 * 2 ** 20;
 
-export type Member = {
-  name: string;
-  port: number;
-  directory: string;
-  binary: string | undefined;
-  hasEnded: boolean;
-  memory(kind: string): number;
-  spawn(initialCluster: string, environment: object): void;
-  answered(): Promise<number>;
-  stop(signal: string): Promise<void>;
-};
+export type Member = MemberProcess;
 
 /** Where the cgroups cannot be made, reports the suite as skipped and ends the process. */
-function groupsOrSkip(): MemoryGroup[] {
-  const groups: MemoryGroup[] = [];
+function groupsOrSkip(limits: Limits): ControlGroup[] {
+  const groups: ControlGroup[] = [];
   try {
-    while (groups.length < 3) groups.push(new MemoryGroup(limitBytes));
+    while (groups.length < 3) groups.push(new ControlGroup(limits));
     return groups;
   } catch (error) {
     for (const group of groups) group.remove();
-    console.log(
-      `skipped: a cluster in 256 MiB cgroups needs root and the memory controller (${(error as Error).message})`,
-    );
+    console.log(`skipped: a cluster under limits needs root and the cgroup controllers (${(error as Error).message})`);
     console.log("0 passed, 0 failed, 1 skipped");
     process.exit(0);
   }
 }
 
+async function isServing(member: Member): Promise<boolean> {
+  assert.ok(member.isRunning, `${member.name} has ended:\n${member.log.slice(-3000)}`);
+  return fetch(`${member.clientUrl}/health`, { signal: AbortSignal.timeout(10_000) }).then(
+    ({ ok }) => ok,
+    () => false,
+  );
+}
+
 export class LimitedCluster {
   readonly members: readonly [Member, Member, Member];
-  readonly #server: Server;
-  readonly #groups: readonly MemoryGroup[];
-  readonly #environment: object;
+  readonly #cluster: Cluster;
+  readonly #groups: readonly ControlGroup[];
 
-  private constructor(parts: {
-    server: Server;
-    members: [Member, Member, Member];
-    groups: readonly MemoryGroup[];
-    environment: object;
-  }) {
-    this.members = parts.members;
-    this.#server = parts.server;
-    this.#groups = parts.groups;
-    this.#environment = parts.environment;
+  private constructor(cluster: Cluster, groups: readonly ControlGroup[]) {
+    this.members = cluster.members as [Member, Member, Member];
+    this.#cluster = cluster;
+    this.#groups = groups;
   }
 
   /**
    * Makes the cgroups and directories, and starts nothing.
-   * @param options `peer` is the path of an etcd, which runs in Quorate's place and without a limit.
+   * @param options `peer` is the path of an etcd, which runs in Quorate's place and by default without a limit.
    */
-  static async prepare(options: { peer?: string | undefined; environment?: object } = {}): Promise<LimitedCluster> {
-    const groups = options.peer === undefined ? groupsOrSkip() : [];
+  static async prepare(
+    options: { peer?: string | undefined; environment?: Record<string, string>; limits?: Limits } = {},
+  ): Promise<LimitedCluster> {
+    const groups = groupsOrSkip(options.limits ?? (options.peer === undefined ? { memoryBytes: limitBytes } : {}));
     // A busy machine must not cause elections.
     const environment = { ETCD_ELECTION_TIMEOUT: "4000", ...options.environment };
-    const server = new Server("quorate", options.peer ?? quorateBinary, { members: 3, environment });
-    const members: [Member, Member, Member] = await server.prepare();
-    const cluster = new LimitedCluster({ server, members, groups, environment });
-    cluster.install(quorateBinary);
+    const flags = ["--quota-backend-bytes=16000000000"];
+    const cluster = new LimitedCluster(await new Cluster({ size: 3, flags, environment }).prepare(), groups);
+    cluster.install(options.peer ?? memberBinary());
     return cluster;
   }
 
   /** Sets the program that members run in their cgroups from their next start. */
   install(binary: string, members: readonly Member[] = this.members): void {
-    for (const member of members) {
-      member.binary =
-        this.#groups[this.members.indexOf(member)]?.launcher(binary, join(member.directory, "launch")) ?? member.binary;
-    }
+    for (const member of members)
+      member.replaceBinary(this.groupOf(member).launcher(binary, join(member.directory, "launch")));
+  }
+
+  groupOf(member: Member): ControlGroup {
+    return this.#groups[this.members.indexOf(member)] as ControlGroup;
   }
 
   /** How many processes the kernel has killed for lack of memory. */
@@ -81,33 +75,36 @@ export class LimitedCluster {
 
   /** Starts members, and waits until each has answered a linearizable read. */
   async start(members: readonly Member[] = this.members): Promise<void> {
-    for (const member of members) member.spawn(this.#server.initialCluster, this.#environment);
-    await Promise.all(members.map((member) => member.answered()));
+    for (const member of members) member.start();
+    const polling = { withinMs: 300_000, everyMs: 100, failsOnError: true };
+    await Promise.all(members.map((member) => until(`${member.name} to serve`, () => isServing(member), polling)));
   }
 
-  stop(signal: string): Promise<void> {
-    return this.#server.stop(signal);
+  async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    await Promise.all(this.members.map((member) => member.stop(signal)));
   }
 
-  /** Runs `work`. @returns its duration and the highest anonymous memory of a member, as text. */
+  /** Runs `work`, and checks the members for incidents. @returns its duration and the highest anonymous memory of a member, as text. */
   async measure(work: () => Promise<unknown>): Promise<string> {
     const startMs = performance.now();
     let peak = 0;
     const sampler = setInterval(() => {
       try {
-        const running = this.members.filter(({ hasEnded }) => !hasEnded);
-        peak = Math.max(peak, ...running.map((member) => member.memory("RssAnon")));
+        const running = this.members.filter(({ isRunning }) => isRunning);
+        peak = Math.max(peak, ...running.map(({ pid }) => anonymousBytesOf(pid) / 1e6));
       } catch {
         // A member is starting or ending.
       }
     }, 20);
     await work().finally(() => clearInterval(sampler));
+    for (const member of this.members) member.checkIncidents();
     return `${((performance.now() - startMs) / 1000).toFixed(1)} s, peak ${Math.round(peak)} MB`;
   }
 
   /** Ends the members, and removes their files and cgroups. */
   async destroy(): Promise<void> {
-    await this.#server.destroy();
-    for (const group of this.#groups) group.remove();
+    await this.#cluster.dispose().finally(() => {
+      for (const group of this.#groups) group.remove();
+    });
   }
 }

@@ -12,7 +12,7 @@ import { LimitedCluster, limitBytes, type Member } from "./limited-cluster.ts";
 type Response = { status: string; message: string; bytes: number };
 
 /** A gRPC connection that counts the bytes of responses and keeps none. */
-function dial({ port }: Member) {
+function dial({ clientPort: port }: Member) {
   const session = connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 1000 }).on("error", () => {});
   const open = (method: string, fields: Buffer[]) =>
     session
@@ -62,7 +62,7 @@ async function many(
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
-async function metric({ port }: Member, name: string): Promise<number> {
+async function metric({ clientPort: port }: Member, name: string): Promise<number> {
   const page = await (await fetch(`http://127.0.0.1:${port}/metrics?quorate`)).text();
   return Number(
     page
@@ -138,13 +138,13 @@ const checks: Record<string, () => Promise<unknown>> = {
     await new Promise((resolve) => stalled.open("KV/Range", prefix("/bench")).on("response", resolve));
     const body = JSON.stringify({ key: btoa("large/10"), range_end: btoa("large/19") });
     const request = `POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
-    const sockets = Array.from({ length: 50 }, () => connectTcp(first.port, "127.0.0.1").on("error", () => {}));
+    const sockets = Array.from({ length: 50 }, () => connectTcp(first.clientPort, "127.0.0.1").on("error", () => {}));
     try {
       for (const socket of sockets) socket.write(request);
       await sleep(3000);
       isOk(await client.call("KV/Range", ...span("/bench/000000000001", "/bench/000000000003")));
       isOk(await client.call("KV/DeleteRange", text(1, "large/0")));
-      assert.equal((await fetch(`http://127.0.0.1:${first.port}/health`)).status, 200);
+      assert.equal((await fetch(`http://127.0.0.1:${first.clientPort}/health`)).status, 200);
       await many(first, { total: 1, atOnce: 1 }, () => ["KV/Range", ...span("large/10", "large/19")]);
     } finally {
       for (const socket of sockets) socket.destroy();

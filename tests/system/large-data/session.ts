@@ -50,7 +50,7 @@ export class Session {
     this.model = new Model(shape);
     this.#timeoutMs = timeoutMs;
     this.#members = cluster.members;
-    this.#clients = new Map(cluster.members.map((member) => [member, new Client(member.port, timeoutMs)]));
+    this.#clients = new Map(cluster.members.map((member) => [member, new Client(member.clientPort, timeoutMs)]));
   }
 
   member(role: Role): Member {
@@ -113,7 +113,7 @@ export class Session {
   }
 
   /** Starts the members that do not run, and assigns the roles anew. */
-  async start(members = this.cluster.members.filter(({ hasEnded }) => hasEnded)): Promise<void> {
+  async start(members = this.cluster.members.filter(({ isRunning }) => !isRunning)): Promise<void> {
     await this.cluster.start(members);
     await this.findLeader();
   }

@@ -1,0 +1,63 @@
+// pnpm bench control-plane [--peer PATH] [--scenario one|three|small|tiny] [--members N] [--nodes N] [--seconds 120] [--json FILE]
+//
+// What a store costs under a real Kubernetes control plane. With a peer, a second control plane runs on it at the same time.
+// Needs openssl and Kubernetes' three servers on the PATH, and root for limits. Exits with 1 if a request to Quorate's plane fails.
+import { writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { memberBinary } from "../../tests/harness/dist/index.js";
+import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
+import { measure } from "./measure.ts";
+import { figures, type Result, scenarios } from "./scenarios.ts";
+
+function refuse(problem: string): never {
+  console.error(problem);
+  process.exit(2);
+}
+
+const text = { type: "string" } as const;
+const { values } = parseArgs({
+  args: process.argv.slice(3),
+  options: { peer: text, scenario: text, members: text, nodes: text, seconds: text, json: text },
+});
+function count(name: "members" | "nodes" | "seconds", fallback: number): number {
+  const value = Number(values[name] ?? fallback);
+  return Number.isInteger(value) && value > 0 ? value : refuse(`--${name} must be a whole number above 0`);
+}
+const base =
+  scenarios[values.scenario ?? "one"] ?? refuse(`--scenario must be one of ${Object.keys(scenarios).join(", ")}`);
+const scenario = { ...base, members: count("members", base.members), nodes: count("nodes", base.nodes) };
+const seconds = count("seconds", 120);
+const peerBinaries = values.peer === undefined ? [] : [resolve(values.peer)];
+const [kubernetes, , , peerVersion] = [
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+  ...peerBinaries,
+].map((program) => versionOf(program) || refuse(`"${program} --version" printed no version`));
+
+const runs = [memberBinary(), ...peerBinaries].map((binary) => measure(binary, scenario, seconds));
+await Promise.allSettled(runs); // Each side cleans up before a failure of the other ends the process.
+const [quorate, peer] = (await Promise.all(runs)) as [Result, Result?];
+
+const shown = (value: number): string => String(Number(value.toPrecision(3)));
+console.log(`| figure | Quorate | ${peerVersion ?? "no peer"} | ratio or difference | goal |\n${"| --- ".repeat(5)}|`);
+for (const { name, of, goal, isDifference } of figures) {
+  const cells = [name, shown(of(quorate)), peer === undefined ? "" : shown(of(peer))];
+  if (peer !== undefined && goal !== undefined) {
+    const compared = isDifference ? of(quorate) - of(peer) : of(quorate) / of(peer);
+    cells.push(shown(compared), `${goal}${compared > goal ? ", missed" : ""}`);
+  }
+  console.log(`| ${cells.join(" | ")} |`);
+}
+if (values.json !== undefined) {
+  const about = {
+    date: new Date().toISOString(),
+    machine: machineFacts(),
+    version: ownVersion,
+    peerVersion,
+    kubernetes,
+  };
+  writeFileSync(values.json, `${JSON.stringify({ ...about, scenario, seconds, quorate, peer }, undefined, 2)}\n`);
+}
+process.exitCode = quorate.failures > 0 ? 1 : 0;

@@ -1,0 +1,123 @@
+// A store with kubeadm's flags, probes and mutual TLS, and the Kubernetes servers on top of it, all on loopback.
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Cluster, findFreePort, type MemberProcess, ProgramProcess, until } from "../../tests/harness/dist/index.js";
+import { ControlGroup } from "../control-group.ts";
+import { Api, token } from "./api.ts";
+import type { Scenario } from "./scenarios.ts";
+
+export type Plane = Readonly<{ api: Api; members: readonly MemberProcess[] }>;
+type Place = Readonly<{ directory: string; cleanup: AsyncDisposableStack }>;
+
+const probeEverySeconds = { readyz: 1, livez: 10, metrics: 30 };
+
+/** Resolves when the API server is ready. `cleanup` ends everything. */
+export async function startPlane(binary: string, scenario: Scenario, cleanup: AsyncDisposableStack): Promise<Plane> {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-control-plane-"));
+  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+  makeCertificates(directory);
+  const probeUrls: string[] = [];
+  while (probeUrls.length < scenario.members) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
+  const members = await startStore(binary, scenario, probeUrls, { directory, cleanup });
+  // As with kubeadm, the API server uses one member.
+  const api = await startKubernetes(members[0] as MemberProcess, { directory, cleanup });
+  for (const [path, seconds] of Object.entries(probeEverySeconds))
+    for (const url of probeUrls) cleanup.use(setInterval(() => probe(`${url}/${path}`, api.failures), 1000 * seconds));
+  return { api, members };
+}
+
+function makeCertificates(directory: string): void {
+  writeFileSync(join(directory, "extensions"), "subjectAltName=IP:127.0.0.1");
+  for (const command of [
+    "req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -days 2 -subj /CN=ca",
+    "req -newkey rsa:2048 -nodes -keyout tls.key -out tls.csr -subj /CN=member",
+    "x509 -req -in tls.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -out tls.crt -extfile extensions",
+  ])
+    execFileSync("openssl", command.split(" "), { cwd: directory, stdio: "pipe" });
+}
+
+async function startStore(
+  binary: string,
+  { limits }: Scenario,
+  probeUrls: readonly string[],
+  { directory, cleanup }: Place,
+): Promise<readonly MemberProcess[]> {
+  const tls = [
+    `cert-file=${directory}/tls.crt`,
+    `key-file=${directory}/tls.key`,
+    `trusted-ca-file=${directory}/ca.crt`,
+    "client-cert-auth=true",
+  ];
+  const cluster = new Cluster({
+    size: probeUrls.length,
+    scheme: "https",
+    peerScheme: "https",
+    flags: [
+      ...tls.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]),
+      "--snapshot-count=10000",
+      "--watch-progress-notify-interval=5s",
+      "--feature-gates=InitialCorruptCheck=true",
+    ],
+    optionsOf: (name, index) => ({
+      binary: cleanup
+        .adopt(new ControlGroup(limits), (group) => group.remove())
+        .launcher(binary, join(directory, name)),
+      flags: [`--listen-metrics-urls=${probeUrls[index]}`],
+    }),
+  });
+  const { members } = cleanup.use(await cluster.prepare());
+  for (const member of members) member.start();
+  return members;
+}
+
+async function startKubernetes(store: MemberProcess, { directory, cleanup }: Place): Promise<Api> {
+  const start = (program: string, ...words: string[]): ProgramProcess => {
+    const started = new ProgramProcess({ program, words, directory });
+    cleanup.defer(async () => void (await started.stop("SIGKILL")));
+    started.start();
+    return started;
+  };
+  const port = await findFreePort();
+  const api = new Api(port, join(directory, "ca.crt"));
+  writeFileSync(join(directory, "tokens.csv"), `${token},admin,1,system:masters\n`);
+  const server = start(
+    "kube-apiserver",
+    `--etcd-servers=${store.clientUrl}`,
+    ...["--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"],
+    ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--secure-port=${port}`],
+    ...["--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--endpoint-reconciler-type=none"],
+    ...["--token-auth-file=tokens.csv", "--authorization-mode=RBAC", "--service-account-issuer=cluster"],
+    ...["--service-account-key-file=tls.key", "--service-account-signing-key-file=tls.key"],
+    "--service-cluster-ip-range=127.96.0.0/16",
+    "--etcd-compaction-interval=60s", // instead of five minutes, so that each phase has compactions
+  );
+  const isReady = async (): Promise<boolean> => {
+    if (!server.isRunning) throw new Error(`the API server has ended:\n${server.log.slice(-2000)}`);
+    return (await api.call("GET", "/readyz")) === "ok";
+  };
+  await until("the API server", isReady, { withinMs: 300_000, everyMs: 200, failsOnError: true });
+  api.failures.length = 0;
+  const kubeconfig = {
+    apiVersion: "v1",
+    kind: "Config",
+    clusters: [{ name: "bench", cluster: { server: api.url, "certificate-authority": "ca.crt" } }],
+    users: [{ name: "bench", user: { token } }],
+    contexts: [{ name: "bench", context: { cluster: "bench", user: "bench" } }],
+    "current-context": "bench",
+  };
+  writeFileSync(join(directory, "kubeconfig"), JSON.stringify(kubeconfig));
+  const client = ["--kubeconfig=kubeconfig", "--secure-port=0", "--kube-api-qps=100", "--kube-api-burst=100"];
+  start("kube-controller-manager", ...client, "--root-ca-file=ca.crt", `--flex-volume-plugin-dir=${directory}/plugins`);
+  start("kube-scheduler", ...client);
+  return api;
+}
+
+/** Like a kubelet, it opens a new connection each time. */
+function probe(url: string, failures: string[]): void {
+  get(url, { agent: false, signal: AbortSignal.timeout(15_000) }, (response) => {
+    if (response.resume().statusCode !== 200) failures.push(`${url}: status ${response.statusCode}`);
+  }).on("error", (error) => failures.push(`${url}: ${error}`));
+}

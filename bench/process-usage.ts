@@ -1,0 +1,18 @@
+// What another process has used, from /proc. These throw once it has ended.
+import { readFileSync } from "node:fs";
+
+const field = (pid: number | undefined, file: string, name: string): number =>
+  Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1] ?? 0);
+
+export const anonymousBytesOf = (pid: number | undefined): number => 1024 * field(pid, "status", "RssAnon");
+export const writtenBytesOf = (pid: number | undefined): number => field(pid, "io", "write_bytes");
+
+/** Of all threads, including those that have ended. */
+export function cpuSecondsOf(pid: number | undefined): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(")") + 2)
+    .split(" ")
+    .slice(11, 13);
+  return (Number(user) + Number(system)) / 100;
+}

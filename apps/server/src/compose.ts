@@ -32,6 +32,8 @@ import { collectMemory } from "./metrics/collect-memory.js";
 import { collectClientLoad, sumOfLoads } from "./metrics/collect-traffic.js";
 import { observeCore } from "./metrics/observe-core.js";
 import { WatchedPrefixes } from "./metrics/watched-prefixes.js";
+import { watchCpuLimit } from "./ports/cpu-limit.js";
+import { measureWorkTime } from "./ports/work-time.js";
 import type { MemoryGuard } from "./ports/memory-guard.js";
 import { openNoteFile } from "./ports/note-file.js";
 import { ResidentFile } from "./ports/resident-file.js";
@@ -99,6 +101,7 @@ class ServingMember implements RunningMember {
   #repair: PeerRepair | undefined;
   #resident: ResidentFile | undefined;
   #spareMemory: SpareMemory | undefined;
+  #cpuLimit: ReturnType<typeof watchCpuLimit>;
   #guard: MemoryGuard | undefined;
   #heapGrowth: HeapGrowth | undefined;
   #network: GrpcPeerNetwork | undefined;
@@ -143,6 +146,7 @@ class ServingMember implements RunningMember {
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config);
     if (failure !== undefined) return failure;
+    this.#cpuLimit = watchCpuLimit(this.#ports.clock);
     const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
     collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
     const member = await runStart(
@@ -234,6 +238,8 @@ class ServingMember implements RunningMember {
       hasRoom: () => this.#room.hasRoom(),
       freeDiskBytes: () => this.#room.freeBytes(),
       measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),
+      cpuLimit: this.#cpuLimit,
+      workTime: measureWorkTime(),
       memoryGauge: {
         pressure: () => this.#guard?.pressure ?? "none",
         unsentBytes: () => this.#listeners.clients.unsentBytes(),
@@ -248,6 +254,7 @@ class ServingMember implements RunningMember {
         this.#ports.turn(() => {
           run();
           flush();
+          this.#guard?.worked();
         }, after),
     };
   }
@@ -407,6 +414,7 @@ class ServingMember implements RunningMember {
     this.#listeners.view.stopWaiting();
     this.#spareMemory?.stop();
     this.#guard?.stop();
+    this.#cpuLimit?.cancel();
     this.#heapGrowth?.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });
     await this.#member?.stop();

@@ -25,6 +25,10 @@ export class ConnectionWork implements ListenerScheduler {
     return this.scheduling?.scheduler.isQueueLong === true ? urgentBytesMax : Number.POSITIVE_INFINITY;
   }
 
+  accepted(): void {
+    this.scheduling?.scheduler.accepted();
+  }
+
   mayRead(peer: PeerInfo, bytes: number): boolean {
     const { scheduling } = this;
     if (scheduling === undefined) return true;

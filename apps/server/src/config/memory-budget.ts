@@ -3,7 +3,7 @@ import { responseBoundsMax } from "../core/contract/core-options.js";
 const mebibyte = 1024 * 1024;
 
 /** The runtime, its threads and the smallest useful buffers need this much. */
-const limitBytesMin = 192 * mebibyte;
+const limitBytesMin = 128 * mebibyte;
 /** A front thread has a heap and buffers of its own. */
 const frontThreadBytes = 48 * mebibyte;
 

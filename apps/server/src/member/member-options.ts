@@ -26,6 +26,8 @@ import type {
   PasswordWork,
 } from "../core/contract/core-options.js";
 import type { Turn } from "../ports/turn.js";
+import type { CpuLimit } from "../ports/cpu-limit.js";
+import type { WorkTime } from "../ports/work-time.js";
 import type { NoteFile } from "../ports/note-file.js";
 
 /** A founding member of a cluster. */
@@ -94,6 +96,10 @@ export type MemberPorts = Readonly<{
   scheduleWrite?: MvccPorts["scheduleWrite"];
   /** Absent: memory is never short. */
   memoryGauge?: MemoryGauge | undefined;
+  /** Absent: the process has no CPU quota. */
+  cpuLimit?: CpuLimit | undefined;
+  /** Absent: clients are charged the elapsed time of their work. */
+  workTime?: WorkTime | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */

@@ -1,49 +1,65 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 /** The contents of files by their absolute paths. */
-export type InstalledFiles = ReadonlyMap<string, Uint8Array>;
+export type InstalledFiles = Pick<ReadonlyMap<string, Uint8Array>, "get" | "has" | "keys">;
+
+/** Where any thread finds a file: in shared memory, behind an open descriptor, or under its key in the single executable. */
+type Source = Uint8Array | Readonly<{ descriptor: number; bytes: number }> | string;
 
 const key = "quorate/installed-files";
+/** A file of this size is worth a descriptor. About fifteen are, and they have most of the bytes. */
+const openFromBytes = 128 * 1024;
+/** Such a name has a hash of the content, so an upgrade cannot write anything else into the open file. */
+const hashedName = /-[\w-]{8}\.js(\.places\.json)?$/;
 
 /**
- * Reads the files of the installation into memory that all threads share. An upgrade may remove or
- * replace them while the process runs, and threads, rarely used code and the console are loaded later.
+ * Keeps the files of the installation readable for all threads. An upgrade may remove or replace
+ * them while the process runs, and threads, rarely used code and the console are loaded later.
  * @param directories with their subdirectories. One that is absent has no files.
  */
 export function holdInstalledFiles(directories: readonly string[]): InstalledFiles {
-  const sizes = directories.flatMap(filesBelow).map((path) => ({ path, bytes: statSync(path).size }));
-  return hold(sizes, readInto);
+  return hold(new Map(directories.flatMap(filesBelow).map((path) => [path, sourceOf(path)])));
 }
 
-/** Does the same with the files of the single executable. */
-export function holdEmbeddedFiles(files: InstalledFiles): InstalledFiles {
-  const sizes = [...files].map(([path, content]) => ({ path, bytes: content.length }));
-  return hold(sizes, (bytes, path) => {
-    bytes.set(files.get(path) ?? []);
-    return bytes;
-  });
+/** Does the same in the single executable. @param assets the key of each file, by its path. */
+export function holdEmbeddedFiles(assets: ReadonlyMap<string, string>): InstalledFiles {
+  return hold(assets);
 }
 
-function hold(
-  sizes: readonly Readonly<{ path: string; bytes: number }>[],
-  fill: (bytes: Uint8Array, path: string) => Uint8Array,
-): InstalledFiles {
-  const memory = new SharedArrayBuffer(sizes.reduce((sum, { bytes }) => sum + bytes, 0));
-  const files = new Map<string, Uint8Array>();
-  let offset = 0;
-  for (const { path, bytes } of sizes) {
-    files.set(path, fill(new Uint8Array(memory, offset, bytes), path));
-    offset += bytes;
-  }
-  setEnvironmentData(key, files);
-  return files;
-}
-
-/** What `holdInstalledFiles` has read, in any thread. Undefined when the server does not run from its bundle. */
+/** The files that are held, in any thread. Undefined when the server does not run from its bundle. */
 export function installedFiles(): InstalledFiles | undefined {
-  return getEnvironmentData(key) as InstalledFiles | undefined;
+  const sources = getEnvironmentData(key) as ReadonlyMap<string, Source> | undefined;
+  return sources && filesOf(sources);
+}
+
+function hold(sources: ReadonlyMap<string, Source>): InstalledFiles {
+  setEnvironmentData(key, sources);
+  return filesOf(sources);
+}
+
+function sourceOf(path: string): Source {
+  const bytes = statSync(path).size;
+  const descriptor = openSync(path, "r");
+  if (bytes >= openFromBytes && (hashedName.test(path) || path.endsWith("LICENSES.txt"))) return { descriptor, bytes };
+  try {
+    return readInto(new Uint8Array(new SharedArrayBuffer(bytes)), descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function filesOf(sources: ReadonlyMap<string, Source>): InstalledFiles {
+  const get = (path: string): Uint8Array | undefined => {
+    const source = sources.get(path);
+    if (typeof source === "string")
+      return new Uint8Array(process.getBuiltinModule("node:sea").getRawAsset(source) as ArrayBuffer);
+    if (source === undefined || !("descriptor" in source)) return source;
+    return readInto(new Uint8Array(source.bytes), source.descriptor);
+  };
+  return { get, has: (path) => sources.has(path), keys: () => sources.keys() };
 }
 
 /** The paths of the files below a directory, without source maps, which only debuggers read. */
@@ -60,13 +76,9 @@ export function filesBelow(directory: string): string[] {
   }
 }
 
-function readInto(bytes: Uint8Array, path: string): Uint8Array {
-  const file = openSync(path, "r");
-  try {
-    let end = 0;
-    for (let count = 1; count > 0; end += count) count = readSync(file, bytes, end, bytes.length - end, null);
-    return bytes.subarray(0, end);
-  } finally {
-    closeSync(file);
-  }
+function readInto(bytes: Uint8Array, descriptor: number): Uint8Array {
+  let end = 0;
+  for (let count = 1; count > 0 && end < bytes.length; end += count)
+    count = readSync(descriptor, bytes, end, bytes.length - end, end);
+  return bytes.subarray(0, end);
 }

@@ -7,6 +7,10 @@ export type MemoryPressure = "none" | "high" | "critical";
 export type GuardedMemory = Readonly<{
   /** Memory that the kernel cannot reclaim. */
   usedBytes(): number;
+  /** The system does not report that figure. No request is refused because of an estimate. */
+  isEstimated: boolean;
+  /** The total time in which the main thread was not waiting for events. */
+  activeMs(): number;
   /** Collects garbage and returns free memory to the system. */
   reclaim(): void;
   /** A slower `reclaim` that also returns what the runtime keeps for reuse. */
@@ -15,15 +19,24 @@ export type GuardedMemory = Readonly<{
   evict(): void;
 }>;
 
-/** Fractions of the limit. The rest is for the program's code, the page cache and sockets. */
-const reclaimFrom = 0.62;
-const highFrom = 0.7;
-const criticalFrom = 0.8;
+const mebibyte = 1024 * 1024;
+
+/**
+ * Where each stage begins. The rest of the limit is for the program's code, the page cache and sockets.
+ * The runtime takes most of a small limit and cannot give that back, so the stages begin later there.
+ */
+function stagesOf(limitBytes: number): Readonly<Record<"reclaim" | "high" | "critical", number>> {
+  const from = (fraction: number, mebibytesMin: number): number =>
+    Math.max(limitBytes * fraction, mebibytesMin * mebibyte);
+  return { reclaim: from(0.62, 104), high: from(0.7, 108), critical: from(0.8, 114) };
+}
 
 /** The fastest growth that is expected; it sets how often the guard looks. */
 const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
+/** A member that is less active than this is checked after so many batches of work, or at the longest interval. */
+const light = { activeShare: 0.25, batches: 16 };
 /** Reclaiming is repeated after this much growth, as a fraction of the limit, or under pressure after this time. */
 const regrowth = { none: 0.05, high: 0.025, critical: 0.025 } as const;
 const repeatMs = 2000;
@@ -43,16 +56,20 @@ export class MemoryGuard {
   /** How often memory was reclaimed. */
   reclaims = 0;
   readonly #limitBytes: number;
+  readonly #stages: ReturnType<typeof stagesOf>;
   readonly #memory: GuardedMemory;
   readonly #ports: { clock: Clock; logger: Logger };
   #timer: Timer | undefined;
   #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
   #allocatedBytes = 0;
+  #checked = { atMs: 0, activeMs: 0 };
+  #batchesLeft = Number.POSITIVE_INFINITY;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(limitBytes: number, memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
     this.#limitBytes = limitBytes;
+    this.#stages = stagesOf(limitBytes);
     this.#memory = memory;
     this.#ports = ports;
     this.#timer = ports.clock.after(0, () => this.#check());
@@ -71,12 +88,20 @@ export class MemoryGuard {
     this.#check();
   }
 
+  /** To be called after each batch of work. */
+  worked(): void {
+    if (--this.#batchesLeft > 0 || this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#check();
+  }
+
   #check(): void {
     this.#allocatedBytes = 0;
     const { clock } = this.#ports;
     const limit = this.#limitBytes;
+    const stages = this.#stages;
     let used = this.#memory.usedBytes();
-    if (used < limit * reclaimFrom) {
+    if (used < stages.reclaim) {
       this.pressure = "none";
       this.#reclaimed.usedBytes = 0;
     } else if (
@@ -86,14 +111,27 @@ export class MemoryGuard {
       if (this.pressure !== "none") this.#memory.evict();
       this.#memory.reclaim();
       used = this.#memory.usedBytes();
-      if (used >= limit * highFrom && clock.monotonicMs() >= this.#shrinkFromMs) used = this.#shrink();
+      if (used >= stages.high && clock.monotonicMs() >= this.#shrinkFromMs) used = this.#shrink();
       this.reclaims++;
       this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
-      this.pressure = used >= limit * criticalFrom ? "critical" : used >= limit * highFrom ? "high" : "none";
+      const isCritical = used >= stages.critical && !this.#memory.isEstimated;
+      this.pressure = isCritical ? "critical" : used >= stages.high ? "high" : "none";
       if (this.pressure === "critical") this.#warn(used);
     }
-    const delayMs = (limit * reclaimFrom - used) / growthBytesPerMs;
-    this.#timer = clock.after(Math.min(Math.max(delayMs, intervalMsMin), intervalMsMax), () => this.#check());
+    this.#schedule(Math.max((stages.reclaim - used) / growthBytesPerMs, intervalMsMin));
+  }
+
+  /** @param safeMs how long a busy member needs to reach the first stage. */
+  #schedule(safeMs: number): void {
+    const { clock } = this.#ports;
+    const last = this.#checked;
+    const now = { atMs: clock.monotonicMs(), activeMs: this.#memory.activeMs() };
+    const isLight = now.activeMs - last.activeMs < light.activeShare * (now.atMs - last.atMs);
+    const isNear = safeMs < intervalMsMax;
+    this.#checked = now;
+    this.#batchesLeft = isNear && isLight ? light.batches : Number.POSITIVE_INFINITY;
+    const check = (): void => this.#check();
+    this.#timer = isNear && !isLight ? clock.after(safeMs, check) : clock.after(intervalMsMax, check, "coarse");
   }
 
   /** @returns the bytes in use afterwards. */

@@ -1,20 +1,28 @@
-import { readFileSync } from "node:fs";
+import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "@quorate/telemetry";
+import { readText } from "./cgroup.js";
 import { loadSystemCalls, type SystemCall } from "./system-calls.js";
 
 let trim: SystemCall | undefined;
 
-/** Anonymous memory of this process, swapped pages included. Without /proc, its resident size. */
+/** What the runtime, its other threads and SQLite are assumed to take beside the main thread's heap and buffers. */
+const unseenBytes = 48 * 1024 * 1024;
+
+/** Anonymous memory of this process, swapped pages included. It is estimated where the system does not report it. */
 export function anonymousBytes(): number {
-  try {
-    const status = readFileSync("/proc/self/status", "latin1");
-    const kibibytes = (pattern: RegExp): number => Number(pattern.exec(status)?.[1] ?? 0);
-    const found = kibibytes(/RssAnon:\s+(\d+)/) + kibibytes(/VmSwap:\s+(\d+)/);
-    if (found > 0) return found * 1024;
-  } catch {
-    // Not Linux, or no file descriptor is left.
-  }
-  return readMemoryUsage().rss;
+  const reported = reportedAnonymousBytes();
+  if (reported !== undefined) return reported;
+  // The resident size includes mapped files, and in gVisor also pages that were never touched.
+  const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
+  return Math.min(readMemoryUsage().rss, heap + buffers + unseenBytes);
+}
+
+/** Undefined outside Linux, in gVisor, and when no file descriptor is left. */
+export function reportedAnonymousBytes(): number | undefined {
+  const status = readText("/proc/self/status") ?? "";
+  const resident = /RssAnon:\s+(\d+)/.exec(status)?.[1];
+  if (resident === undefined) return undefined;
+  return 1024 * (Number(resident) + Number(/VmSwap:\s+(\d+)/.exec(status)?.[1] ?? 0));
 }
 
 /** Has the C library return its free memory to the system. */

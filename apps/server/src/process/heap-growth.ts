@@ -36,11 +36,11 @@ export function adaptHeapGrowth(
     percent = wanted;
   };
   const look = (): void => {
-    timer = clock.after(lookEveryMs, look);
+    timer = clock.after(lookEveryMs, look, "coarse");
     adapt();
     expectsBuffers = false;
   };
-  let timer = clock.after(lookEveryMs, look);
+  let timer = clock.after(lookEveryMs, look, "coarse");
   return {
     cancel: () => timer.cancel(),
     expectBuffers: () => {

@@ -6,7 +6,7 @@ import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js"
 import { reasonOf } from "../failure/system-error.js";
 import type { Member } from "../member/member.js";
 import { MemoryGuard } from "../ports/memory-guard.js";
-import { anonymousBytes, trimAllocator } from "../ports/process-memory.js";
+import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/process-memory.js";
 import type { FrontThreads } from "../threads/front-threads.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
@@ -42,7 +42,14 @@ export function guardMemory(
     trimAllocator();
   };
   const evict = (): void => member.state.mvcc.evictCaches();
-  const memory = { usedBytes: anonymousBytes, reclaim: free("all"), shrink: free("all-and-shrink"), evict };
+  const memory = {
+    usedBytes: anonymousBytes,
+    isEstimated: reportedAnonymousBytes() === undefined,
+    activeMs: () => performance.eventLoopUtilization().active,
+    reclaim: free("all"),
+    shrink: free("all-and-shrink"),
+    evict,
+  };
   return new MemoryGuard(config.memory.limitBytes, memory, ports);
 }
 

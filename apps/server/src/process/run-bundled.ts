@@ -2,7 +2,7 @@ import { writeSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { assert, explainAddonFailure } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
-import { holdEmbeddedFiles, holdInstalledFiles, type InstalledFiles, installedFiles } from "../ports/installation.js";
+import { holdEmbeddedFiles, holdInstalledFiles, installedFiles } from "../ports/installation.js";
 import { openBundle } from "./bundle-loader.js";
 import { sqliteAddon } from "./native-addons.js";
 
@@ -29,9 +29,9 @@ const keepAfterMs = 600;
 /**
  * Runs the daemon. The build writes the few lines that call this.
  * @param file exports `started`: whether a member serves now, and so most of what a start needs has been compiled.
- * @param embedded the files of the single executable, which has checked its addons itself.
+ * @param embedded the asset keys of the files in the single executable, which has checked its addons itself.
  */
-export function runBundled(file: string, embedded?: InstalledFiles): void {
+export function runBundled(file: string, embedded?: ReadonlyMap<string, string>): void {
   const { code, outside } = openBundle(
     import.meta.dirname,
     embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),

@@ -51,13 +51,13 @@ describe("--memory-limit", () => {
   });
 
   it("names the minimum when it is too small", () => {
-    expect(limitOf(["--memory-limit=256"])).toBe("--memory-limit is 256 bytes, but a member needs at least 192MiB");
-    expect(limitOf(["--memory-limit=256Mi", "--front-threads=2"])).toMatch(/--front-threads=2 needs at least 288MiB/);
+    expect(limitOf(["--memory-limit=256"])).toBe("--memory-limit is 256 bytes, but a member needs at least 128MiB");
+    expect(limitOf(["--memory-limit=192Mi", "--front-threads=2"])).toMatch(/--front-threads=2 needs at least 224MiB/);
   });
 });
 
 describe("divideMemory", () => {
-  it.each([192, 256, 1024, 65_536])("gives what fills in normal operation at most a fifth of %d MiB", (limit) => {
+  it.each([128, 256, 1024, 65_536])("gives what fills in normal operation at most a fifth of %d MiB", (limit) => {
     const budget = divideMemory(limit * mebibyte, { frontThreads: 0 });
     const caches = budget.blockCacheBytes + budget.blockIndexBytes + budget.recentKeysBytes;
     const pages = budget.writerPageCacheBytes + budget.readerPageCacheBytes;

@@ -1,6 +1,9 @@
 import { silentLogger } from "@quorate/common";
+import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { MemoryGuard } from "../../src/ports/memory-guard.js";
+
+const mebibyte = 2 ** 20;
 
 it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => {
   const memory = { live: 300, garbage: 0, cached: 50, pooled: 0 };
@@ -12,9 +15,11 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
     return { cancel: () => {} };
   };
   const guard = new MemoryGuard(
-    1000,
+    1000 * mebibyte,
     {
-      usedBytes: () => memory.live + memory.garbage + memory.cached + memory.pooled,
+      usedBytes: () => (memory.live + memory.garbage + memory.cached + memory.pooled) * mebibyte,
+      isEstimated: false,
+      activeMs: () => nowMs,
       reclaim: () => Object.assign(memory, { garbage: 0 }),
       shrink: () => {
         memory.pooled = 0;
@@ -38,7 +43,7 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   expect(step({ live: 850 })).toEqual(["critical", 4, 0]);
   expect(step({ live: 300, garbage: 550 }, 2000)).toEqual(["none", 5, 0]);
   memory.garbage = 600;
-  guard.allocated(600);
+  guard.allocated(600 * mebibyte);
   expect([guard.reclaims, memory.garbage]).toEqual([6, 0]);
 
   // Pages that the runtime keeps after a peak cause no pressure, unless returning them would take too much of the time.
@@ -46,4 +51,41 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   expect(step({ pooled: 550 }, 2000)).toEqual(["none", 7, 0]);
   expect(step({ pooled: 550 }, 2000)).toEqual(["critical", 8, 0]);
   expect(step({}, 7500)).toEqual(["none", 9, 0]);
+});
+
+function guardOf128({ activeShare = 0, isEstimated = false }) {
+  const clock = new SimulatedClock();
+  const seen = { used: 100, checks: 0 };
+  const usedBytes = (): number => {
+    seen.checks++;
+    return seen.used * mebibyte;
+  };
+  const activeMs = (): number => activeShare * clock.monotonicMs();
+  const memory = { usedBytes, isEstimated, activeMs, reclaim: () => {}, shrink: () => {}, evict: () => {} };
+  return { clock, seen, guard: new MemoryGuard(128 * mebibyte, memory, { clock, logger: silentLogger }) };
+}
+
+it.each([
+  [0.05, 10],
+  [0.9, 2000],
+])(
+  "checks a member near its limit that is active for %d of the time %d times in ten seconds",
+  async (activeShare, checks) => {
+    const { clock, seen, guard } = guardOf128({ activeShare });
+    await clock.advance(100);
+    seen.checks = 0;
+    await clock.advance(10_000);
+    expect([seen.checks, guard.reclaims]).toEqual([checks, 0]);
+  },
+);
+
+it.each([
+  [false, "critical"],
+  [true, "high"],
+])("notices a sudden load at once (from an estimate: %s), and reports %s pressure", async (isEstimated, pressure) => {
+  const { clock, seen, guard } = guardOf128({ isEstimated });
+  await clock.advance(100);
+  seen.used = 120;
+  for (let i = 0; i < 16; i++) guard.worked();
+  expect(guard.pressure).toBe(pressure);
 });

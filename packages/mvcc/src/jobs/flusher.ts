@@ -141,7 +141,9 @@ export class Flusher {
 
   #waitForQuiet(longestMs: number): void {
     const { bytes } = this.#head;
-    const delayMs = Math.min(quietMs, longestMs);
+    // Steady light writes leave many pauses, and a flush in each of them would cost as much as the writes.
+    const delayMs = this.#periodic.isRecent ? longestMs : Math.min(quietMs, longestMs);
+    if (this.#periodic.isRecent) this.#periodic.schedule();
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;
       if (this.#head.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);
@@ -210,6 +212,10 @@ export class Flusher {
 
   stop(): void {
     this.#periodic.stop();
+    this.#cancelTimer();
+  }
+
+  #cancelTimer(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
   }
@@ -226,6 +232,7 @@ export class Flusher {
   }
 
   #flush(): Work {
+    if (this.#periodic.next === "flush") this.#cancelTimer();
     const layers = this.#head.takeOldest();
     const last = layers[layers.length - 1] as HeadLayer;
     const { applied, revision, compacted, lastSeq } = last.state;

@@ -31,6 +31,11 @@ export class PeriodicCheckpoint {
     return this.#next;
   }
 
+  /** Whether a change made now would come less than an interval after the last checkpoint. */
+  get isRecent(): boolean {
+    return this.#parts.clock.monotonicMs() < this.#lastMs + (this.#intervalMs ?? 0);
+  }
+
   /** A flush has ended, or there is nothing to flush. */
   flushed(): void {
     if (this.#next === undefined) this.schedule();

@@ -6,6 +6,8 @@ export interface ListenerScheduler {
   mayRead(peer: PeerInfo, bytes: number): boolean;
   /** The deferred bytes of a connection that one piece of work parses at most, above 0. Default: all. */
   readonly stepBytes?: number;
+  /** A connection has been accepted. The next one is accepted in the next iteration of the event loop at the earliest. */
+  accepted?(): void;
   /** Runs work at once. */
   run(peer: PeerInfo, work: () => void): void;
   /** Runs work later, exactly once. @param costMsMin an estimate for work that continues after `work` has returned. */

@@ -1,6 +1,6 @@
 // The entry point of the executable. It does what the launchers in bin/ do.
 import { writeFileSync } from "node:fs";
-import { getAssetKeys, getRawAsset } from "node:sea";
+import { getAssetKeys } from "node:sea";
 import { setFlagsFromString } from "node:v8";
 import { addonNames, loadAddon, loadAddonOrExit } from "./addons.ts";
 import { requireEmbedded } from "./embedded-require.ts";
@@ -35,8 +35,8 @@ function runServer(): void {
     }
   }
   const keys = getAssetKeys().filter((key) => key.startsWith(serverBundle) || key.startsWith(consoleSite));
-  const files = new Map(keys.map((key) => [embeddedRoot + key, new Uint8Array(getRawAsset(key) as ArrayBuffer)]));
-  (requireEmbedded(`./${serverBundle}/main.js`) as (files: ReadonlyMap<string, Uint8Array>) => void)(files);
+  const files = new Map(keys.map((key) => [embeddedRoot + key, key]));
+  (requireEmbedded(`./${serverBundle}/main.js`) as (files: ReadonlyMap<string, string>) => void)(files);
 }
 
 /** The proxies, the version and the help need no database, and so no writable directory. */

@@ -8,6 +8,19 @@ const fasterDisk = 5;
 const syncsMin = 10;
 /** A member that is further behind would have to catch up before it could lead. */
 const behindMax = 1000;
+/** A member that is throttled in so many scheduling periods is short of CPU time. */
+export const throttledPercentMin = 10;
+/** What throttling can add to a sync or a round trip: a few periods of 100 ms. */
+export const throttledDelayUs = 500_000;
+
+/** Whether a member's syncs look slow because its threads wait for the CPU. */
+export function isSyncCpuBound({ syncMedianUs, delayMedianUs, cpuThrottledPercent }: MemberCondition): boolean {
+  if (syncMedianUs < slowSyncUs) return false;
+  return (
+    2n * delayMedianUs >= syncMedianUs ||
+    (cpuThrottledPercent >= throttledPercentMin && syncMedianUs < throttledDelayUs)
+  );
+}
 
 /** @returns the leader and the voter that should lead in its place, when the leader's disk is far slower. */
 export function findBetterLeader(
@@ -15,6 +28,7 @@ export function findBetterLeader(
 ): readonly [leader: MemberCondition, best: MemberCondition] | undefined {
   const leader = members.find((member) => member.leader);
   if (leader === undefined || leader.syncMedianUs < slowSyncUs || leader.syncs < syncsMin) return undefined;
+  if (isSyncCpuBound(leader)) return undefined;
   const [best] = members
     .filter((member) => member !== leader && !member.silent && !member.learner && !member.diskFull)
     .filter(({ syncs, committedIndex }) => syncs >= syncsMin && leader.committedIndex - committedIndex <= behindMax)

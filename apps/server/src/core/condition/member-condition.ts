@@ -3,6 +3,7 @@ import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
+import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { Progress } from "../contract/progress.js";
 import type { DiskStall } from "../lead/disk-stall.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -31,6 +32,7 @@ type ConditionParts = Readonly<{
 type ConditionPorts = Readonly<{
   clock: Clock;
   network?: PeerNetwork | undefined;
+  cpuLimit?: CpuLimit | undefined;
   hasRoom?: (() => boolean) | undefined;
 }>;
 
@@ -69,7 +71,8 @@ export class MemberConditions {
     this.#tickedMs = nowMs;
     this.#delays.add(nowMs, lateMs);
     const { stages, leadership } = this.#parts;
-    stages.interruptions.ticked(nowMs, { lateMs, hasLeader: leadership.leader !== undefined });
+    const isThrottled = this.#ports.cpuLimit?.isThrottled === true;
+    stages.interruptions.ticked(nowMs, { lateMs, isThrottled, hasLeader: leadership.leader !== undefined });
     const piece = Math.floor(nowMs / pieceMs);
     const slot = this.#busy[piece % pieces] as { piece: number; ms: number };
     if (slot.piece !== piece) slot.ms = 0;
@@ -106,6 +109,8 @@ export class MemberConditions {
       busyMaxUs: microseconds(Math.max(0, ...busy)),
       delayMedianUs: microseconds(this.#delays.since(nowMs - pieces * pieceMs).medianMs),
       delayMaxUs: microseconds(this.#delays.since(nowMs - probeAgeMaxMs).maxMs),
+      cpuLimitMillicores: BigInt(this.#ports.cpuLimit?.millicores ?? 0),
+      cpuThrottledPercent: BigInt(Math.round(100 * (this.#ports.cpuLimit?.throttledShare() ?? 0))),
       ...Object.assign({}, ...this.#included.map((fields) => fields())),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);

@@ -2,6 +2,8 @@ import type { Clock, Logger, PeerNetwork, Random, Tracer } from "@quorate/common
 import type { Change, Committed, LargeCommit } from "@quorate/mvcc";
 import type { Entry } from "@quorate/raft";
 import type { CertificateExpiry } from "../../certificates/expiry.js";
+import type { CpuLimit } from "../../ports/cpu-limit.js";
+import type { WorkTime } from "../../ports/work-time.js";
 import type { NoteFile } from "../../ports/note-file.js";
 import type { Turn } from "../../ports/turn.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
@@ -289,6 +291,10 @@ export type CorePorts = Readonly<{
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
   /** Absent: memory is never short. */
   memoryGauge?: MemoryGauge | undefined;
+  /** Absent: the process has no CPU quota. */
+  cpuLimit?: CpuLimit | undefined;
+  /** Absent: clients are charged the elapsed time of their work. */
+  workTime?: WorkTime | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */

@@ -1,4 +1,5 @@
 import { formatGoDuration, type Logger } from "@quorate/common";
+import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 
@@ -9,14 +10,16 @@ export type StallCause = "log" | "database";
 const prolongedElections = 3;
 /** The longest wait is remembered for this many election timeouts at least, and twice as many at most. */
 const rememberedElections = 30;
+/** What a tick counts while the process is throttled: the writing thread then probably waits for the CPU. */
+const throttledTick = 1 / 8;
 
 /** Counts the ticks for which work has been waiting while none of it was completed. */
 class Wait {
   ticks = 0;
   #completed = -1;
 
-  ticked(completed: number, { isWaiting }: { isWaiting: boolean }): void {
-    this.ticks = isWaiting && completed === this.#completed ? this.ticks + 1 : 0;
+  ticked(completed: number, { isWaiting, weight }: { isWaiting: boolean; weight: number }): void {
+    this.ticks = isWaiting && completed === this.#completed ? this.ticks + weight : 0;
     this.#completed = isWaiting ? completed : -1;
   }
 }
@@ -30,6 +33,7 @@ export class DiskStall {
   readonly #progress: Pick<Progress, "applied" | "backlog" | "steps">;
   readonly #options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
   readonly #logger: Logger;
+  readonly #cpuLimit: CpuLimit | undefined;
   readonly #log = new Wait();
   readonly #database = new Wait();
   #writesBegun = 0;
@@ -42,11 +46,12 @@ export class DiskStall {
   constructor(
     parts: { progress: Pick<Progress, "applied" | "backlog" | "steps"> },
     options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">,
-    ports: { logger: Logger },
+    ports: { logger: Logger; cpuLimit?: CpuLimit | undefined },
   ) {
     this.#progress = parts.progress;
     this.#options = options;
     this.#logger = ports.logger;
+    this.#cpuLimit = ports.cpuLimit;
   }
 
   /** Undefined while the member is not stalled. */
@@ -91,8 +96,9 @@ export class DiskStall {
     const { electionTicks } = this.#options;
     const { applied, backlog, steps } = this.#progress;
     const waitedMs = this.waitMs;
-    this.#log.ticked(this.#writesDone, { isWaiting: this.#writesBegun > this.#writesDone });
-    this.#database.ticked(applied.index + steps, { isWaiting: backlog > 0 || this.#isInstalling });
+    const weight = this.#cpuLimit?.isThrottled === true ? throttledTick : 1;
+    this.#log.ticked(this.#writesDone, { isWaiting: this.#writesBegun > this.#writesDone, weight });
+    this.#database.ticked(applied.index + steps, { isWaiting: backlog > 0 || this.#isInstalling, weight });
     this.#rememberLongest();
     const before = this.#cause;
     if (this.#log.ticks >= electionTicks) this.#cause = "log";

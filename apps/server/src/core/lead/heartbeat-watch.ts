@@ -1,5 +1,6 @@
 import { type Clock, formatGoDuration, type Logger, type MemberId } from "@quorate/common";
 import type { Envelope } from "@quorate/raft";
+import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { CoreObserver } from "../contract/core-options.js";
 
 /**
@@ -11,10 +12,15 @@ export class HeartbeatWatch {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #observe: CoreObserver;
+  readonly #cpuLimit: CpuLimit | undefined;
   readonly #sentAtMs = new Map<MemberId, number>();
   #isLeading = false;
 
-  constructor(options: { heartbeatMs: number }, ports: { clock: Clock; logger: Logger; observe: CoreObserver }) {
+  constructor(
+    options: { heartbeatMs: number },
+    ports: { clock: Clock; logger: Logger; observe: CoreObserver; cpuLimit?: CpuLimit | undefined },
+  ) {
+    this.#cpuLimit = ports.cpuLimit;
     this.#intervalMs = options.heartbeatMs;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -39,8 +45,9 @@ export class HeartbeatWatch {
     const lateMs = sentAtMs === undefined ? 0 : nowMs - sentAtMs - 2 * this.#intervalMs;
     if (lateMs <= 0) return;
     this.#observe.heartbeatLate();
+    const cause = (this.#cpuLimit?.throttledShare() ?? 0) > 0 ? "its CPU limit" : "slow disk";
     this.#logger.warn(
-      "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
+      `leader failed to send out heartbeat on time; took too long, leader is overloaded likely from ${cause}`,
       {
         to: to.toString(16),
         "heartbeat-interval": formatGoDuration(this.#intervalMs),

@@ -170,7 +170,9 @@ export class WriteQueue implements RequestOwner {
   }
 
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
-  applied(write: Write, applyMs: number, nowMs: number, applyBusyMs: number): void {
+  applied(write: Write, elapsedMs: number, nowMs: number, applyBusyMs: number): void {
+    // A write over a range may be applied in many steps, of which the last is all that could be corrected.
+    const applyMs = write.request.coversRange ? elapsedMs : this.#parts.scheduler.workTime(elapsedMs, nowMs);
     const { flow, request } = write;
     if (request.coversRange !== true) {
       flow.lastWriteMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, flow.lastWriteMs, entryMs));

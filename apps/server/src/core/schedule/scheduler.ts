@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/common";
 import type { Turn } from "../../ports/turn.js";
+import type { WorkTime } from "../../ports/work-time.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { SchedulingOptions } from "../contract/core-options.js";
 import { FairQueue, type Ticket } from "./fair-queue.js";
@@ -48,6 +49,8 @@ export class Scheduler {
   onWork: ((account: Account, ms: number) => void) | undefined = undefined;
   /** Writes that wait elsewhere count toward the bound of the queue. In an API thread, so do reads. */
   writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
+  /** What a client is charged. Budgets count elapsed time instead, since they bound how long Raft waits. */
+  readonly workTime: WorkTime;
   readonly #options: SchedulingOptions;
   readonly #clock: Clock;
   readonly #turn: Turn;
@@ -65,13 +68,22 @@ export class Scheduler {
   /** The flow whose queued task is running. */
   #dueFlow: Flow | undefined;
   #isDue = false;
+  #chargedMs = 0;
+  #hasAccepted = false;
+  #acceptUntilMs = 0;
 
   /** @param ports `waited` is told when a task leaves the queue. */
   constructor(
     options: SchedulingOptions,
-    ports: { clock: Clock; turn: Turn; waited(account: Account, sinceMs: number, nowMs: number): void },
+    ports: {
+      clock: Clock;
+      turn: Turn;
+      workTime?: WorkTime | undefined;
+      waited(account: Account, sinceMs: number, nowMs: number): void;
+    },
   ) {
     this.#options = options;
+    this.workTime = ports.workTime ?? ((elapsedMs) => elapsedMs);
     this.#queue = new FairQueue(options.budgetMs * quantumShare);
     this.#clock = ports.clock;
     this.#turn = ports.turn;
@@ -125,7 +137,7 @@ export class Scheduler {
 
   /** Counts the current task's time up to `untilMs` for another account. */
   countJoined(account: Account, untilMs: number): void {
-    this.#count(account, Math.max(untilMs - this.#sinceMs, taskMsMin));
+    this.#count(account, untilMs, taskMsMin);
     if (untilMs > this.#sinceMs) this.#sinceMs = untilMs;
   }
 
@@ -144,6 +156,11 @@ export class Scheduler {
   enqueueInput(task: Task): void {
     if (this.isFlooding(task.flow)) this.#blockedInput.push(task);
     else this.enqueue("input", task);
+  }
+
+  /** Node accepts one connection per iteration. While more arrive, queued tasks leave them every other budget. */
+  accepted(): void {
+    this.#hasAccepted = true;
   }
 
   /** Fewer writes wait now. */
@@ -183,13 +200,16 @@ export class Scheduler {
 
   #switchTo(next: Account | undefined, msMin: number): void {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#current !== undefined) this.#count(this.#current, Math.max(nowMs - this.#sinceMs, msMin));
+    if (this.#current !== undefined) this.#count(this.#current, nowMs, msMin);
     this.#current = next;
     this.#sinceMs = nowMs;
   }
 
-  #count(account: Account, ms: number): void {
-    this.#clientMs += ms;
+  #count(account: Account, untilMs: number, msMin: number): void {
+    const elapsedMs = Math.max(untilMs - this.#sinceMs, 0);
+    const ms = Math.max(this.workTime(elapsedMs, untilMs), msMin);
+    this.#clientMs += Math.max(elapsedMs, msMin);
+    this.#chargedMs += ms;
     this.onWork?.(account, ms);
     this.#renewSoon();
   }
@@ -212,8 +232,9 @@ export class Scheduler {
         this.#resumeApply = undefined;
         resumeApply();
       }
-      this.#runQueued();
+      if (!this.#hasAccepted || this.#clock.monotonicMs() >= this.#acceptUntilMs) this.#runQueued();
     } finally {
+      this.#hasAccepted = false;
       this.#clientMs = 0;
       this.#applyMs = 0;
       this.#dueFlow = undefined;
@@ -229,12 +250,13 @@ export class Scheduler {
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
       if (this.#clientMs >= guaranteedUntilMs && !this.#hasClientBudget) return;
       const { task, sinceMs } = ticket.item;
-      const beforeMs = this.#clientMs;
+      this.#chargedMs = 0;
       this.#queue.remove(ticket);
       this.#waited(task, sinceMs, this.#clock.monotonicMs());
       this.#dueFlow = task.flow;
       this.runNow(task);
-      this.#queue.charge(ticket, this.#clientMs - beforeMs);
+      this.#queue.charge(ticket, this.#chargedMs);
+      this.#acceptUntilMs = this.#sinceMs + this.#options.budgetMs;
     }
   }
 }

@@ -3,7 +3,7 @@ export type Interruption = Readonly<{ kind: InterruptionKind; startMs: number; e
 
 /**
  * "down": the process was not running. "stalled": its main thread was blocked, or the process was
- * suspended. "leaderless": it knew no leader.
+ * suspended or throttled. "leaderless": it knew no leader.
  */
 export type InterruptionKind = (typeof interruptionKinds)[number];
 export const interruptionKinds = ["down", "stalled", "leaderless"] as const;
@@ -29,8 +29,11 @@ export class Interruptions {
     return this.#recent;
   }
 
-  ticked(nowMs: number, { lateMs, hasLeader }: Readonly<{ lateMs: number; hasLeader: boolean }>): void {
-    if (lateMs >= stalledMsMin) this.#add({ kind: "stalled", startMs: this.#tickedMs, endMs: nowMs });
+  ticked(
+    nowMs: number,
+    { lateMs, isThrottled, hasLeader }: Readonly<{ lateMs: number; isThrottled?: boolean; hasLeader: boolean }>,
+  ): void {
+    if (lateMs >= stalledMsMin || isThrottled) this.#add({ kind: "stalled", startMs: this.#tickedMs, endMs: nowMs });
     else if (!hasLeader) this.#add({ kind: "leaderless", startMs: this.#tickedMs, endMs: nowMs });
     this.#tickedMs = nowMs;
   }

@@ -7,13 +7,13 @@ import {
   type PeerCondition,
   type TraceSummary,
 } from "@quorate/proto";
-import { findBetterLeader, slowSyncUs } from "../../core/condition/better-leader.js";
+import { findBetterLeader, isSyncCpuBound, slowSyncUs } from "../../core/condition/better-leader.js";
 import { findExpiringCertificates } from "./expiring-certificates.js";
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent, isAway } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
-import { findCpuShortage, isRoundTripCpuBound, isSyncCpuBound } from "./find-cpu-shortage.js";
+import { findCpuShortage, isRoundTripCpuBound, isThrottled } from "./find-cpu-shortage.js";
 import { finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** What a diagnosis is made from. */
@@ -95,7 +95,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
     const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
     tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
-  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs) {
+  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs && !isThrottled(member)) {
     // A sync during which the whole process was stalled says nothing about the disk.
     const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
     tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
@@ -190,7 +190,7 @@ function judgeLink(
 
 function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   const better = findBetterLeader(members);
-  if (better === undefined || isSyncCpuBound(better[0])) return [];
+  if (better === undefined) return [];
   const [leader, best] = better;
   const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
   const advice = `Transfer leadership to member ${best.memberName}: move-leader ${best.memberId.toString(16)}`;

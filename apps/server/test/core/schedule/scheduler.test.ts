@@ -5,7 +5,7 @@ import { type Lane, Scheduler } from "../../../src/core/schedule/scheduler.js";
 
 const flowOf = (address: string, id = 1): Flow => createFlow({ id, address, certificateName: "", userAgent: `${id}` });
 
-function build(scheduling: Partial<SchedulingOptions> = {}) {
+function build(scheduling: Partial<SchedulingOptions> = {}, workTime = (elapsedMs: number) => elapsedMs) {
   const time = { nowMs: 0 };
   const turns: (() => void)[] = [];
   const clock = { monotonicMs: () => time.nowMs, wallMs: () => 0, after: () => ({ cancel: () => {} }) };
@@ -13,6 +13,7 @@ function build(scheduling: Partial<SchedulingOptions> = {}) {
     clock,
     turn: (run) => turns.push(run),
     waited: () => {},
+    workTime,
   });
   const spent = new Map<string, number>();
   scheduler.onWork = ({ flow: { connection } }, ms) => {
@@ -51,6 +52,25 @@ describe("Scheduler", () => {
     for (let i = 0; i < 3000; i++) loop(() => flowOf("a", i), 0.5);
     expect(iterate(100)).toBe(4);
     expect(time.nowMs).toBe(400);
+  });
+
+  it("does not charge a client for the time in which the process was throttled", () => {
+    const { loop, iterate, share } = build({}, () => 1);
+    loop(() => flowOf("interrupted"), 90);
+    loop(() => flowOf("other"), 1);
+    iterate(100);
+    expect(share("interrupted") / share("other")).toBeCloseTo(1, 1);
+  });
+
+  it("divides the time between queued work and connections, of which each iteration accepts one", () => {
+    const { scheduler, loop, iterate, share, time } = build();
+    loop(() => flowOf("busy"), 1);
+    for (let i = 0; i < 2000; i++) {
+      time.nowMs += 0.125;
+      scheduler.accepted();
+      iterate(1);
+    }
+    expect(share("busy")).toBeCloseTo(0.5, 1);
   });
 
   it("shares by cost among clients, and then among their connections", () => {

@@ -151,3 +151,13 @@ describe("a diagnosis", () => {
     expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);
   });
 });
+
+it("blames the CPU limit of a throttled leader, and not its disk", () => {
+  const syncs = { syncs: 100n, syncMedianUs: 95_000n, syncMaxUs: 1_200_000n };
+  const one = { ...syncs, cpuLimitMillicores: 100n, cpuThrottledPercent: 80n };
+  expect(findTroubles(buildEvidence({ one }))).toMatchObject([
+    { kind: "cpu-throttled", memberIds: [1n], sentence: expect.stringContaining("limit of 100m in 80 %") },
+  ]);
+  const withSlowDisk = findTroubles(buildEvidence({ one: { ...one, syncMedianUs: 900_000n } }));
+  expect(withSlowDisk.map(({ kind }) => kind)).toContain("slow-disk");
+});

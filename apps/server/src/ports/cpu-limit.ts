@@ -1,0 +1,77 @@
+import type { Clock, Timer } from "@quorate/common";
+import { cgroupsOf, type ReadText, readText } from "./cgroup.js";
+
+/** The CPU quota of this process, and how much the kernel has throttled it. */
+export interface CpuLimit {
+  readonly millicores: number;
+  /** Whether the quota has run out repeatedly within the last half second or so. */
+  readonly isThrottled: boolean;
+  /** The fraction of the scheduling periods of the last minute in which the quota ran out. */
+  throttledShare(): number;
+}
+
+type Quota = Readonly<{ directory: string; millicores: number; periodMs: number }>;
+/** `throttledMs` is the total length of the periods in which the quota has run out. */
+type Sample = Readonly<{ atMs: number; throttledMs: number }>;
+
+const sampleEveryMs = 500;
+const windowMs = 60_000;
+const throttledShareMin = 0.25;
+
+/** Watches the CPU quotas of this process's cgroups. @returns undefined if they have none. */
+export function watchCpuLimit(clock: Clock, read: ReadText = readText): (CpuLimit & Timer) | undefined {
+  const quotas = cgroupsOf("cpu", read).flatMap(({ directory, isV2 }): Quota[] => {
+    const fields = isV2
+      ? (read(`${directory}/cpu.max`) ?? "").split(" ")
+      : [read(`${directory}/cpu.cfs_quota_us`), read(`${directory}/cpu.cfs_period_us`)];
+    const [quotaUs = 0, periodUs = 0] = fields.map(Number);
+    if (!(quotaUs > 0 && periodUs > 0)) return [];
+    return [{ directory, millicores: Math.round((1000 * quotaUs) / periodUs), periodMs: periodUs / 1000 }];
+  });
+  return quotas.length === 0 ? undefined : new CgroupCpuLimit(quotas, clock, read);
+}
+
+class CgroupCpuLimit implements CpuLimit, Timer {
+  readonly millicores: number;
+  isThrottled = false;
+  readonly #quotas: readonly Quota[];
+  readonly #clock: Clock;
+  readonly #read: ReadText;
+  readonly #samples: Sample[] = [];
+  #timer: Timer | undefined;
+
+  constructor(quotas: readonly Quota[], clock: Clock, read: ReadText) {
+    this.millicores = Math.min(...quotas.map(({ millicores }) => millicores));
+    this.#quotas = quotas;
+    this.#clock = clock;
+    this.#read = read;
+    this.#sample();
+  }
+
+  throttledShare(): number {
+    return shareBetween(this.#samples[0], this.#samples.at(-1));
+  }
+
+  cancel(): void {
+    this.#timer?.cancel();
+  }
+
+  #sample(): void {
+    this.#timer = this.#clock.after(sampleEveryMs, () => this.#sample(), "coarse");
+    this.isThrottled = false;
+    const sample = { atMs: this.#clock.monotonicMs(), throttledMs: 0 };
+    for (const { directory, periodMs } of this.#quotas) {
+      const periods = /^nr_throttled (\d+)/m.exec(this.#read(`${directory}/cpu.stat`) ?? "")?.[1];
+      if (periods === undefined) return;
+      sample.throttledMs += Number(periods) * periodMs;
+    }
+    this.isThrottled = shareBetween(this.#samples.at(-1), sample) >= throttledShareMin;
+    this.#samples.push(sample);
+    while ((this.#samples[0] as Sample).atMs < sample.atMs - windowMs) this.#samples.shift();
+  }
+}
+
+function shareBetween(first: Sample | undefined, last: Sample | undefined): number {
+  if (first === undefined || last === undefined || last.atMs <= first.atMs) return 0;
+  return Math.min(1, (last.throttledMs - first.throttledMs) / (last.atMs - first.atMs));
+}

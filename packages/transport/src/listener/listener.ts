@@ -271,6 +271,7 @@ class PortListener implements Listener {
       return;
     }
     if (!this.room.enter()) return this.refusals.refuse(socket);
+    this.options.scheduler?.accepted?.();
     this.sockets.add(socket);
     this.counts.connections++;
     this.counts.connectionsTotal++;

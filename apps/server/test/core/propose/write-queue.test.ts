@@ -7,7 +7,7 @@ const requestTimeoutMs = 7000;
 
 /** A queue whose time and apply the test controls. A simulated cluster's apply takes no time. */
 function openQueue() {
-  const [scheduler, applied] = [{ recentMs: 0, writesLeft() {} }, { index: 0 }];
+  const [scheduler, applied] = [{ recentMs: 0, workTime: (ms: number) => ms, writesLeft() {} }, { index: 0 }];
   const proposed: number[] = [];
   const parts = {
     scheduler,

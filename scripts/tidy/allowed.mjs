@@ -223,12 +223,12 @@ export const exceptions = [
     allowed: "node:process",
     reason: "loads node:crypto only for a test write, which is rare",
   },
-  ...["node:fs", "node:module", "node:os"].map((allowed) => ({
+  ...["node:fs"].map((allowed) => ({
     where: "packages/mvcc/src/body/file/written-file.ts",
     allowed,
     reason: "writes SQLite's files back in the store thread, with a system call that Node lacks",
   })),
-  ...["node:fs", "node:fs/promises", "node:module", "node:os"].map((allowed) => ({
+  ...["node:fs", "node:fs/promises", "node:os"].map((allowed) => ({
     where: "packages/mvcc/src/body/file/free-in-steps.ts",
     allowed,
     reason: "frees a replaced database file, only in a store with threads, with a system call that Node lacks",

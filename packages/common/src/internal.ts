@@ -1,2 +1,4 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { verificationErrorOf } from "./tls/openssl-verdict.js";
+export { FileLocks, type Unlock } from "./system/file-locks.js";
+export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";

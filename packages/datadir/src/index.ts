@@ -26,7 +26,7 @@ export { entryFromEtcd, entryToEtcd } from "./etcd-log/translate-entry.js";
 export { V2Keyspace } from "./etcd-log/v2-keyspace.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";
 export { viewForEtcd } from "./etcd-view.js";
-export { processUsing } from "./file-locks.js";
+export { processUsing } from "./process-using.js";
 export { type Resolve, whyDifferent } from "./founding/compare-urls.js";
 export {
   clusterIdOf,

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
-import { lockFileWithSqlite } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
+import { lockFile } from "./member-locks.js";
 import type { MemberPaths } from "./member-directory.js";
 import {
   checkVacant,
@@ -95,7 +95,7 @@ class Stages {
     mkdirSync(stage, { recursive: true, mode: privateMode });
     // The first attempt to lock is made before the call returns, so this never waits.
     const giveUp = new AbortController();
-    const locking = lockDirectory(stage, { ...this.#ports, lockFile: lockFileWithSqlite }, { signal: giveUp.signal });
+    const locking = lockDirectory(stage, { ...this.#ports, lockFile }, { signal: giveUp.signal });
     giveUp.abort();
     try {
       this.#locks.set(home, await locking);

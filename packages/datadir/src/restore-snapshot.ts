@@ -6,7 +6,7 @@ import { checkStorageVersion, type EtcdDatabase, readMeta } from "./etcd-databas
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
-import { checkStructure, lacksCompanion, readablePath } from "./snapshot-source.js";
+import { checkStructure, lacksCompanion, lockSource, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -42,8 +42,10 @@ const firstTerm = 1 as Term;
  */
 export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Promise<Restored> {
   const { snapshot } = options;
+  let unlock: (() => void) | undefined;
   return makeMember(options, ports, async (paths) => {
     if (!options.skipsDigest) checkDigest(snapshot);
+    unlock = lockSource(snapshot);
     const mayBeStale = lacksCompanion(snapshot);
     const at = readablePath(snapshot, () => paths.scratch);
     if (options.skipsDigest) checkStructure(snapshot, at);
@@ -64,7 +66,7 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
     } finally {
       source.close();
     }
-  });
+  }).finally(() => unlock?.());
 }
 
 /**

@@ -4,7 +4,7 @@ import { findDamage } from "@quorate/mvcc";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
-import { processUsing } from "./file-locks.js";
+import { isOpenInSqlite, lockEtcd } from "./member-locks.js";
 
 /**
  * A path at which a database file can be opened. SQLite creates companion files beside a database
@@ -13,7 +13,7 @@ import { processUsing } from "./file-locks.js";
  * @throws DatadirError.
  */
 export function readablePath(path: string, scratch: () => string): string {
-  if (!isOwnDatabase(path) || isWritable(dirname(path)) || processUsing([path]) !== undefined) return path;
+  if (!isOwnDatabase(path) || isWritable(dirname(path)) || isOpenInSqlite(path)) return path;
   const copy = join(scratch(), "source.db");
   try {
     copyFileSync(path, copy);
@@ -48,14 +48,18 @@ export function checkStructure(path: string, at: string): void {
     if (damage !== undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: damage + advice });
     return;
   }
-  const process = processUsing([path]);
-  if (process !== undefined) throw new DatadirError({ code: "datadir/in-use", path, process });
+  lockSource(path)();
   const database = new BoltFileDatabase(at);
   try {
     database.check();
   } finally {
     database.close();
   }
+}
+
+/** Keeps etcd away from a database that is read as a snapshot. @returns what releases it. @throws DatadirError. */
+export function lockSource(path: string): () => void {
+  return isOwnDatabase(path) || endsWithDigest(path) ? () => {} : lockEtcd({ database: path });
 }
 
 function damageOf(path: string, at: string): readonly string[] {

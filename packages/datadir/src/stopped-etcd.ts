@@ -16,7 +16,7 @@ import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-lo
 import { entryFromEtcd } from "./etcd-log/translate-entry.js";
 import { v2Keys } from "./etcd-log/v2-keys.js";
 import { clusterVersionOf, isDowngrading, minorOf } from "./etcd-version.js";
-import { processUsing } from "./file-locks.js";
+import { lockEtcd } from "./member-locks.js";
 import { type MemberPaths, memberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
 import type { MemberTarget } from "./member-target.js";
@@ -29,12 +29,13 @@ type Options = Readonly<{
   skipsV2Keys?: boolean | undefined;
 }>;
 
-/** The data directory of a stopped etcd member, 3.4 to 3.7, checked and open for reading. */
+/** The data directory of a stopped etcd member, 3.4 to 3.7, locked, checked and open for reading. */
 export class StoppedEtcd {
   readonly database: BoltFileDatabase;
   readonly #dataDir: string;
   readonly #paths: MemberPaths;
   readonly #ports: Ports;
+  readonly #unlock: () => void;
   readonly #files: readonly string[];
   readonly #modifications: string;
   readonly #log: EtcdLog;
@@ -50,12 +51,15 @@ export class StoppedEtcd {
     this.#dataDir = from.dataDir;
     this.#paths = paths;
     this.#ports = ports;
-    checkStopped([paths.database], paths.database);
-    this.database = new BoltFileDatabase(paths.database);
+    this.#unlock = lockEtcd(paths);
+    try {
+      this.database = new BoltFileDatabase(paths.database);
+    } catch (error) {
+      this.#unlock();
+      throw error;
+    }
     try {
       this.#files = [paths.database, ...segmentNames(paths.log).map((name) => join(paths.log, name))];
-      // The locks on the log also show when etcd runs in another container.
-      checkStopped(this.#files, paths.database);
       this.#modifications = modificationsOf(this.#files);
       const meta = readMeta(this.database);
       checkStorageVersion(meta, paths.database);
@@ -129,16 +133,16 @@ export class StoppedEtcd {
     return { member, cluster, revision, entriesInLog: entries.length };
   }
 
-  /** @throws DatadirError when etcd has been started since the directory was opened. */
+  /** @throws DatadirError when a file has changed since the directory was opened. */
   checkUntouched(): void {
     if (modificationsOf(this.#files) !== this.#modifications) {
       throw new DatadirError({ code: "datadir/changed", path: this.#dataDir });
     }
-    checkStopped(this.#files, this.#paths.database);
   }
 
   close(): void {
     this.database.close();
+    this.#unlock();
   }
 }
 
@@ -155,13 +159,7 @@ function checkMigratable(database: EtcdDatabase): void {
   }
 }
 
-/** @throws DatadirError "datadir/in-use" when a process has locked one of the files. */
-export function checkStopped(files: readonly string[], path: string): void {
-  const process = processUsing(files);
-  if (process !== undefined) throw new DatadirError({ code: "datadir/in-use", path, process });
-}
-
-/** Changes when one of the files is written to. Locks do not show on every system. */
+/** Changes when one of the files is written to. A network file system may keep locks to one host. */
 function modificationsOf(files: readonly string[]): string {
   return files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
 }

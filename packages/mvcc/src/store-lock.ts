@@ -1,5 +1,6 @@
 import { lstatSync, realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { FileLocks } from "@quorate/common/internal";
 import type { Mvcc } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { lockFileWithSqlite } from "./sqlite-lock.js";
@@ -35,7 +36,7 @@ function fixedPath(path: string): string {
 function lock(path: string): () => void {
   let release: (() => void) | undefined;
   try {
-    release = lockFileWithSqlite(`${path}.lock`);
+    release = new FileLocks(import.meta.url).lockOwn(`${path}.lock`, lockFileWithSqlite);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? `the directory ${dirname(path)} does not exist` : message;

@@ -1,2 +1,2 @@
 // Exports for the other packages of this repository. They can change in any release.
-export {};
+export { fileLocks } from "./file-lock.js";

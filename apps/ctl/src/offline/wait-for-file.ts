@@ -1,8 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { silentLogger } from "@quorate/common";
-import { processUsing } from "@quorate/datadir";
-import { lockFileWithSqlite } from "@quorate/mvcc";
+import { lockFile, tryLockDatabase } from "@quorate/datadir/internal";
 import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -19,21 +18,25 @@ export type Waiting = Readonly<{
   timeoutMs: number | undefined;
   /** True: a line in the log says for which file the wait was in vain. */
   tells: boolean;
+  /** The work replaces the file, so programs that only read it are kept out too. */
+  isExclusive?: boolean;
 }>;
 
 /**
- * Runs work on a database when no member has it open, and keeps members out meanwhile where it is
- * one of ours.
+ * Runs work on a database when no member has it open, and keeps members out meanwhile.
  * @throws CommandFailure when the time is over: with exit code 2 and the words that etcd's tools
  * end with.
  */
 export async function whenFree<T>(database: string, waiting: Waiting, work: () => Promise<T> | T): Promise<T> {
-  const { world, timeoutMs } = waiting;
+  const { world, timeoutMs, isExclusive } = waiting;
   const limit = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
   let lock: DirectoryLock | undefined;
+  let unlock: (() => void) | undefined;
   try {
     lock = await lockOwn(database, world, limit);
-    while (processUsing([database]) !== undefined) {
+    for (;;) {
+      unlock = tryLockDatabase({ database, isExclusive });
+      if (unlock !== undefined) break;
       if (limit?.aborted === true) throw timedOut;
       await new Promise<void>((wake) => world.clock.after(retryMs, wake));
     }
@@ -45,6 +48,7 @@ export async function whenFree<T>(database: string, waiting: Waiting, work: () =
   try {
     return await work();
   } finally {
+    unlock();
     lock.release();
   }
 }
@@ -57,11 +61,7 @@ async function lockOwn(database: string, world: World, signal: AbortSignal | und
   const path = resolve(database);
   const member = dirname(dirname(path));
   if (!path.endsWith("/snap/db") || !isLockable(`${member}/lock`)) return { path: database, release: () => {} };
-  return lockDirectory(
-    member,
-    { clock: clockOf(world), logger: silentLogger, lockFile: lockFileWithSqlite },
-    { signal },
-  );
+  return lockDirectory(member, { clock: clockOf(world), logger: silentLogger, lockFile }, { signal });
 }
 
 /** On a read-only mount no lock can be taken, and no member can start. */

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import { type Directories, directoriesOf } from "@quorate/datadir";
-import { lockFileWithSqlite } from "@quorate/mvcc";
+import { lockFile } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
 import { type DirectoryLock, lockDirectory, RealDisk } from "@quorate/wal";
 import type { Config } from "../config/config.js";
@@ -31,11 +31,7 @@ export async function prepareStart(
   const made = prepareDirectories(directories);
   if (!isLines(made)) return made;
   writeLines(ports.logger, made);
-  const lock = await lockDirectory(
-    directories.member,
-    { ...ports, lockFile: lockFileWithSqlite },
-    { reportedPath: directories.database },
-  );
+  const lock = await lockDirectory(directories.member, { ...ports, lockFile }, { reportedPath: directories.database });
   return { kind: "prepared", directories, lock, isInitialised: hasLog(directories.log) };
 }
 

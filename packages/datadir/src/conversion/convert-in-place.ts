@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Clock, type Logger, quotaForConverted } from "@quorate/common";
-import { lockFileWithSqlite } from "@quorate/mvcc";
 import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
-import { checkStopped, StoppedEtcd } from "../stopped-etcd.js";
+import { lockEtcd, lockFile } from "../member-locks.js";
+import { StoppedEtcd } from "../stopped-etcd.js";
 import { memberPaths } from "../member-directory.js";
 import type { MemberTarget } from "../member-target.js";
 import { writeMigration } from "../migration-record.js";
@@ -44,8 +44,8 @@ const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|.*\.snap(?:\.db|\.broken)?)$/;
  */
 export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promise<readonly string[]> {
   const swap = new Swap(target, ports);
+  const unlockEtcd = lockEtcd(memberPaths(target.dataDir, target.walDir));
   try {
-    swap.checkStopped();
     const lock = await lockAtOnce(join(target.dataDir, "member"), ports);
     try {
       await swap.run();
@@ -55,6 +55,8 @@ export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promi
     return swap.backups;
   } catch (error) {
     throw asDatadirError(error, target.dataDir);
+  } finally {
+    unlockEtcd();
   }
 }
 
@@ -62,7 +64,7 @@ async function lockAtOnce(directory: string, ports: Ports): Promise<DirectoryLoc
   if (!existsSync(directory)) throw new DatadirError({ code: "datadir/missing", path: directory });
   // The first attempt to lock is made before the call returns.
   const giveUp = new AbortController();
-  const locking = lockDirectory(directory, { ...ports, lockFile: lockFileWithSqlite }, { signal: giveUp.signal });
+  const locking = lockDirectory(directory, { ...ports, lockFile }, { signal: giveUp.signal });
   giveUp.abort();
   return locking.catch((error: unknown) => {
     const isBusy = error instanceof WalError && error.fault.code === "wal/lock-aborted";
@@ -87,11 +89,6 @@ class Swap {
     this.#log = log;
     this.#guard = join(log, guardName);
     this.backups = [join(this.#snap, backupName), join(log, backupName)];
-  }
-
-  checkStopped(): void {
-    const database = join(this.#snap, "db");
-    checkStopped([database, ...readdirSync(this.#log).map((name) => join(this.#log, name))], database);
   }
 
   async run(): Promise<void> {

@@ -1,7 +1,6 @@
 import { isatty } from "node:tty";
+import { systemOf } from "../../../../packages/common/dist/system/system-calls.js";
 import { loadAddon } from "./addons.ts";
-
-type Koffi = { load(path: null): { func(prototype: string): (...values: unknown[]) => number } };
 
 // Linux on x64, as glibc's headers have them.
 const hangUp = 1;
@@ -16,9 +15,9 @@ const hasRestorer = 0x0400_0000;
 export function wasHangUpIgnored(): boolean {
   if (process.arch === "x64") {
     try {
-      const library = (loadAddon("koffi") as Koffi).load(null);
+      const system = systemOf(loadAddon("koffi") as Parameters<typeof systemOf>[0]);
       const action = Buffer.alloc(actionBytes);
-      if (library.func("int sigaction(int signal, const void *action, void *old)")(hangUp, null, action) === 0) {
+      if (system.call("int sigaction(int signal, const void *action, void *old)")(hangUp, null, action) === 0) {
         return (action.readUInt32LE(flagsOffset) & hasRestorer) !== 0;
       }
     } catch {

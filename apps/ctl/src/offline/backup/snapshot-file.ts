@@ -3,7 +3,7 @@ import { appendFileSync, createReadStream, lstatSync, mkdirSync, rmSync, writeFi
 import { join } from "node:path";
 import { type Clock, silentLogger } from "@quorate/common";
 import { openDatabaseFile, viewForEtcd, writeEtcdFile } from "@quorate/datadir";
-import { lockFileWithSqlite } from "@quorate/mvcc";
+import { lockFile } from "@quorate/datadir/internal";
 import { lockDirectory } from "@quorate/wal";
 import type { World } from "../../world.js";
 
@@ -22,11 +22,7 @@ export async function writeSnapshotFile(
   if (lstatSync(stage, { throwIfNoEntry: false }) === undefined) mkdirSync(stage, { mode: 0o700 });
   // The first attempt to lock is made before the call returns, so this never waits.
   const giveUp = new AbortController();
-  const locking = lockDirectory(
-    stage,
-    { clock, logger: silentLogger, lockFile: lockFileWithSqlite },
-    { signal: giveUp.signal },
-  );
+  const locking = lockDirectory(stage, { clock, logger: silentLogger, lockFile }, { signal: giveUp.signal });
   giveUp.abort();
   const lock = await locking.catch((cause: unknown) => {
     throw new Error(`cannot lock ${stage}: is another restore writing to ${path}?`, { cause });

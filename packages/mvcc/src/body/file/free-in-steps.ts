@@ -1,8 +1,8 @@
 import { fstatSync } from "node:fs";
 import { type FileHandle, open, statfs } from "node:fs/promises";
-import { createRequire } from "node:module";
 import { constants } from "node:os";
 import type { Clock } from "@quorate/common";
+import { loadSystemCalls, type SystemCall } from "@quorate/common/internal";
 
 /** Freed at a time. The disk then has this many times as long for other work. */
 export const freedStepBytes = 16 * 1024 * 1024;
@@ -14,7 +14,7 @@ const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
 /** A lease on overlayfs does not see mappings, or programs that have opened the file in the upper directory. */
 const overlayFileSystem = 0x794c7630;
 
-let fcntl: ((descriptor: number, command: number, value: number) => number) | undefined;
+let fcntl: SystemCall | undefined;
 
 /** @returns a writable handle if this is a large file that has lost its last name, and `freeInSteps` can work. */
 export async function reopenRemoved(descriptor: number): Promise<FileHandle | undefined> {
@@ -23,8 +23,7 @@ export async function reopenRemoved(descriptor: number): Promise<FileHandle | un
     if (nlink > 0 || size <= freedStepBytes) return undefined;
     const path = `/proc/self/fd/${descriptor}`;
     if ((await statfs(path)).type === overlayFileSystem) return undefined;
-    const koffi = createRequire(import.meta.url)("koffi") as typeof import("koffi");
-    fcntl ??= koffi.load(null).func("int fcntl(int, int, int)");
+    fcntl ??= loadSystemCalls(import.meta.url).call("int fcntl(int, int, int)");
     return await open(path, "r+");
   } catch {
     return undefined; // This is not Linux, or the optional package is missing.
@@ -54,9 +53,13 @@ export async function freeInSteps(file: FileHandle, clock: Clock): Promise<void>
 
 /** Linux grants a write lease only to a file's single opener. The signal for its loss must be one that is ignored. */
 function isOnlyOpener(descriptor: number): boolean {
-  return (
-    fcntl?.(descriptor, control.setSignal, constants.signals.SIGURG) === 0 &&
-    fcntl(descriptor, control.setLease, control.exclusive) === 0 &&
-    fcntl(descriptor, control.setLease, control.release) === 0
-  );
+  try {
+    return (
+      fcntl?.(descriptor, control.setSignal, constants.signals.SIGURG) === 0 &&
+      fcntl(descriptor, control.setLease, control.exclusive) === 0 &&
+      fcntl(descriptor, control.setLease, control.release) === 0
+    );
+  } catch {
+    return false;
+  }
 }

@@ -1,28 +1,12 @@
 import { closeSync, fdatasyncSync, openSync, readSync, writeSync } from "node:fs";
-import { createRequire } from "node:module";
-import { constants } from "node:os";
 import { withCode } from "@quorate/common";
+import { ifAvailable, loadSystemCalls, type SystemCall } from "@quorate/common/internal";
 
 /** SYNC_FILE_RANGE_WRITE, and that with SYNC_FILE_RANGE_WAIT_BEFORE and SYNC_FILE_RANGE_WAIT_AFTER. */
 const modes = { start: 2, complete: 7 } as const;
-const { EINTR, EINVAL, ENOSYS, ENOTSUP, EPERM, ESPIPE } = constants.errno;
-/** The kernel, a sandbox or the file system has declined the call. No write has failed. */
-const declined: ReadonlySet<number> = new Set([EINTR, EINVAL, ENOSYS, ENOTSUP, EPERM, ESPIPE]);
+const prototype = "int sync_file_range(int, int64_t, int64_t, unsigned int)";
 
-/** @returns 0 or the error number. */
-type WriteRange = (descriptor: number, from: number, length: number, flags: number) => number;
-
-let writeRange: WriteRange | undefined;
-
-function loadWriteRange(): WriteRange {
-  try {
-    const koffi = createRequire(import.meta.url)("koffi") as typeof import("koffi");
-    const call = koffi.load(null).func("int sync_file_range(int, int64_t, int64_t, unsigned int)");
-    return (descriptor, from, length, flags) => (call(descriptor, from, length, flags) === 0 ? 0 : koffi.errno());
-  } catch {
-    return () => ENOSYS; // This is not Linux, or the optional package is missing.
-  }
-}
+let writeRange: SystemCall | undefined;
 
 /** A second descriptor of a file that SQLite writes. Closing it releases SQLite's locks on that file. */
 export class WrittenFile {
@@ -48,13 +32,18 @@ export class WrittenFile {
    * @throws when a write has failed, which is as final as a failed sync.
    */
   writeBack(ranges: Iterable<readonly [from: number, to: number]>, mode: keyof typeof modes = "complete"): void {
-    writeRange ??= loadWriteRange();
-    for (const [from, to] of ranges) {
-      const errno = writeRange(this.#descriptor, from, to - from, modes[mode]);
-      if (declined.has(errno)) return;
-      if (errno === 0) continue;
-      const name = Object.entries(constants.errno).find(([, number]) => number === errno)?.[0];
-      throw withCode("mvcc/sync-failed", new Error(`disk I/O error: sync_file_range failed with ${name ?? errno}`));
+    writeRange ??= ifAvailable(() => loadSystemCalls(import.meta.url).call(prototype)) ?? (() => 0);
+    try {
+      ifAvailable(() => {
+        for (const [from, to] of ranges) writeRange?.(this.#descriptor, from, to - from, modes[mode]);
+      });
+    } catch (error) {
+      const { code } = error as { code?: string };
+      if (code === "EINTR") return;
+      throw withCode(
+        "mvcc/sync-failed",
+        new Error(`disk I/O error: sync_file_range failed with ${code}`, { cause: error }),
+      );
     }
   }
 

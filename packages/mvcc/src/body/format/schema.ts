@@ -92,6 +92,8 @@ export function openForWriting(settings: WriterSettings): Connection {
       if (isNew) setPragma(db, "auto_vacuum", 2);
       setPragma(db, "journal_mode", "wal");
       setPragma(db, "synchronous", 1);
+      // On macOS, fsync leaves the data in the drive's cache. Other systems ignore this.
+      setPragma(db, "fullfsync", 1);
       setPragma(db, "wal_autocheckpoint", 0);
       setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
       setPragma(db, "temp_store", 2);

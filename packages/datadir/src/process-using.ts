@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 
 /**
- * The process that has locked one of these files, as a running etcd does with its database. Node
- * cannot lock files itself, but Linux lists all locks.
+ * The process that has locked one of these files, as far as /proc/locks shows it. Use it only to name a process:
+ * the list lacks the locks of other containers, and names other devices on btrfs.
  * @returns undefined when there is none, or where the system does not tell.
  */
 export function processUsing(paths: readonly string[]): number | undefined {

@@ -1,0 +1,105 @@
+// The only code that loads the C library. A call is *unavailable* when koffi or the function is missing, or when the
+// kernel, a sandbox or the file system declines it. An optimization is then skipped (`ifAvailable`). A guard uses an
+// equivalent substitute or refuses, and so does a feature that was asked for. Any other error is a real failure.
+import { createRequire } from "node:module";
+import { getSystemErrorName } from "node:util";
+
+/** Calls a function of the C library. A negative result is thrown as an error with the system's code. */
+export type SystemCall = (...values: readonly unknown[]) => number;
+
+/** The C library of this process. */
+export interface SystemCalls {
+  /** @param prototype the function as C declares it. */
+  call(prototype: string): SystemCall;
+  /** The same on another thread, for what may wait for a disk. Rejects when it fails, without the code. */
+  callAside(prototype: string): (...values: readonly unknown[]) => Promise<void>;
+  /** Where bytes lie, for structures that point to them. They have to be kept until the call is over. */
+  addressOf(bytes: Uint8Array): bigint;
+}
+
+type Foreign = SystemCall & { async(...values: readonly unknown[]): void };
+type Koffi = Readonly<{
+  load(path: null): { func(prototype: string): Foreign };
+  errno(): number;
+  address(bytes: Uint8Array): bigint;
+}>;
+
+class MissingCall extends Error {
+  readonly code = "system/unavailable";
+}
+
+const declined: readonly unknown[] = ["EINVAL", "ENOSYS", "ENOTSUP", "EPERM", "ESPIPE"];
+const loaded = new Map<string, SystemCalls>();
+
+/** Whether an error says that a call cannot be made here, rather than that it has failed. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof MissingCall || declined.includes((error as { code?: unknown } | undefined)?.code);
+}
+
+/** Runs calls that the program can do without. @returns undefined if one of them is unavailable. */
+export function ifAvailable<Result>(calls: () => Result): Result | undefined {
+  try {
+    return calls();
+  } catch (error) {
+    if (isUnavailable(error)) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Loads the C library, which takes about 20 ms the first time.
+ * @param from the URL of a module whose package depends on koffi. This package does not, because clients use it too.
+ * @throws an error for which `isUnavailable` holds.
+ */
+export function loadSystemCalls(from: string): SystemCalls {
+  try {
+    const system = loaded.get(from) ?? systemOf(createRequire(from)("koffi") as Koffi);
+    loaded.set(from, system);
+    return system;
+  } catch (cause) {
+    const message = "the koffi package, which is needed for system calls, is not available on this platform";
+    throw new MissingCall(message, { cause });
+  }
+}
+
+/** The C library behind an addon that is loaded already. */
+export function systemOf(koffi: Koffi): SystemCalls {
+  const library = koffi.load(null);
+  const functions = new Map<string, Foreign>();
+  const find = (prototype: string): Foreign => {
+    try {
+      const found = functions.get(prototype) ?? library.func(prototype);
+      functions.set(prototype, found);
+      return found;
+    } catch (cause) {
+      throw new MissingCall(`the C library has no function ${nameOf(prototype)}`, { cause });
+    }
+  };
+  return {
+    call: (prototype) => {
+      const run = find(prototype);
+      return (...values) => {
+        const result = run(...values);
+        if (result >= 0) return result;
+        const code = getSystemErrorName(-koffi.errno());
+        throw Object.assign(new Error(`${nameOf(prototype)}: ${code}`), { code });
+      };
+    },
+    callAside: (prototype) => {
+      const run = find(prototype);
+      return (...values) =>
+        new Promise((resolve, reject) => {
+          run.async(...values, (error: Error | null, result: number) => {
+            if (error === null && result >= 0) resolve();
+            else
+              reject(error ?? Object.assign(new Error(`${nameOf(prototype)} has failed`), { code: "system/failed" }));
+          });
+        });
+    },
+    addressOf: (bytes) => koffi.address(bytes),
+  };
+}
+
+function nameOf(prototype: string): string {
+  return /(\w+)\(/.exec(prototype)?.[1] ?? prototype;
+}

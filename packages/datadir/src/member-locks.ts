@@ -1,0 +1,74 @@
+// Keeps running members, Quorate's and etcd's, and the programs that work on their files apart.
+import { existsSync, readdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { ifAvailable, type Unlock } from "@quorate/common/internal";
+import { lockFileWithSqlite } from "@quorate/mvcc";
+import type { LockFile } from "@quorate/wal";
+import { fileLocks } from "@quorate/wal/internal";
+import { endsWithDigest, isOwnDatabase } from "./database-file.js";
+import { DatadirError } from "./datadir-error.js";
+import { processUsing } from "./process-using.js";
+
+/** Without `log`, the usual directory is assumed. `isExclusive` also keeps out programs that only read. */
+type Files = Readonly<{ database: string; log?: string | undefined; isExclusive?: boolean | undefined }>;
+
+/** The port for `lockDirectory`. */
+export const lockFile: LockFile = (path) => fileLocks.lockOwn(path, lockFileWithSqlite);
+
+/** False also where that is unknown: SQLite protects a reader, and the directory's lock a writer. */
+export function isOpenInSqlite(database: string): boolean {
+  return ifAvailable(() => fileLocks.isOpenInSqlite(database)) === true;
+}
+
+/**
+ * Takes the locks of a database of either kind, so that no etcd starts on it.
+ * @returns undefined while it is in use. @throws DatadirError where that cannot be told.
+ */
+export function tryLockDatabase(files: Files): Unlock | undefined {
+  const { database } = files;
+  // No member runs on a snapshot file. A missing file is reported by whatever opens it.
+  if (!existsSync(database) || endsWithDigest(database)) return () => {};
+  if (isOwnDatabase(database)) return isOpenInSqlite(database) ? undefined : () => {};
+  return tryLockEtcd(files);
+}
+
+/** Takes etcd's own locks. @throws DatadirError, "datadir/in-use" while it runs. */
+export function lockEtcd(files: Files): Unlock {
+  const unlock = tryLockEtcd(files);
+  if (unlock !== undefined) return unlock;
+  const path = files.database;
+  throw new DatadirError({ code: "datadir/in-use", path, process: processUsing([path]) ?? 0 });
+}
+
+function tryLockEtcd({ database, log = usualLog(database), isExclusive }: Files): Unlock | undefined {
+  const held: (Unlock | undefined)[] = [];
+  const unlock = (): void => {
+    for (const release of held) release?.();
+  };
+  try {
+    if (existsSync(database)) held.push(fileLocks.lockBoltFile(database, isExclusive ? "exclusive" : "shared"));
+    // etcd releases its database while it replaces it, but never its newest segment.
+    const segment = log === undefined || held.includes(undefined) ? undefined : newestSegment(log);
+    if (segment !== undefined) held.push(fileLocks.lockEtcdSegment(segment));
+  } catch (cause) {
+    unlock();
+    const reason = `cannot tell whether etcd is running, because its files cannot be locked: ${(cause as Error).message}`;
+    throw new DatadirError({ code: "datadir/io", path: database, reason }, { cause });
+  }
+  if (!held.includes(undefined)) return unlock;
+  unlock();
+  return undefined;
+}
+
+function usualLog(database: string): string | undefined {
+  return resolve(database).endsWith("/snap/db") ? resolve(database, "../../wal") : undefined;
+}
+
+function newestSegment(log: string): string | undefined {
+  const entries = existsSync(log) ? readdirSync(log, { withFileTypes: true }) : [];
+  const segments = entries.filter((entry) => !entry.isDirectory() && entry.name.endsWith(".wal"));
+  return segments
+    .map(({ name }) => join(log, name))
+    .sort()
+    .at(-1);
+}

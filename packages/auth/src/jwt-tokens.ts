@@ -79,9 +79,14 @@ export class JwtTokens implements TokenProvider {
     }
     const { username, revision, exp, nbf } = claims;
     if (typeof username !== "string" || typeof revision !== "number") return undefined;
+    if (!Number.isFinite(revision) || revision < 0) return undefined;
     if (exp !== undefined && (typeof exp !== "number" || nowSeconds >= exp)) return undefined;
     if (nbf !== undefined && (typeof nbf !== "number" || nowSeconds < nbf)) return undefined;
-    const identity = { user: username, revision: Math.trunc(revision) as AuthRevision };
+    // Outside issuers use a huge revision for a token that no change of permissions outdates.
+    const identity = {
+      user: username,
+      revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,
+    };
     return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY };
   }
 

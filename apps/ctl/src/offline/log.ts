@@ -71,9 +71,19 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Mem
   if (Data.length === 0) return { ...place, kind: "empty", content: undefined };
   const former = readFormerRequest(Data);
   if (former === "nothing") return { ...place, kind: "former-api", content: undefined };
-  const request = messageJson("etcdserverpb.InternalRaftRequest", former ?? InternalRaftRequest.decode(Data));
+  const request = messageJson("etcdserverpb.InternalRaftRequest", former ?? decodeRequest(Data));
   const [kind = "unknown", content] = Object.entries(request).find(([name]) => name !== "header") ?? [];
   return { ...place, kind, content };
+}
+
+function decodeRequest(data: Uint8Array): InternalRaftRequest {
+  try {
+    return InternalRaftRequest.decode(data);
+  } catch (error) {
+    // Up to 0.3.0, a token with a negative revision left the last number of the header incomplete.
+    if (data.at(-2) !== 0x18) throw error;
+    return InternalRaftRequest.decode(data.with(-1, 0));
+  }
 }
 
 /** Names and values as etcd's messages have them. */

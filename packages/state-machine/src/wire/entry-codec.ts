@@ -182,6 +182,7 @@ const signatures = new WeakMap<Identity, Uint8Array>();
 function signatureOf(identity: Identity): Uint8Array {
   const known = signatures.get(identity);
   if (known !== undefined) return known;
+  assert(Number.isSafeInteger(identity.revision) && identity.revision >= 0, "an auth revision can be encoded");
   const user = utf8.encode(identity.user);
   const userLength = user.length === 0 ? 0 : 1 + varintLength(user.length) + user.length;
   const signature = new Uint8Array(userLength + 1 + varintLength(identity.revision));
@@ -221,7 +222,12 @@ function readHeader(data: Uint8Array, start: number, end: number, view: EntryVie
   }
   view.proposer = high >>> 16;
   view.serial = (high & 0xffff) * two32 + (low >>> 0);
-  if (at + 1 < end) readSignature(data, at + 1, view);
+  // Up to 0.3.0, a token with a negative revision left the last number incomplete. Such an entry counts as unsigned.
+  if (at + 1 < end && !endsInIncompleteRevision(data, end)) readSignature(data, at + 1, view);
+}
+
+function endsInIncompleteRevision(data: Uint8Array, end: number): boolean {
+  return data[end - 2] === 0x18 && (data[end - 1] as number) >= 0x80;
 }
 
 function readSignature(data: Uint8Array, start: number, view: EntryView): void {

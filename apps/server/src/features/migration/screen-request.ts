@@ -7,7 +7,13 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@quorate/proto";
-import { type Fault, type MemberRequest, type MemberState, timelessRevision } from "@quorate/state-machine";
+import {
+  type Fault,
+  loggedDepthMax,
+  type MemberRequest,
+  type MemberState,
+  timelessRevision,
+} from "@quorate/state-machine";
 import type { AlarmOrder } from "./alarm-history.js";
 import { type Circumstances, findDifference, revisionFaultOf } from "./find-difference.js";
 
@@ -25,7 +31,7 @@ export function screenEntry(
   alarmOrder: AlarmOrder,
 ): Readonly<{ entry: Uint8Array } | { fault: Fault }> {
   const { compatibility, auth } = state;
-  const request = InternalRaftRequest.decode(entry);
+  const request = InternalRaftRequest.decode(entry, 0, entry.length, undefined, loggedDepthMax);
   const isOlder: Circumstances["isOlder"] = (difference) => compatibility.mayMeet(difference);
   const fault =
     findDifference(state, request, { ...alarmOrder, isOlder, isProposal: true })?.fault ?? findUnsafe(state, request);

@@ -73,3 +73,4 @@ export { MessageBuilder } from "./wire/message-builder.js";
 export { decodeLeniently, loggedDepthMax, normalizeMessage } from "./wire/normalize-message.js";
 export { encodeRangeReply, lengthOf, writeRange } from "./wire/range-reply.js";
 export { type ResponseBody, ResponseWriter } from "./wire/response-writer.js";
+export { withoutCredentials } from "./apply/without-credentials.js";

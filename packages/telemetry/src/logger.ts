@@ -1,4 +1,5 @@
 import { checkOneOf, checkType, invalidArgument, type LogFields, type Logger, parseJsonText } from "@quorate/common";
+import { hideUrlPasswords } from "./url-passwords.js";
 import { pino } from "pino";
 import { callerOf } from "./log-caller.js";
 import type { LineFacts } from "./journal-entry.js";
@@ -56,7 +57,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   /** Of the line that is being written: the stream is called before `say` goes on. */
   let facts: LineFacts | undefined;
   const shown = options.format === "console" ? consoleLine : (line: string) => line;
-  const stream = { write: (line: string) => output.write(shown(line), facts) };
+  const stream = { write: (line: string) => output.write(shown(hideUrlPasswords(line)), facts) };
   const values = Object.fromEntries(logLevels.map((level, index) => [level, (index + 1) * 10]));
   const lines = pino(
     {

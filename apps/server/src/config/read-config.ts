@@ -1,3 +1,4 @@
+import { hideUrlPasswords } from "@quorate/telemetry/internal";
 import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir";
 import { buildConfig } from "./build-config.js";
 import type { Config } from "./config.js";
@@ -61,7 +62,14 @@ export function readConfig(input: ConfigInput): ConfigRun | ConfigExit {
 }
 
 function end(parts: Partial<ConfigExit> & { exitCode: number }): ConfigExit {
-  return { kind: "exit", stdout: "", stderr: "", log: defaultLogSettings, lines: [], ...parts };
+  return {
+    kind: "exit",
+    stdout: "",
+    log: defaultLogSettings,
+    lines: [],
+    ...parts,
+    stderr: hideUrlPasswords(parts.stderr ?? ""),
+  };
 }
 
 function refused(error: string, lines: readonly LogLine[], log: LogSettings): ConfigExit {

@@ -1,3 +1,5 @@
+import { hideUrlPasswords } from "@quorate/telemetry/internal";
+
 const hidden = "***";
 
 /**
@@ -11,7 +13,7 @@ export function withoutSecret(name: string, value: string): string {
   if (name === "backup-url" || name === "backup-s3-endpoint") {
     return value.replace(/^(\w+:\/\/)?(?!\/).*@/s, `$1${hidden}@`).replace(/([?#]).*/s, `$1${hidden}`);
   }
-  return value.replaceAll(/(:\/\/[^/:@,]*):[^/,]*@/g, `$1:${hidden}@`);
+  return hideUrlPasswords(value.replaceAll(/(:\/\/[^/:@,]*):[^/,]*@/g, `$1:${hidden}@`));
 }
 
 /** A command line as logs and pages may show it. A value follows its flag after `=` or as the next word. */

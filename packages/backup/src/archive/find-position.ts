@@ -16,6 +16,8 @@ export type OwnHistory = Readonly<{
   restoredFrom?: Uint8Array | undefined;
   /** An applied entry, or undefined if the log does not have it. */
   entryAt(index: number): Promise<Entry | undefined> | Entry | undefined;
+  /** How the caller changes an entry before it appends it. An archive that has the unchanged entry is continued too. */
+  archivedForm?(entry: Entry): Entry;
   /** A timeline that this member's data has been written to. It is continued even if the log has lost its end. */
   knownTimeline?: string | undefined;
   /** Begins a timeline even if one could be continued. */
@@ -82,8 +84,9 @@ export async function findPosition(archive: Archive, own: OwnHistory): Promise<P
 /** @returns undefined if the log cannot tell. */
 async function endsInLog({ entries }: Segment, link: Link | undefined, own: OwnHistory): Promise<boolean | undefined> {
   const request = link === undefined ? undefined : await own.entryAt(link.index);
-  if (request === undefined) return undefined;
-  if (linkOf(request).digest !== link?.digest) return false;
+  if (link === undefined || request === undefined) return undefined;
+  if (![request, own.archivedForm?.(request) ?? request].some((form) => linkOf(form).digest === link.digest))
+    return false;
   // A copy that was started with --force-new-cluster has the same latest request, but other entries after it.
   const last = entries.at(-1) as Entry;
   const mine = last.index === link.index ? request : await own.entryAt(last.index);

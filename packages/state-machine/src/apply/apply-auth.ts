@@ -196,11 +196,18 @@ function tellRole(state: MemberState, name: string, context: ApplyContext): Give
 function hashOf(
   { membership }: MemberState,
   { name, password, hashedPassword }: { name: string; password: string; hashedPassword: string },
-  { index, term }: ApplyContext,
+  context: ApplyContext,
 ): string {
   // Only 3.4 makes the empty password a usable one.
   const isPlain = password !== "" || membership.clusterVersion === "3.4.0";
   if (hashedPassword !== "" || !isPlain) return Buffer.from(hashedPassword, "base64").toString();
+  return hashLoggedPassword({ name, password }, context);
+}
+
+export function hashLoggedPassword(
+  { name, password }: { name: string; password: string },
+  { index, term }: Pick<ApplyContext, "index" | "term">,
+): string {
   const salt = createHash("sha256").update(`${index} ${term} ${name}`).digest().subarray(0, 16);
   return hashAtOnce(password, salt);
 }

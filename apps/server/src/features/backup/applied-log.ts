@@ -1,7 +1,7 @@
 import type { Departures } from "@quorate/backup";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
-import type { DepartureLog } from "@quorate/state-machine";
+import { type DepartureLog, withoutCredentials } from "@quorate/state-machine";
 import type { ScanPlace } from "@quorate/wal";
 import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
@@ -80,12 +80,13 @@ export class AppliedLog {
     return batch;
   }
 
-  /** Adds what a restore needs to apply the entries as this member did. Undefined: that is not known. */
+  /** Removes credentials, and adds what a restore needs to apply the entries as this member did. Undefined: that is not known. */
   #replayable(batch: EntryBatch): EntryBatch | undefined {
     const [first, last] = [batch.entries[0]?.index ?? 0, batch.entries.at(-1)?.index ?? 0];
     if (first <= this.#departures.unknownThrough) return undefined;
     const departures = this.#departures.between(first, last);
-    return departures.length === 0 ? batch : { ...batch, departures };
+    const entries = batch.entries.map(withoutCredentials);
+    return departures.length === 0 ? { ...batch, entries } : { ...batch, entries, departures };
   }
 
   async #readWal(

@@ -2,6 +2,7 @@ import type { Span } from "@opentelemetry/api";
 import { isDamage } from "@quorate/mvcc";
 import { ArchiveWriter, hasObject, type RecordedHash, restoredFromKey } from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
+import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
 import { ArchiveCheck } from "./archive-check.js";
 import { type BackupContext, learn, reporter } from "./backup-context.js";
@@ -168,6 +169,7 @@ export class Uploader {
           restoredFrom: state.mvcc.bucket("cluster").get(restoredFromKey),
           minLeaseTtlSeconds: options.minLeaseTtlSeconds,
           entryAt: (index) => log.entryAt(index, signal),
+          archivedForm: withoutCredentials,
           knownTimeline: known.checkpoint?.timeline,
           resume: isFresh && !startsTimeline ? known.checkpoint : undefined,
           startsTimeline,

@@ -115,6 +115,10 @@ export const publicErrors = {
   "server/timed-out-transfer": inner("etcdserver: request timed out, leader transfer took too long"),
   "server/deadline": { status: Code.DeadlineExceeded, message: "context deadline exceeded" },
   "server/unhealthy": { status: Code.Unavailable, message: "etcdserver: unhealthy cluster" },
+  "server/stream-needs-login": {
+    status: Code.Unavailable,
+    message: "etcdserver: the stream has no valid auth token any more; authenticate and open a new stream",
+  },
   "server/stopped": { status: Code.Unavailable, message: "etcdserver: server stopped" },
   "server/not-capable": { status: Code.FailedPrecondition, message: "etcdserver: not capable" },
   "server/learner": { status: Code.FailedPrecondition, message: "etcdserver: rpc not supported for learner" },

@@ -33,6 +33,7 @@ export type ServerFault =
   | { code: "server/deadline" }
   | { code: "server/unhealthy" }
   | { code: "server/stopped" }
+  | { code: "server/stream-needs-login" }
   | { code: "server/not-capable" }
   | { code: "server/learner" }
   | { code: "server/client-version" }

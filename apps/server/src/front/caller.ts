@@ -4,26 +4,23 @@ import { clientText } from "../core/contract/client-text.js";
 import type { Caller } from "../core/contract/core-link.js";
 import type { Front } from "./front.js";
 
-/**
- * Who makes a call. Nobody looks for that while authorization is off: most clusters never turn it
- * on. A front that may not know yet that it is on looks always.
- */
+/** Who makes a call. It is read also while authentication is disabled, which can change before the call is served. */
 export function callerOf(front: Front, call: CallInfo): Caller {
-  return front.state.needsCallers || front.isRemote ? readCaller(front, call) : describe(call).anonymous;
-}
-
-/**
- * The same, also while authorization is off: for a stream, which may still be open when it is
- * turned on.
- */
-export function readCaller(front: Front, call: CallInfo): Caller {
   const { metadata, peer } = call;
-  const { connection } = describe(call);
+  const { connection, anonymous } = describe(call);
   const token = metadata.get("token") ?? metadata.get("authorization");
   if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined, connection };
   // A gateway shows its own certificate, whoever has sent the call.
   const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
-  return { token: undefined, certifiedName: isNamed ? peer.commonName : undefined, connection };
+  return isNamed ? { token: undefined, certifiedName: peer.commonName, connection } : anonymous;
+}
+
+/**
+ * Whether the client is etcd's Go client, which logs in before it opens a stream, and resumes its watches after
+ * `Unavailable`. Other clients would lose all watches of a stream that is ended.
+ */
+export function logsInForEachStream({ metadata }: CallInfo): boolean {
+  return metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-go/") === true;
 }
 
 /** `label` is a certificate name that identifies the client in reports, and does not authenticate it. */

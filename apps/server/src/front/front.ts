@@ -72,8 +72,6 @@ export class Front {
   readonly limits: Limits;
   readonly bounds: ResponseBounds;
   readonly takesCertificateNames: boolean;
-  /** The core is in another thread, so that `state` may be a moment old. */
-  readonly isRemote: boolean;
   readonly link: CoreLink;
   readonly ids: RequestIds;
   /** Streams that end when there is no leader for long. */
@@ -100,11 +98,9 @@ export class Front {
       limits: Limits;
       auth?: CallerOptions | undefined;
       memory?: ResponseBounds | undefined;
-      isRemote?: boolean;
     },
     ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined },
   ) {
-    this.isRemote = options.isRemote ?? false;
     this.limits = options.limits;
     this.takesCertificateNames = options.auth?.takesCertificateNames ?? false;
     this.link = parts.link;
@@ -229,9 +225,9 @@ export class Front {
     if (this.#chunkReaders.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
 
-  openWatch(stream: number, caller: Caller, reader: WatchReader): void {
+  openWatch(stream: number, client: { caller: Caller; logsInAgain: boolean }, reader: WatchReader): void {
     this.#watchReaders.set(stream, reader);
-    this.link.send({ kind: "watch-open", stream, caller });
+    this.link.send({ kind: "watch-open", stream, ...client });
   }
 
   closeWatch(stream: number): void {

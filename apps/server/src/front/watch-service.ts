@@ -1,7 +1,7 @@
 import { WatchRequest } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
 import { watchStreamBytesMin } from "../core/contract/core-options.js";
-import { readCaller } from "./caller.js";
+import { callerOf, logsInForEachStream } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
 
@@ -27,10 +27,14 @@ class WatchStream {
     this.#call = call;
     this.#stream = front.ids.next();
     this.#reportBytes = watchStreamBytesMin(front.bounds) / 2;
-    front.openWatch(this.#stream, readCaller(front, call), {
-      message: (parts, restBytes) => this.#send(parts, restBytes),
-      end: (fault) => streamChunks.fail(call, fault),
-    });
+    front.openWatch(
+      this.#stream,
+      { caller: callerOf(front, call), logsInAgain: logsInForEachStream(call) },
+      {
+        message: (parts, restBytes) => this.#send(parts, restBytes),
+        end: (fault) => streamChunks.fail(call, fault),
+      },
+    );
     front.leaderStreams.join(call, (fault) => {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);

@@ -140,7 +140,7 @@ class FrontThread {
     const ids = new RequestIds(member, startMs, place);
     const front = new Front(
       { link: this.#link, ids, memory: this.#memory },
-      { raft, limits, auth, memory, isRemote: true },
+      { raft, limits, auth, memory },
       { ...ports, tracer: this.#tracing?.tracer("@quorate/server") },
     );
     const services = new FrontServices(front, ports);

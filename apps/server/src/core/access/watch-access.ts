@@ -1,8 +1,11 @@
+import type { Identity } from "@quorate/auth";
 import type { KeyRange } from "@quorate/mvcc";
 import { type Fault, faultOf, type MemberState, publicError } from "@quorate/state-machine";
 import { Code } from "@quorate/transport";
 import type { Caller } from "../contract/core-link.js";
 import type { Access } from "./access.js";
+
+const outdatedTokensMax = 1024;
 
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
 export class WatchAccess {
@@ -11,6 +14,8 @@ export class WatchAccess {
   /** What the watchers were last held against. */
   #seenRevision: number;
   #wasEnabled: boolean;
+  /** Tokens that were already outdated when a stream was opened with them. */
+  readonly #outdatedTokens = new Set<string | undefined>();
 
   constructor(auth: MemberState["auth"], access: Access) {
     this.#auth = auth;
@@ -29,6 +34,30 @@ export class WatchAccess {
     if ("fault" in identified) return { refusal: reasonOf(identified.fault) };
     const fault = faultOf(this.#auth.authorize(identified.identity, "read", range));
     return fault === undefined ? { user: identified.identity?.user } : { refusal: reasonOf(fault) };
+  }
+
+  /** Whether a caller is refused for its credentials, whatever its permissions are. */
+  needsLogin(caller: Caller): boolean {
+    if (!this.#auth.isEnabled) return false;
+    const identity = this.#identityOf(caller);
+    return identity === undefined || identity.revision < this.#auth.revision;
+  }
+
+  /**
+   * For a stream that is opened now: whether it should be ended if it needs a login. A client that comes without valid
+   * credentials would do so again and again. But a JWT can be outdated on its way from the login, so each gets one retry.
+   */
+  mayAskForLogin(caller: Caller): boolean {
+    if (!this.needsLogin(caller)) return true;
+    if (this.#identityOf(caller) === undefined || this.#outdatedTokens.has(caller.token)) return false;
+    if (this.#outdatedTokens.size === outdatedTokensMax) this.#outdatedTokens.clear();
+    this.#outdatedTokens.add(caller.token);
+    return true;
+  }
+
+  #identityOf(caller: Caller): Identity | undefined {
+    const identified = this.#access.identify(caller);
+    return "fault" in identified ? undefined : identified.identity;
   }
 
   /** True once for each time that rights may have changed. */

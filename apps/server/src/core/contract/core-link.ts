@@ -56,7 +56,8 @@ export type ToCore =
    */
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
-  | { kind: "watch-open"; stream: number; caller: Caller }
+  /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
+  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Bytes that were sent on the stream have left the front. */
   | { kind: "watch-drained"; stream: number; bytes: number }

@@ -78,6 +78,9 @@ export type Watch = {
 type Stream = {
   readonly id: number;
   readonly caller: Caller;
+  /** When its credentials stop being valid, the stream is ended instead of refusing watchers. */
+  readonly mayAskForLogin: boolean;
+  readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
   request: ToCore | undefined;
@@ -97,7 +100,7 @@ type Stream = {
 /** The watch streams of all fronts, and the watchers on them. */
 export class WatchStreams {
   readonly #hub: WatchHub<Watch>;
-  readonly #mvcc: Pick<Mvcc, "revision">;
+  readonly #mvcc: Pick<Mvcc, "revision" | "compactedRevision">;
   readonly #replies: WatchReplies;
   readonly #access: WatchAccess;
   readonly #emit: (message: FromCore) => void;
@@ -177,7 +180,7 @@ export class WatchStreams {
   take(message: Extract<ToCore, { kind: `watch-${string}` }>): void {
     switch (message.kind) {
       case "watch-open":
-        return this.#open(message.stream, message.caller);
+        return this.#open(message);
       case "watch-request":
         return this.#schedule(message);
       case "watch-drained":
@@ -187,11 +190,13 @@ export class WatchStreams {
     }
   }
 
-  #open(id: number, caller: Caller): void {
+  #open({ stream: id, caller, logsInAgain }: Extract<ToCore, { kind: "watch-open" }>): void {
     const isFull = (): boolean => this.#isFull(stream);
     const stream: Stream = {
       id,
       caller,
+      mayAskForLogin: logsInAgain === true && this.#access.mayAskForLogin(caller),
+      compactedAtOpen: this.#mvcc.compactedRevision,
       flow: this.#flows.of(caller),
       request: undefined,
       watches: new Map(),
@@ -308,7 +313,9 @@ export class WatchStreams {
   rightsChanged(): void {
     if (!this.#access.hasChanged()) return;
     for (const stream of this.#streams.values()) {
-      for (const watch of [...stream.watches.values()]) {
+      const watches = [...stream.watches.values()];
+      if (watches.some(({ user }) => user === undefined) && this.#endsForLogin(stream)) continue;
+      for (const watch of watches) {
         if (watch.watcher === undefined) continue;
         const refusal = this.#access.findLoss(stream.caller, watch.user, watch.range);
         if (refusal !== undefined) this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, refusal));
@@ -322,7 +329,21 @@ export class WatchStreams {
     for (const id of [...this.#streams.keys()]) this.#close(id);
   }
 
+  /** Ends a stream whose client will log in again and resume its watches. @returns false if it goes on. */
+  #endsForLogin(stream: Stream): boolean {
+    if (!stream.mayAskForLogin || !this.#access.needsLogin(stream.caller)) return false;
+    // The client resumes each watch after its last response, which a compaction may have passed.
+    const mayBeCompacted = this.#mvcc.compactedRevision !== stream.compactedAtOpen;
+    for (const watch of mayBeCompacted ? stream.watches.values() : []) {
+      if (this.#isCaughtUp(watch)) this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
+    }
+    this.#close(stream.id);
+    this.#emit({ kind: "fail", serial: stream.id, fault: { code: "server/stream-needs-login" } });
+    return true;
+  }
+
   #create(stream: Stream, request: WatchCreateRequest): void {
+    if (this.#endsForLogin(stream)) return;
     let user: string | undefined;
     const plan = planWatch(request, (range) => {
       const permission = this.#access.findWatcher(stream.caller, range);

@@ -1,0 +1,86 @@
+import { JwtTokens } from "@quorate/auth";
+import { Code, Metadata } from "@quorate/transport";
+import { describe, expect, it } from "vitest";
+import type { CallOptions } from "../support/fake-call.js";
+import { guard, logIn, READ, withToken } from "../support/guarded.js";
+import type { HarnessOptions } from "../support/harness.js";
+import { harnesses } from "../support/harnesses.js";
+import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
+
+const mustStart = harnesses();
+const ann = [{ name: "ann", rights: [{ permType: READ, key: "k" }] }];
+const tokenTtlMs = 300_000;
+
+function fromGo({ metadata }: CallOptions = {}): CallOptions {
+  const fields = { "client-api-version": "3.7", "user-agent": "grpc-go/1.83.2" };
+  return { metadata: new Metadata([...(metadata?.wireFields ?? []), ...Object.entries(fields)]) };
+}
+
+async function start(given: HarnessOptions = {}) {
+  const harness = await mustStart(given);
+  const watch = async (options: CallOptions) => {
+    const stream = harness.stream(pathOf("Watch/Watch"), undefined, options);
+    const responses = () => stream.take().map((message) => decodeResponse("Watch/Watch", message));
+    const create = async (key = "k") => {
+      stream.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "createRequest", value: { key } } }));
+      await harness.advance(10);
+      return responses();
+    };
+    return { stream, responses, create, first: await create() };
+  };
+  return { harness, must: harness.must.bind(harness), watch };
+}
+
+describe("a watch stream of the Go client", () => {
+  it("ends with Unavailable when authentication is enabled, before any later event", async () => {
+    const { must, watch } = await start();
+    const { stream, responses } = await watch(fromGo());
+    await guard(must, ann);
+    await must("KV/Put", { key: "k" }, await logIn(must, "root"));
+    expect([stream.status?.code, responses()]).toEqual([Code.Unavailable, []]);
+  });
+
+  it("ends when it adds a watcher with an expired token, while that of another client keeps its watchers", async () => {
+    const { harness, must, watch } = await start();
+    await guard(must, ann);
+    const token = await logIn(must, "ann");
+    const [go, other] = [await watch(fromGo(token)), await watch(token)];
+    await harness.advance(tokenTtlMs);
+    expect([await go.create(), go.stream.status?.code]).toEqual([[], Code.Unavailable]);
+    expect(await other.create()).toMatchObject([{ cancelReason: expect.stringContaining("invalid auth token") }]);
+    await must("KV/Put", { key: "k" }, await logIn(must, "root"));
+    expect(other.responses()).toMatchObject([{ events: [{}] }]);
+  });
+
+  it("is first told its progress if it would otherwise resume before a compaction", async () => {
+    const { must, watch } = await start();
+    const { responses } = await watch(fromGo());
+    for (const key of ["a", "b", "c"]) await must("KV/Put", { key });
+    await must("KV/Compact", { revision: 4n });
+    await guard(must, ann);
+    expect(responses()).toMatchObject([{ watchId: 0n, header: { revision: 4n }, canceled: false, events: [] }]);
+  });
+
+  it("is not ended if another login would not help", async () => {
+    const { must, watch } = await start();
+    await guard(must, ann);
+    for (const credentials of [{}, withToken("made-up"), await logIn(must, "ann")]) {
+      const { stream, create } = await watch(fromGo(credentials));
+      expect([await create("forbidden"), stream.isOver]).toMatchObject([[{ canceled: true }], false]);
+    }
+  });
+
+  it("is ended once for a JWT that was outdated before it arrived", async () => {
+    const tokens = new JwtTokens(
+      { method: "HS256" },
+      { privateKey: Buffer.from("secret") },
+      { clock: { wallMs: () => 0 } },
+    );
+    const { must, watch } = await start({ tokens });
+    await guard(must, ann);
+    const token = fromGo(await logIn(must, "ann"));
+    await must("Auth/RoleAdd", { name: "new" }, await logIn(must, "root"));
+    expect((await watch(token)).stream.status?.code).toBe(Code.Unavailable);
+    expect((await watch(token)).first).toMatchObject([{ canceled: true }]);
+  });
+});

@@ -18,6 +18,8 @@ export class Lease {
   isRevokeProposed = false;
   /** Checkpoints handed out and not applied yet. One that got lost keeps this too high until `settleCheckpoints`. */
   checkpointsInFlight = 0;
+  /** The least remaining time in those checkpoints. */
+  leastInFlightSeconds = 0;
   /** The most that the lease had aged when it was renewed here. */
   longestSilenceMs = 0;
   readonly expiry: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
@@ -39,6 +41,11 @@ export function recordOf({ id, ttlSeconds, remainingTtlSeconds, grantedAt }: Lea
 /** What a leader that knows nothing but the record gives the lease, in seconds. */
 export function secondsLeft(lease: LeaseRecord): number {
   return lease.remainingTtlSeconds ?? lease.ttlSeconds;
+}
+
+/** As `secondsLeft`, if the checkpoints in flight may be applied too. */
+export function durableSeconds(lease: Lease): number {
+  return Math.min(secondsLeft(lease), lease.checkpointsInFlight > 0 ? lease.leastInFlightSeconds : lease.ttlSeconds);
 }
 
 /** When the lease ends if it counts from `fromMs`. */

@@ -12,7 +12,7 @@ import {
 } from "@quorate/common";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
 import { checkpointIntervalMs } from "./checkpoint-interval.js";
-import { byId, deadlineOf, Lease, recordOf, secondsLeft } from "./lease.js";
+import { byId, deadlineOf, durableSeconds, Lease, recordOf, secondsLeft } from "./lease.js";
 import { listInOrder } from "./list-order.js";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
@@ -192,6 +192,13 @@ export class Lessor {
       grantedSeconds: lease.ttlSeconds,
       keyCount: countOfKeys(lease.keys),
     };
+  }
+
+  /** The least TTL that a new primary would give the lease, whichever of its checkpoints reach the disk; 0 if it does not exist. */
+  durableTtlSeconds(id: LeaseId): number {
+    checkId(id);
+    const lease = this.#leases.get(id);
+    return lease === undefined ? 0 : durableSeconds(lease);
   }
 
   /** True while a lease is past its deadline and not revoked yet, which is when `renew` answers "pending". */
@@ -386,6 +393,7 @@ export class Lessor {
     // Rounded up, so that a lease restored from it never lives shorter; never 0, which would mean "all of it".
     const remaining = Math.max(1, Math.ceil((lease.deadlineMs - nowMs) / 1000));
     if (remaining >= secondsLeft(lease)) return undefined;
+    lease.leastInFlightSeconds = Math.min(remaining, durableSeconds(lease));
     lease.checkpointsInFlight += 1;
     return { id: lease.id, remainingTtlSeconds: remaining };
   }

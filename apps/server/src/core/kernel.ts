@@ -152,7 +152,7 @@ export function openKernel(
   );
 
   const proposals = new Proposals(
-    { ids, inbox, requests, leadership, spans, forwarded },
+    { member, ids, gate, inbox, requests, leadership, spans, forwarded },
     { ...options.limits, heldBytes: options.memory?.requestBytes },
     ports,
   );

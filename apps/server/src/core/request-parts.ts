@@ -74,7 +74,18 @@ export function openRequestParts(
     ports,
   );
   const promoteLearner = new PromoteLearner(
-    { state, raft, ids, progress, requests, leadership, questions, changeMembers, forwarded },
+    {
+      state,
+      raft,
+      ids,
+      progress,
+      requests,
+      leadership,
+      questions,
+      changeMembers,
+      forwarded,
+      barrier: proposals.barrier,
+    },
     options,
     ports,
   );
@@ -96,6 +107,8 @@ export function openRequestParts(
       leadership,
       leaderLease,
       stall,
+      requests,
+      publishMember: kernel.publishMember,
       revocations,
       leaseExpiry,
       leaseKeys,

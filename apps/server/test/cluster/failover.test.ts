@@ -1,5 +1,5 @@
-import type { MemberId } from "@quorate/common";
-import { describe, expect, it } from "vitest";
+import type { MemberId, PeerNetwork } from "@quorate/common";
+import { describe, expect, it, vi } from "vitest";
 import { PeerQuestion } from "../../src/core/peers/peer-questions.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
@@ -187,11 +187,18 @@ describe("requests in flight to a killed leader", () => {
     const [at] = followers;
     await harness.must(at, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
     const learner = await harness.join(at, { isLearner: true });
-    cluster.pause(leader);
     const peerURLs = ["http://10.0.0.9:2380"];
-    const put = harness.begin(at, "KV/Put", { key: "lost" });
+    // Membership changes are sent only after the leader has answered a read index.
+    const network = harness.networks.get(at) as PeerNetwork;
+    const ask = network.ask.bind(network);
+    const asked = vi.spyOn(network, "ask").mockImplementationOnce((...call) => {
+      cluster.pause(leader);
+      return ask(...call);
+    });
     const update = harness.begin(at, "Cluster/MemberUpdate", { ID: learner, peerURLs });
     const promote = harness.begin(at, "Cluster/MemberPromote", { ID: learner });
+    await cluster.until(() => asked.mock.calls.length > 0);
+    const put = harness.begin(at, "KV/Put", { key: "lost" });
     const read = harness.begin(at, "KV/Range", { key: "a" });
     const renewal = keepAlive(harness, at, 7n);
     await cluster.advance(5);

@@ -150,17 +150,34 @@ describe.each(faults)("a leader with a %s", (fault) => {
     await harness.must(next, "Maintenance/MoveLeader", { targetID: leader });
   });
 
-  it("keeps leading as the only member, and neither renews nor expires leases meanwhile", async () => {
+  it("keeps leading as the only member, and renews leases but expires none meanwhile", async () => {
     const { harness, leader } = await withLease(5n, { members: 1 });
     await breakDisk(harness, leader, fault, leader);
     await harness.cluster.advance(1500);
-    expect(await renew(harness, leader)).toBe("etcdserver: request timed out");
+    expect(await renew(harness, leader)).toBe(5n);
+    await harness.cluster.advance(7000);
     expect(harness.member(leader).front.state.leader).toBe(leader);
     repair(harness, leader);
     await harness.cluster.advance(2500);
     expect(await hasLock(harness, leader)).toBe(true);
     await harness.cluster.advance(3500);
     expect(await hasLock(harness, leader)).toBe(false);
+  });
+});
+
+describe("the only member, with a stalled log", () => {
+  it.each([
+    ["applied", 7000],
+    ["still in flight", 4800],
+  ])("acknowledges the TTL that survives a crash when a checkpoint is %s", async (_, ageMs) => {
+    const { harness, leader } = await withLease(30n, { members: 1 });
+    await harness.cluster.advance(ageMs);
+    await breakDisk(harness, leader, "stalled log", leader);
+    await harness.cluster.advance(750);
+    expect([await renew(harness, leader), await renew(harness, leader)]).toEqual([25n, 25n]);
+    repair(harness, leader);
+    await harness.cluster.advance(500);
+    expect(await renew(harness, leader)).toBe(30n);
   });
 });
 

@@ -15,7 +15,7 @@ import {
   signEntry,
   viewEntry,
 } from "@quorate/state-machine";
-import type { Caller, ClientQuestion } from "../contract/core-link.js";
+import type { Caller, ClientQuestion, ToCore } from "../contract/core-link.js";
 import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
@@ -100,6 +100,27 @@ export class Access {
     const fault = this.#findEntryRefusal(identity, entry, ifSampled(trace));
     if (fault !== undefined) return { fault };
     return { entry: identity === undefined ? entry : signEntry(entry, identity) };
+  }
+
+  /**
+   * Repeats the check of a request that is admitted now, if users, roles or permissions have changed by then.
+   * @returns undefined if apply checks all that the request needs.
+   */
+  laterCheck(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): (() => Fault | undefined) | undefined {
+    if (request.kind === "propose" && neededFor(request.entry) === undefined) return undefined;
+    return this.#afterChange(request);
+  }
+
+  #afterChange(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): () => Fault | undefined {
+    const admittedAt = this.isEnabled ? this.revision : undefined;
+    return () => {
+      if (!this.isEnabled || this.revision === admittedAt) return undefined;
+      if (request.kind !== "propose") return this.findRefusal(request);
+      const identified = this.identify(request.caller);
+      return "fault" in identified
+        ? identified.fault
+        : this.#findEntryRefusal(identified.identity, request.entry, undefined);
+    };
   }
 
   /** May this caller see these keys? For an answer that was made elsewhere. */

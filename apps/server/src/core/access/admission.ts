@@ -44,7 +44,22 @@ export class Admission {
    */
   admit(message: ToCore): ToCore | undefined {
     if (this.#parts.progress.halt !== undefined && this.#refusesWhileHalted(message)) return undefined;
-    if (!this.#parts.access.isEnabled && this.#held.size === 0) return message;
+    const admitted = !this.#parts.access.isEnabled && this.#held.size === 0 ? message : this.#check(message);
+    switch (admitted?.kind) {
+      case "propose":
+      case "member-change":
+      case "downgrade":
+      case "rpc":
+      case "lease-renew":
+      case "lease-time-to-live": {
+        const check = this.#parts.access.laterCheck(admitted);
+        if (check !== undefined) this.#parts.requests.keepPermissionCheck(admitted.serial, check);
+      }
+    }
+    return admitted;
+  }
+
+  #check(message: ToCore): ToCore | undefined {
     switch (message.kind) {
       case "login":
       case "pull":

@@ -26,6 +26,7 @@ export interface RequestOwner {
  */
 export class Requests {
   readonly #owners = new IdMap<RequestOwner>();
+  readonly #permissionChecks = new IdMap<() => Fault | undefined>();
   readonly #emit: (message: FromCore) => void;
 
   constructor(emit: (message: FromCore) => void) {
@@ -42,6 +43,20 @@ export class Requests {
     this.#owners.delete(serial);
   }
 
+  /** Keeps the permission check of an admitted request until it ends, because apply will not repeat that check. */
+  keepPermissionCheck(serial: number, check: () => Fault | undefined): void {
+    this.#permissionChecks.set(serial, check);
+  }
+
+  hasPermissionCheck(serial: number): boolean {
+    return this.#permissionChecks.size > 0 && this.#permissionChecks.get(serial) !== undefined;
+  }
+
+  /** To be called after a request has waited, before it has any effect. @returns why it is no longer permitted. */
+  recheckPermission(serial: number): Fault | undefined {
+    return this.#permissionChecks.get(serial)?.();
+  }
+
   /** The client has gone. */
   abandon(serial: number): void {
     if (this.#owners.get(serial)?.isAbandonable !== true) return;
@@ -51,31 +66,31 @@ export class Requests {
 
   /** The whole answer. */
   reply(serial: number, parts: readonly Uint8Array[]): void {
-    if (this.#owners.size > 0) this.#owners.delete(serial);
+    this.#end(serial);
     this.#emit({ kind: "reply", serial, parts });
   }
 
   /** One piece of a streamed answer. */
   replyPiece(serial: number, parts: readonly Uint8Array[], { isLast }: { isLast: boolean }): void {
-    if (isLast) this.#owners.delete(serial);
+    if (isLast) this.#end(serial);
     this.#emit({ kind: "chunk", serial, parts, last: isLast });
   }
 
   /** The next bytes of a response that is too large to be handed over at once. */
   replyInPieces(serial: number, parts: readonly Uint8Array[], restBytes: number): void {
-    if (restBytes === 0) this.#owners.delete(serial);
+    if (restBytes === 0) this.#end(serial);
     this.#emit({ kind: "piece", serial, parts, restBytes });
   }
 
   fail(serial: number, fault: Fault): void {
-    this.#owners.delete(serial);
+    this.#end(serial);
     this.#emit({ kind: "fail", serial, fault });
   }
 
   /** @returns false when the request is not here. */
   cancel(serial: number): boolean {
     const owner = this.#owners.get(serial);
-    this.#owners.delete(serial);
+    this.#end(serial);
     owner?.cancel?.(serial);
     return owner !== undefined;
   }
@@ -91,5 +106,10 @@ export class Requests {
     if (owner.giveUp === undefined) this.fail(serial, { code: "server/timed-out" });
     else owner.giveUp(serial, waitedMs);
     return true;
+  }
+
+  #end(serial: number): void {
+    if (this.#owners.size > 0) this.#owners.delete(serial);
+    if (this.#permissionChecks.size > 0) this.#permissionChecks.delete(serial);
   }
 }

@@ -52,6 +52,7 @@ export class LeaseExpiry {
   readonly #turn: Turn;
   #timer: Timer | undefined;
   #isLeading = false;
+  #isStalled = false;
   /**
    * Renewals that wait for an entry to be committed: of an overdue lease for its end, of others for
    * the removal of their checkpoint.
@@ -117,10 +118,23 @@ export class LeaseExpiry {
     this.#waiting.clear();
   }
 
-  /** A stalled leader serves no renewals, so its leases do not age either. */
+  /** Leases do not age under a stalled leader, which serves renewals only if it is the only voter. */
   stallChanged({ isStalled }: { isStalled: boolean }): void {
     if (isStalled) this.#state.lessor.suspend(this.#clock.monotonicMs());
     else this.#state.lessor.resume(this.#clock.monotonicMs());
+    this.#isStalled = isStalled;
+    for (const id of this.#waiting.keys()) this.#answerDuringStall(id);
+  }
+
+  /**
+   * The only voter cannot remove a checkpoint while its disk stalls, and no other member can take over. It
+   * acknowledges the shorter TTL that the lease would have after a restart.
+   */
+  #answerDuringStall(id: LeaseId): void {
+    const { lessor } = this.#state;
+    if (!this.#isStalled || this.#raft.loneReadIndex === undefined) return;
+    if (lessor.isOverdue(id, this.#clock.monotonicMs())) return;
+    for (const tell of this.#waiting.get(id)?.answers.splice(0) ?? []) tell(lessor.durableTtlSeconds(id));
   }
 
   stop(): void {
@@ -197,12 +211,13 @@ export class LeaseExpiry {
     const waiting = this.#waiting.get(id);
     if (waiting !== undefined) {
       waiting.answers.push(answer);
-      return;
+      return this.#answerDuringStall(id);
     }
     this.#waiting.set(id, { sinceMs: this.#clock.monotonicMs(), answers: [answer] });
     // A new leader would count from the checkpoint, so the renewal is only safe once the checkpoint
     // is removed.
     if (outcome === "clearing") this.#clearCheckpoint(id);
+    this.#answerDuringStall(id);
   }
 
   /**

@@ -13,6 +13,7 @@ import type { Fault } from "@quorate/state-machine";
 import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
+import type { Requests } from "../contract/requests.js";
 import type { DiskStall } from "../lead/disk-stall.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -51,6 +52,7 @@ type TimeToLiveQuestion = Readonly<{ lease: LeaseId; wantsKeys: boolean; account
 
 /** A question on its way to the leader. */
 type Errand = {
+  readonly serial: number;
   readonly question: Uint8Array;
   readonly account: Account;
   /** It needs one of these before it goes to another member. */
@@ -66,8 +68,10 @@ type Errand = {
 
 type ForwardingParts = Readonly<{
   member: MemberId;
+  requests: Pick<Requests, "recheckPermission">;
+  publishMember: Readonly<{ isReady: boolean }>;
   progress: Pick<Progress, "whenApplied">;
-  raft: Pick<RaftNode, "furthestCommit" | "term">;
+  raft: Pick<RaftNode, "furthestCommit" | "term" | "loneReadIndex">;
   leadership: Leadership;
   leaderLease: LeaderLease;
   stall: Pick<DiskStall, "isStalled">;
@@ -126,7 +130,7 @@ export class LeaseForwarding {
    * @param tell gets the TTL granted in seconds, 0 for a lease that is unknown or over.
    */
   renew(
-    { lease, caller }: Readonly<{ lease: LeaseId; caller: Caller }>,
+    { serial, lease, caller }: Readonly<{ serial: number; lease: LeaseId; caller: Caller }>,
     trace: SpanContext | undefined,
     tell: (answer: LeaseAnswer<number>) => void,
   ): void {
@@ -140,6 +144,7 @@ export class LeaseForwarding {
       return tell({ result: granted });
     }
     this.#send({
+      serial,
       question: encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(lease)),
       account: { flow: this.#parts.flows.of(caller), request: undefined },
       places: this.#renewals,
@@ -159,7 +164,7 @@ export class LeaseForwarding {
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
-    asked: TimeToLiveQuestion & Readonly<{ sinceMs?: number | undefined }>,
+    asked: TimeToLiveQuestion & Readonly<{ serial: number; sinceMs?: number | undefined }>,
     trace: SpanContext | undefined,
     tell: (answer: LeaseAnswer<Uint8Array>) => void,
   ): void {
@@ -168,6 +173,7 @@ export class LeaseForwarding {
     this.#send(
       {
         question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
+        serial: asked.serial,
         account: asked.account,
         places: this.#lookups,
         here: (answer) => this.#timeToLiveHere(asked, answer),
@@ -196,7 +202,10 @@ export class LeaseForwarding {
     const { leadership, member } = this.#parts;
     const network = this.#network;
     const leftMs = errand.untilMs - this.#clock.monotonicMs();
-    const { leader } = leadership;
+    const fault = this.#parts.requests.recheckPermission(errand.serial);
+    if (fault !== undefined) return this.#end(errand, { fault });
+    // A member that has started without a quorum first learns what has happened to users and roles.
+    const leader = this.#parts.publishMember.isReady ? leadership.leader : undefined;
     if (leftMs <= 0) {
       const code = leader === undefined ? "server/no-leader" : "server/timed-out";
       return this.#end(errand, { fault: { code } });
@@ -275,9 +284,10 @@ export class LeaseForwarding {
     this.#whenConfirmed(() => this.#whenCaughtUp(answer, tell), tell);
   }
 
-  /** True when this member leads, has applied what earlier leaders committed, and can persist and apply. */
+  /** True when this member leads and has applied what earlier leaders committed, unless it is stalled and can be replaced. */
   get #canServe(): boolean {
-    return this.#parts.leaseExpiry.isLeading && !this.#parts.stall.isStalled;
+    const { leaseExpiry, stall, raft } = this.#parts;
+    return leaseExpiry.isLeading && (!stall.isStalled || raft.loneReadIndex !== undefined);
   }
 
   #whenConfirmed(run: () => void, tell: (answer: undefined) => void): void {

@@ -114,17 +114,17 @@ export class LeaseRequests {
   #timeToLive(request: TimeToLiveRequest): void {
     const { serial, caller, lease, trace } = request;
     const account = { flow: this.#flows.of(caller), request };
-    this.#forwarding.timeToLive({ lease, wantsKeys: false, account }, ifSampled(trace), (answer) => {
+    this.#forwarding.timeToLive({ serial, lease, wantsKeys: false, account }, ifSampled(trace), (answer) => {
       if ("fault" in answer) this.#requests.fail(serial, answer.fault);
       else this.#requests.reply(serial, [this.#headers.now(), answer.result]);
     });
   }
 
   #listKeys(request: TimeToLiveRequest): void {
-    const { caller, lease, trace } = request;
+    const { serial, caller, lease, trace } = request;
     const sinceMs = this.#clock.monotonicMs();
     this.#queue(request, (account, done) => {
-      this.#forwarding.timeToLive({ lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (answer) => {
+      this.#forwarding.timeToLive({ serial, lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (answer) => {
         if ("fault" in answer) done(answer);
         else runPaced(this.#pacer, account, this.#checkKeys(caller, answer.result), done);
       });

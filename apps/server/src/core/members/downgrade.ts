@@ -90,13 +90,16 @@ export class Downgrade implements RequestOwner {
   #forget(serial: number): void {
     const read = this.#waiting.get(serial);
     this.#endWait(serial);
+    this.#parts.proposals.cancel(serial);
     if (read !== undefined) this.#parts.gate.forget(read);
   }
 
   #afterCommitted({ serial, trace }: DowngradeQuestion, run: () => void): void {
     const read: WaitingRead = {
       serve: () => {
-        if (this.#endWait(serial)) run();
+        const fault = this.#parts.requests.recheckPermission(serial);
+        if (fault !== undefined) read.refuse(fault);
+        else if (this.#endWait(serial)) run();
       },
       refuse: (fault) => {
         if (this.#endWait(serial)) this.#parts.requests.fail(serial, fault);

@@ -17,6 +17,7 @@ import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
+import type { PermissionBarrier } from "../propose/permission-barrier.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ChangeMembers } from "./change-members.js";
 import { mayPromote } from "./reconfig-guard.js";
@@ -41,6 +42,7 @@ type PromoteParts = Readonly<{
   questions: PeerQuestions;
   changeMembers: ChangeMembers;
   forwarded: ForwardedProposals;
+  barrier: PermissionBarrier;
 }>;
 type Options = Readonly<{ raft: RaftOptions; limits: Limits; bootstrap: ReconfigOptions }>;
 type Ports = Readonly<{
@@ -123,22 +125,34 @@ export class PromoteLearner implements RequestOwner {
     if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry(trace);
     const context = trace === undefined || state.compatibility.isMigrating ? [] : [encodeTrace(trace)];
     const question = encodeQuestion(PeerQuestion.memberPromote, Buffer.concat([encodeId(learner), ...context]));
-    forwarded.add(serial);
-    network.ask(leader, question, { timeoutMs: leftMs, token }).then(
-      (members) => {
-        forwarded.delete(serial);
-        const header = state.headers.field(0, raft.term);
-        requests.reply(serial, [new MessageBuilder().raw(header).raw(members).take()]);
-      },
-      (error: unknown) => {
-        const isAwaited = forwarded.delete(serial);
-        const fault = refusalOf(error);
-        if (!isAwaited) return;
-        // A leader of version 0.2 refuses a question with a trace context.
-        if (fault === undefined) retry(undefined);
-        else requests.fail(serial, fault);
-      },
-    );
+    const ask = () =>
+      network.ask(leader, question, { timeoutMs: leftMs, token }).then(
+        (members) => {
+          forwarded.delete(serial);
+          const header = state.headers.field(0, raft.term);
+          requests.reply(serial, [new MessageBuilder().raw(header).raw(members).take()]);
+        },
+        (error: unknown) => {
+          const isAwaited = forwarded.delete(serial);
+          const fault = refusalOf(error);
+          if (!isAwaited) return;
+          // A leader of version 0.2 refuses a question with a trace context.
+          if (fault === undefined) retry(undefined);
+          else requests.fail(serial, fault);
+        },
+      );
+    const deadline = clock.after(leftMs, () => {
+      this.cancel(serial);
+      requests.fail(serial, { code: "server/timed-out" });
+    });
+    this.#retries.set(serial, deadline);
+    this.#parts.barrier.pass(serial, () => {
+      deadline.cancel();
+      this.#retries.delete(serial);
+      if (leadership.leader !== leader) return retry(trace);
+      forwarded.add(serial);
+      void ask();
+    });
   }
 
   /** Judges the learner and has its promotion put into the log. */

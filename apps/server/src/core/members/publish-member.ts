@@ -68,6 +68,10 @@ export class PublishMember {
     this.#complaint?.cancel();
   }
 
+  get isReady(): boolean {
+    return this.#resolve === undefined;
+  }
+
   stop(): void {
     this.#retry?.cancel();
     this.#complaint?.cancel();

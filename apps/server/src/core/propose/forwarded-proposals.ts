@@ -94,6 +94,6 @@ export class ForwardedProposals {
   }
 }
 
-function serialOf({ kind, data }: ProposedEntry): number | undefined {
+export function serialOf({ kind, data }: ProposedEntry): number | undefined {
   return kind === "normal" ? viewEntry(data).serial : readConfChange(decodeConfChange(kind, data)).id?.serial;
 }

@@ -1,15 +1,17 @@
-import type { Clock, Span, SpanContext, Timer } from "@quorate/common";
+import type { Clock, MemberId, Span, SpanContext, Timer } from "@quorate/common";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
+import type { ReadGate } from "../lead/read-gate.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
-import type { ForwardedProposals } from "./forwarded-proposals.js";
+import { type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
+import { PermissionBarrier } from "./permission-barrier.js";
 import { ReturningWriters } from "./returning-writers.js";
 
 /**
@@ -19,7 +21,9 @@ import { ReturningWriters } from "./returning-writers.js";
 const confChangeRetryMs = 100;
 
 type ProposalParts = Readonly<{
+  member: MemberId;
   ids: RequestIds;
+  gate: ReadGate;
   inbox: Inbox;
   requests: Requests;
   leadership: Leadership;
@@ -39,6 +43,7 @@ type PendingChange = { readonly change: ConfChange; retry: Timer | undefined };
  * are answered when their entry is applied.
  */
 export class Proposals {
+  readonly barrier: PermissionBarrier;
   readonly #parts: ProposalParts;
   readonly #held: HeldProposals;
   readonly #writers: ReturningWriters;
@@ -52,6 +57,7 @@ export class Proposals {
     ports: { clock: Clock; observe: Pick<CoreObserver, "proposalFailed"> },
   ) {
     this.#parts = parts;
+    this.barrier = new PermissionBarrier({ ...parts, fail: (serial, fault) => this.#refuse(serial, fault) });
     this.#held = new HeldProposals(options, ports);
     this.#writers = new ReturningWriters(parts.inbox, ports);
     this.#clock = ports.clock;
@@ -61,7 +67,8 @@ export class Proposals {
   /** Proposes a client's request. @param entry encoded with the same serial. */
   propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
     this.#parts.spans.proposed(serial, caller);
-    this.#writers.propose(serial, entry);
+    if (!this.#parts.requests.hasPermissionCheck(serial)) this.#writers.propose(serial, entry);
+    else this.#submit({ kind: "propose", data: entry, proposalId: serial });
   }
 
   /** True while proposals wait for a leader, or for the end of a transfer. */
@@ -118,7 +125,7 @@ export class Proposals {
     this.#parts.spans.proposed(serial, caller);
     const stamped = stampConfChange(change, { proposer: this.#parts.ids.proposer, serial });
     this.#changes.set(serial, { change: stamped, retry: undefined });
-    this.#parts.inbox.push({ kind: "propose-conf-change", change: stamped, proposalId: serial });
+    this.#submit({ kind: "propose-conf-change", change: stamped, proposalId: serial });
   }
 
   /**
@@ -128,6 +135,7 @@ export class Proposals {
   cancel(serial: number): void {
     this.#parts.forwarded.delete(serial);
     this.#held.giveUp(serial);
+    this.barrier.cancel(serial);
     this.#changes.get(serial)?.retry?.cancel();
     if (this.#changes.delete(serial)) this.#parts.spans.cancelled(serial);
   }
@@ -135,6 +143,7 @@ export class Proposals {
   /** The caller of a proposal has waited as long as it may. */
   giveUp(serial: number, waitedMs: number): void {
     this.#parts.forwarded.delete(serial);
+    if (this.barrier.cancel(serial)) return this.timedOutUnproposed(serial, waitedMs);
     if (this.#held.giveUp(serial)) return this.#fail(serial, { code: "server/deadline" });
     this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
   }
@@ -147,8 +156,7 @@ export class Proposals {
 
   /** A request went to a leader that has been replaced. It may still be applied. */
   lost(serial: number): void {
-    this.#parts.requests.cancel(serial);
-    this.#fail(serial, { code: "server/timed-out-leader-failed" });
+    this.#refuse(serial, { code: "server/timed-out-leader-failed" });
   }
 
   /**
@@ -156,8 +164,8 @@ export class Proposals {
    * until there is one.
    */
   hold(inputs: readonly HeldInput[]): void {
-    for (const input of inputs) {
-      this.#parts.forwarded.held(input);
+    for (const input of inputs) this.#parts.forwarded.held(input);
+    for (const input of inputs.flatMap((one) => this.#separateChecked(one))) {
       if (this.#held.hold(input) || input.kind === "message" || input.proposalId === undefined) continue;
       this.#fail(input.proposalId, { code: "server/too-many-requests" });
     }
@@ -166,7 +174,7 @@ export class Proposals {
   /** Proposes again what was held, if there is a leader. */
   release(): void {
     if (this.#held.size === 0 || this.#parts.leadership.leader === undefined) return;
-    for (const input of this.#held.release()) this.#parts.inbox.push(input);
+    for (const input of this.#held.release()) this.#submit(input);
   }
 
   /**
@@ -188,11 +196,38 @@ export class Proposals {
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 
+  #submit(input: HeldInput): void {
+    const { inbox } = this.#parts;
+    if (input.kind === "message" || input.proposalId === undefined) inbox.push(input);
+    else this.barrier.pass(input.proposalId, () => inbox.push(input));
+  }
+
+  /** Takes the requests that must pass the barrier again out of a message that could not be sent. */
+  #separateChecked(input: HeldInput): HeldInput[] {
+    const { member, requests } = this.#parts;
+    if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== member) return [input];
+    const checked: HeldInput[] = [];
+    const entries = input.message.entries.filter((entry) => {
+      const proposalId = serialOf(entry);
+      if (proposalId === undefined || !requests.hasPermissionCheck(proposalId)) return true;
+      const change = this.#changes.get(proposalId)?.change;
+      if (entry.kind === "normal") checked.push({ kind: "propose", data: entry.data, proposalId });
+      else if (change !== undefined) checked.push({ kind: "propose-conf-change", change, proposalId });
+      return false;
+    });
+    return entries.length === 0 ? checked : [{ ...input, message: { ...input.message, entries } }, ...checked];
+  }
+
+  #refuse(serial: number, fault: Fault): void {
+    this.#parts.requests.cancel(serial);
+    this.#fail(serial, fault);
+  }
+
   #retryChange(serial: number): boolean {
     const pending = this.#changes.get(serial);
     if (pending === undefined) return false;
     pending.retry = this.#clock.after(confChangeRetryMs, () => {
-      this.#parts.inbox.push({ kind: "propose-conf-change", change: pending.change, proposalId: serial });
+      this.#submit({ kind: "propose-conf-change", change: pending.change, proposalId: serial });
     });
     return true;
   }

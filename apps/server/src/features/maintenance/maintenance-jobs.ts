@@ -175,6 +175,8 @@ export class MaintenanceJobs implements RequestOwner {
     const { state, requests, report } = this.#parts;
     await this.#catchUp();
     if (this.#isStopped) return;
+    const refusal = requests.recheckPermission(serial);
+    if (refusal !== undefined) return requests.fail(serial, refusal);
     const before = state.mvcc.size();
     const startMs = this.#clock.monotonicMs();
     this.#logger.info("starting defragment");
@@ -251,7 +253,11 @@ export class MaintenanceJobs implements RequestOwner {
     }
     const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger, turn: this.#turn });
     this.#snapshots.set(serial, job);
-    await this.#sendSnapshot(serial);
+    // The copy may hold what was written after the caller lost its permission.
+    const refusal = this.#parts.requests.recheckPermission(serial);
+    if (refusal === undefined) return this.#sendSnapshot(serial);
+    this.cancel(serial);
+    this.#parts.requests.fail(serial, refusal);
   }
 
   async #sendSnapshot(serial: number): Promise<void> {

@@ -1,0 +1,117 @@
+import type { MemberId } from "@quorate/common";
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import type { ClusterHarness } from "../support/cluster-harness.js";
+import { clusters } from "../support/clusters.js";
+import type { CallOptions, FakeUnary } from "../support/fake-call.js";
+import { type Ask, guard, logIn } from "../support/guarded.js";
+import { encodeRequest, pathOf } from "../support/method-codec.js";
+import type { PlainMessage } from "../support/plain.js";
+
+const mustStart = clusters();
+const anonymous = "etcdserver: user name is empty";
+
+/** A cluster with history and a lease. `outdated` is the follower that will miss a change of permissions. */
+async function prepare() {
+  const harness = await mustStart({ options: { auth: { takesCertificateNames: true } } });
+  const leader = await harness.led();
+  const [other, outdated] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
+  const ask: Ask = (method, request, options) => harness.must(leader, method, request, options);
+  for (const value of ["old", "new"]) await ask("KV/Put", { key: "a", value });
+  await ask("Lease/LeaseGrant", { ID: 7n, TTL: 600n });
+  await harness.level();
+  const forAdmins: [string, PlainMessage][] = [
+    ["KV/Compact", { revision: 3n }],
+    ["Maintenance/Alarm", { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: leader }],
+    ["Cluster/MemberUpdate", { ID: other, peerURLs: ["http://127.0.0.1:1"] }],
+    ["Cluster/MemberPromote", { ID: other }],
+  ];
+  const forUsers: [string, PlainMessage][] = [
+    ["Lease/LeaseGrant", { ID: 8n, TTL: 600n }],
+    ["Lease/LeaseRevoke", { ID: 7n }],
+  ];
+  const begin = (requests: [string, PlainMessage][], options?: CallOptions) =>
+    requests.map(([method, request]) => harness.begin(outdated, method, request, options));
+  const effects = () => {
+    const { mvcc, alarms, lessor, membership } = harness.member(leader).state;
+    return [mvcc.compactedRevision, alarms.list(AlarmType.NONE), lessor.list(), membership.get(other)?.peerURLs];
+  };
+  const isolate = () => harness.cluster.network.partition([[leader, other], [outdated]]);
+  return { harness, leader, other, outdated, ask, forAdmins, forUsers, begin, effects, isolate, before: effects() };
+}
+
+async function expectRefused(harness: ClusterHarness, calls: Pick<FakeUnary, "isOver" | "status">[], message: string) {
+  await harness.cluster.until(() => calls.every((call) => call.isOver));
+  expect(calls.map((call) => call.status?.message)).toEqual(calls.map(() => message));
+  await harness.cluster.advance(2000);
+}
+
+describe("a request whose permission apply does not check", () => {
+  it("is refused by a member that was down when authentication was enabled", async () => {
+    const { harness, leader, other, outdated, ask, forAdmins, forUsers, begin, effects, before } = await prepare();
+    await harness.cluster.finished(harness.cluster.stop(outdated));
+    await guard(ask);
+    for (const member of [other, leader]) await harness.cluster.finished(harness.cluster.stop(member));
+    await harness.cluster.finished(harness.cluster.start(outdated));
+    await harness.cluster.advance(3000);
+    const calls = begin([...forAdmins, ...forUsers, ["Lease/LeaseTimeToLive", { ID: 7n, keys: true }]]);
+    const renewal = harness.stream(outdated, pathOf("Lease/LeaseKeepAlive"));
+    renewal.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+    await harness.start(leader, other);
+    await expectRefused(harness, [...calls, renewal], anonymous);
+    expect(effects()).toEqual(before);
+  });
+
+  it.each([0, 3000])("is refused by a member that was cut off for another %i ms", async (cutOffMs) => {
+    const { harness, ask, forAdmins, forUsers, begin, effects, isolate, before } = await prepare();
+    isolate();
+    await guard(ask);
+    await harness.cluster.advance(cutOffMs);
+    harness.cluster.network.heal();
+    await expectRefused(harness, begin([...forAdmins, ...forUsers]), anonymous);
+    expect(effects()).toEqual(before);
+  });
+
+  it("is refused if its user has lost the root role meanwhile", async () => {
+    const { harness, ask, forAdmins, begin, effects, isolate, before } = await prepare();
+    await guard(ask, [{ name: "ann", rights: [] }]);
+    const [root, ann] = [await logIn(ask, "root"), await logIn(ask, "ann")];
+    await ask("Auth/UserGrantRole", { user: "ann", role: "root" }, root);
+    await harness.level();
+    isolate();
+    const calls = begin(forAdmins, ann);
+    await ask("Auth/UserRevokeRole", { name: "ann", role: "root" }, root);
+    harness.cluster.network.heal();
+    await expectRefused(harness, calls, "etcdserver: permission denied");
+    expect(effects()).toEqual(before);
+  });
+
+  it("is checked again if it could not be sent after its check", async () => {
+    const { harness, outdated, ask, forAdmins, begin, effects, isolate, before } = await prepare();
+    const network = harness.networks.get(outdated) as NonNullable<ReturnType<typeof harness.networks.get>>;
+    const send = network.send.bind(network);
+    let wasUnsent = false;
+    network.send = (...call) => {
+      if (wasUnsent || !Buffer.concat([call[1]].flat()).includes("127.0.0.1:1")) return send(...call);
+      wasUnsent = true;
+      isolate();
+      return false;
+    };
+    const calls = begin(forAdmins.slice(0, 3));
+    await harness.cluster.until(() => wasUnsent);
+    await guard(ask);
+    harness.cluster.network.heal();
+    await expectRefused(harness, calls, anonymous);
+    expect(effects()).toEqual(before);
+  });
+
+  it("is served if its certificate has the permission", async () => {
+    const { harness, leader, outdated, ask, isolate } = await prepare();
+    isolate();
+    await guard(ask);
+    harness.cluster.network.heal();
+    await harness.must(outdated, "KV/Compact", { revision: 3n }, { certificateName: "root" });
+    await harness.level();
+    expect(harness.member(leader).state.mvcc.compactedRevision).toBe(3);
+  });
+});

@@ -37,12 +37,11 @@ import { measureWorkTime } from "./ports/work-time.js";
 import type { MemoryGuard } from "./ports/memory-guard.js";
 import { openNoteFile } from "./ports/note-file.js";
 import { ResidentFile } from "./ports/resident-file.js";
-import { ownMemory, SpareMemory } from "./ports/spare-memory.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import { DiskRoom } from "./process/disk-room.js";
 import { adaptHeapGrowth, type HeapGrowth } from "./process/heap-growth.js";
 import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
-import { checkBlockFile, guardMemory } from "./process/member-memory.js";
+import { checkBlockFile, followLoad, guardMemory } from "./process/member-memory.js";
 import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
 import type { Prepared } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
@@ -100,7 +99,7 @@ class ServingMember implements RunningMember {
   #member: Member | undefined;
   #repair: PeerRepair | undefined;
   #resident: ResidentFile | undefined;
-  #spareMemory: SpareMemory | undefined;
+  #loadWatch: Timer | undefined;
   #cpuLimit: ReturnType<typeof watchCpuLimit>;
   #guard: MemoryGuard | undefined;
   #heapGrowth: HeapGrowth | undefined;
@@ -311,10 +310,7 @@ class ServingMember implements RunningMember {
     this.#isReady = true;
     for (const plan of config.clientListeners) life.servingClients(plan);
     if (this.#ports.sharesProcess !== true) {
-      this.#spareMemory = new SpareMemory(
-        this.#ports,
-        ownMemory(() => member.state.mvcc.releasePages()),
-      );
+      this.#loadWatch = followLoad(member, this.#cpuLimit, this.#ports.clock);
     }
     this.#tellReady();
   }
@@ -412,7 +408,7 @@ class ServingMember implements RunningMember {
     this.#quorumTimer?.cancel();
     this.#etcdWatch?.cancel();
     this.#listeners.view.stopWaiting();
-    this.#spareMemory?.stop();
+    this.#loadWatch?.cancel();
     this.#guard?.stop();
     this.#cpuLimit?.cancel();
     this.#heapGrowth?.cancel();

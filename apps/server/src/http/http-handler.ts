@@ -1,5 +1,5 @@
 import type { HttpHandler, HttpInfo } from "@quorate/transport";
-import { errorText, methodNotAllowed, notFound, text, withoutBody } from "./answers.js";
+import { errorText, methodNotAllowed, notFound, responseOf, text, withoutBody } from "./answers.js";
 import { type ConsoleMode, ConsolePages, type ConsolePorts, consoleRoot } from "./console-pages.js";
 import { type ProcessView, profilePage, varsPage } from "./debug-pages.js";
 import { type AccessPolicy, accessRefusal, addCorsHeaders, allowedOrigin, isCallPath } from "./front-door.js";
@@ -138,14 +138,14 @@ function memberPages(ports: HttpPorts): Pages {
 function healthPages(ports: HealthPorts): Pages {
   return (visit) => {
     const { request, path, query } = visit;
-    if (path === "/metrics") return metricsPage(request, query, ports.metrics);
+    if (path === "/metrics") return metricsPage(request, query, ports.metrics).then(responseOf);
     if (path === "/health") return onlyGet(visit, () => healthPage(query, request.signal, ports));
     const found = /^\/(livez|readyz)(?:\/(.*))?$/s.exec(path);
     if (found === null) return undefined;
     const [, probe = "", name] = found as unknown as [string, Probe, string | undefined];
     if (!isProbePath(probe as Probe, name)) return undefined;
     const asked = { probe: probe as Probe, name, query, signal: request.signal };
-    return onlyGet(visit, () => probePage(asked, ports));
+    return onlyGet(visit, () => probePage(asked, ports).then(responseOf));
   };
 }
 

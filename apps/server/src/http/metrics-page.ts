@@ -1,20 +1,25 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { type Metrics, openMetricsContentType } from "@quorate/telemetry";
+import type { Page } from "./answers.js";
 
 /**
  * `/metrics`: exactly etcd's families, so that what was made for etcd works and can be compared;
  * with `?quorate` also those that etcd does not have, and then in the format OpenMetrics when the
  * client prefers that. Compressed when the client takes that.
  */
-export async function metricsPage(request: Request, query: URLSearchParams, metrics: Metrics): Promise<Response> {
+export async function metricsPage(
+  request: { headers: Pick<Headers, "get"> },
+  query: URLSearchParams,
+  metrics: Metrics,
+): Promise<Page> {
   const withOwn = query.has("quorate");
   const isOpenMetrics = withOwn && prefersOpenMetrics(request.headers.get("accept") ?? "");
   const body = await metrics.expose({ withOwn, isOpenMetrics });
   const headers = { "content-type": isOpenMetrics ? openMetricsContentType : metrics.contentType };
-  if (!takesGzip(request.headers.get("accept-encoding") ?? "")) return new Response(body, { headers });
+  if (!takesGzip(request.headers.get("accept-encoding") ?? "")) return { status: 200, headers, body };
   const packed = await promisify(gzip)(body);
-  return new Response(new Uint8Array(packed), { headers: { ...headers, "content-encoding": "gzip" } });
+  return { status: 200, body: packed, headers: { ...headers, "content-encoding": "gzip" } };
 }
 
 /** Prometheus names several formats, each with a weight. */

@@ -1,4 +1,4 @@
-import { errorText } from "./answers.js";
+import { errorPage, type Page } from "./answers.js";
 import type { HealthPorts } from "./health-page.js";
 import type { MemberView } from "./member-view.js";
 
@@ -47,7 +47,7 @@ export function isProbePath(probe: Probe, name: string | undefined): boolean {
 export async function probePage(
   request: Readonly<{ probe: Probe; name: string | undefined; query: URLSearchParams; signal: AbortSignal }>,
   ports: HealthPorts,
-): Promise<Response> {
+): Promise<Page> {
   const { probe, name, query, signal } = request;
   const excluded = name === undefined ? query.getAll("exclude") : [];
   const all = checksOf(probe, name) ?? [];
@@ -69,13 +69,13 @@ export async function probePage(
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
   const report = lines.join("");
-  if (isGood) return errorText(200, `${query.has("verbose") ? report : ""}ok\n`);
+  if (isGood) return errorPage(200, `${query.has("verbose") ? report : ""}ok\n`);
   ports.logger.error("Health check error", {
     path: `/${probe}${name === undefined ? "" : `/${name}`}`,
     reason: report,
     "status-code": 503,
   });
-  return errorText(503, `${report}\n`);
+  return errorPage(503, `${report}\n`);
 }
 
 function record(probe: Probe, check: CheckName, isGood: boolean, { metrics }: HealthPorts): void {

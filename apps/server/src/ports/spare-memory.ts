@@ -1,57 +1,45 @@
 import { getHeapSpaceStatistics } from "node:v8";
 import { type Clock, collectGarbage, type Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
+import { anonymousBytes } from "./process-memory.js";
 import { loadSystemCalls } from "./system-calls.js";
 
+const mebibyte = 1024 * 1024;
 const everyMs = 5000;
-/** So often memory is given back after it has grown: V8 keeps some of it until eight seconds after its last collection. */
-const rounds = 5;
-/** Less than this is not worth the work. */
-const grownBytesMin = 64 * 1_048_576;
-/** A member that is busier than this would take its memory again at once, and have to wait for it meanwhile. */
-const busyShareMax = 0.1;
-/** One that does less than this only keeps its cluster together. */
-const silentShareMax = 0.01;
-/** Work that comes in bursts takes the same memory again each time. So it takes a minute with little work, or ten seconds without any, before it goes. */
-const quietMsMin = 60_000;
-const silentLookMs = quietMsMin / 2;
-
+/** Memory is returned this often after it has grown, since V8 frees its part only at later collections. */
+const rounds = 8;
+const grownBytesMin = 2 * mebibyte;
+/** Fewer unused buffers are not worth a collection. */
+const garbageBytesMin = 64 * mebibyte;
 /** A collection stops the thread for about a millisecond for each megabyte in use. Larger heaps wait for V8, which does most of it in steps. */
-const oldBytesMax = 64 * 1_048_576;
+const oldBytesMax = 64 * mebibyte;
 
-/** What this process has taken of the machine so far. */
+/** The memory of a process. */
 export type MemoryView = Readonly<{
-  residentBytes(): number;
-  activeMs(): number;
-  /** Of buffers, those included that nobody needs any more and V8 has not found yet. */
+  usedBytes(): number;
+  /** Of buffers, including unused ones that V8 has not collected yet. In a quiet process that can take long. */
   bufferBytes(): number;
-  /** Buffers that nobody needs any more are memory in use until V8 finds them, and in a quiet process it may not look for long. */
   collect(): void;
   giveBack(): Promise<void>;
 }>;
 
 /**
- * Gives memory back to the system in quiet times. What a busy time has taken, the C library keeps when it is free again: a member that has
- * answered large ranges would stay twice as large as it needs to be.
+ * Returns memory to the system while the load is light: the caches that only a heavy load gains from,
+ * and what the C library keeps after it has been freed.
  */
 export class SpareMemory {
-  readonly #clock: Clock;
+  readonly #ports: Readonly<{ clock: Clock; isLight(): boolean }>;
   readonly #view: MemoryView;
   #timer: Timer | undefined;
   #isStopped = false;
-  #activeMs: number;
-  /** How long it has been quiet while there was something to give back. What the start has taken need not wait. */
-  #quietMs = quietMsMin;
-  /** After what could be given back was. */
+  /** The lowest use since memory last grew, and the fewest buffers since the last collection. */
   #restingBytes = 0;
-  /** The least that there was of buffers since the last collection. */
   #neededBufferBytes = 0;
   #roundsLeft = 0;
 
-  constructor(ports: { clock: Clock }, view: MemoryView) {
-    this.#clock = ports.clock;
+  constructor(ports: { clock: Clock; isLight(): boolean }, view: MemoryView) {
+    this.#ports = ports;
     this.#view = view;
-    this.#activeMs = view.activeMs();
     this.#lookLater();
   }
 
@@ -61,37 +49,25 @@ export class SpareMemory {
   }
 
   #lookLater(): void {
-    if (!this.#isStopped) this.#timer = this.#clock.after(everyMs, () => void this.#look());
+    if (!this.#isStopped) this.#timer = this.#ports.clock.after(everyMs, () => void this.#look(), "coarse");
   }
 
   async #look(): Promise<void> {
-    const activeMs = this.#view.activeMs();
-    const busyShare = (activeMs - this.#activeMs) / everyMs;
-    this.#activeMs = activeMs;
-    const residentBytes = this.#view.residentBytes();
-    const bufferBytes = this.#view.bufferBytes();
-    const hasGarbage = bufferBytes - this.#neededBufferBytes >= grownBytesMin;
-    if (hasGarbage || residentBytes - this.#restingBytes >= grownBytesMin) this.#roundsLeft = rounds;
-    this.#neededBufferBytes = Math.min(this.#neededBufferBytes, bufferBytes);
-    this.#restingBytes = Math.min(this.#restingBytes, residentBytes);
-    if (this.#roundsLeft === 0 || busyShare > busyShareMax) this.#quietMs = 0;
-    else this.#quietMs = Math.min(this.#quietMs + (busyShare > silentShareMax ? everyMs : silentLookMs), quietMsMin);
-    if (this.#quietMs === quietMsMin) {
-      // Not in each round: V8 lets go of the space for young objects only when no collection has run for a while.
-      if (hasGarbage) this.#view.collect();
-      this.#roundsLeft--;
-      // Only silence allows the next round at once.
-      this.#quietMs -= silentLookMs;
-      // Where the C library has no such call, or it cannot be reached, all stays as it is.
-      const isDone = await this.#view.giveBack().then(
-        () => true,
-        () => false,
-      );
-      if (!isDone) return;
-      this.#restingBytes = this.#view.residentBytes();
-      if (hasGarbage) this.#neededBufferBytes = this.#view.bufferBytes();
-    }
+    if (this.#ports.isLight()) await this.#release();
     this.#lookLater();
+  }
+
+  async #release(): Promise<void> {
+    const [usedBytes, bufferBytes] = [this.#view.usedBytes(), this.#view.bufferBytes()];
+    const hasGarbage = bufferBytes - this.#neededBufferBytes >= garbageBytesMin;
+    const hasGrown = usedBytes - this.#restingBytes >= grownBytesMin;
+    if (hasGarbage) this.#view.collect();
+    if (hasGarbage || hasGrown) this.#roundsLeft = rounds;
+    this.#neededBufferBytes = hasGarbage ? this.#view.bufferBytes() : Math.min(this.#neededBufferBytes, bufferBytes);
+    this.#restingBytes = hasGrown ? usedBytes : Math.min(this.#restingBytes, usedBytes);
+    if (this.#roundsLeft === 0) return;
+    this.#roundsLeft--;
+    await this.#view.giveBack();
   }
 }
 
@@ -100,14 +76,19 @@ export class SpareMemory {
  * @param releaseCaches frees what is kept only to be quicker.
  */
 export function ownMemory(releaseCaches: () => void): MemoryView {
+  let trim: ((keptBytes: number) => Promise<void>) | undefined;
   return {
-    residentBytes: () => readMemoryUsage().rss,
-    activeMs: () => performance.eventLoopUtilization().active,
+    usedBytes: anonymousBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
     collect: collectSmallHeap,
     giveBack: async () => {
       releaseCaches();
-      await loadSystemCalls().callAside("int malloc_trim(size_t kept)")(0);
+      try {
+        trim ??= loadSystemCalls().callAside("int malloc_trim(size_t kept)");
+        await trim(0);
+      } catch {
+        trim = async () => {}; // Only glibc has the function, and needs it.
+      }
     },
   };
 }

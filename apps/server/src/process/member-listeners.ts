@@ -20,6 +20,7 @@ import type { ProcessView } from "../http/debug-pages.js";
 import { etcdRefusalLog } from "../http/etcd-refusal.js";
 import type { HealthPorts } from "../http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "../http/http-handler.js";
+import { monitoringCalls } from "../http/monitoring-calls.js";
 import { LateView } from "../http/late-view.js";
 import { createPeerHandler, type EtcdPages } from "../http/peer-pages.js";
 import type { Wait } from "../http/profiles.js";
@@ -150,7 +151,7 @@ export class MemberListeners {
         {
           kind: "metrics",
           plans: config.metricsListeners,
-          optionsFor: (plan) => this.#metricsOptions(plan, metricsHandler),
+          optionsFor: (plan) => ({ ...this.#metricsOptions(plan, metricsHandler), httpCalls: monitoringCalls(health) }),
         },
         this.#others,
         ports,

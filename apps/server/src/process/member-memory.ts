@@ -1,5 +1,5 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
-import { type Clock, collectGarbage, type Logger } from "@quorate/common";
+import { type Clock, collectGarbage, type Logger, type Timer } from "@quorate/common";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
@@ -8,6 +8,9 @@ import type { Member } from "../member/member.js";
 import { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/process-memory.js";
 import type { FrontThreads } from "../threads/front-threads.js";
+import type { CpuLimit } from "../ports/cpu-limit.js";
+import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
+import { tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
@@ -51,6 +54,28 @@ export function guardMemory(
     evict,
   };
   return new MemoryGuard(config.memory.limitBytes, memory, ports);
+}
+
+/** Lets the runtime's settings and the memory of a member that has its process to itself follow its load. */
+export function followLoad({ state: { mvcc } }: Member, cpuLimit: CpuLimit | undefined, clock: Clock): Timer {
+  const work = () => {
+    const { user, system } = process.cpuUsage();
+    return { entries: mvcc.applied.index, cpuMs: (user + system) / 1000 };
+  };
+  const load = watchLoad(
+    { work, millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, changed: tuneRuntime },
+    clock,
+  );
+  const spare = new SpareMemory(
+    { clock, isLight: load.isLight },
+    ownMemory(() => mvcc.releasePages()),
+  );
+  return {
+    cancel: () => {
+      load.cancel();
+      spare.stop();
+    },
+  };
 }
 
 function isInMemory(directory: string): boolean {

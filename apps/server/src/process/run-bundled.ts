@@ -11,17 +11,6 @@ const { v8 } = process.versions;
 /** Later ones do so by themselves. */
 const countsLargeValues = v8.startsWith("13.6.");
 const canBoundYoungBuffers = /^(12\.4|13\.6)\./.test(v8);
-const canOptimizeSooner = /^1[34]\.6\./.test(v8);
-
-/**
- * Functions are optimized after a third or less of the calls that V8 waits for. What a member does for one client is called
- * a few times for each request: a minute would pass until all of it is fast.
- */
-const optimizeSooner = [
-  "--invocation-count-for-maglev=100",
-  "--invocation-count-for-turbofan=1000",
-  "--minimum-invocations-after-ic-update=100",
-];
 
 /** Compiled code is kept this long after a member began to serve: with that of its first answers and its first write to the database. */
 const keepAfterMs = 600;
@@ -90,5 +79,6 @@ function tuneForServing(): void {
   if (canBoundYoungBuffers) setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
   setFlagsFromString("--no-allocation-site-pretenuring");
-  if (canOptimizeSooner) for (const option of optimizeSooner) setFlagsFromString(option);
+  // A minor collection would wait for helper threads, which on a busy or limited CPU may not be running.
+  setFlagsFromString("--no-parallel-scavenge");
 }

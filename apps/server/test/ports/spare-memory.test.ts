@@ -6,14 +6,13 @@ import { ownMemory, SpareMemory } from "../../src/ports/spare-memory.js";
 
 const megabyte = 1_048_576;
 
-function watch(giveBack = async (): Promise<void> => {}) {
+function watch() {
   const clock = new SimulatedClock();
-  const seen = { resident: 90, active: 0, given: 0, collected: 0, buffers: 10 };
+  const seen = { resident: 90, isLight: true, given: 0, collected: 0, buffers: 10 };
   const spare = new SpareMemory(
-    { clock },
+    { clock, isLight: () => seen.isLight },
     {
-      residentBytes: () => seen.resident * megabyte,
-      activeMs: () => seen.active,
+      usedBytes: () => seen.resident * megabyte,
       bufferBytes: () => seen.buffers * megabyte,
       collect: () => {
         seen.collected += 1;
@@ -21,7 +20,6 @@ function watch(giveBack = async (): Promise<void> => {}) {
       },
       giveBack: async () => {
         seen.given += 1;
-        await giveBack();
         seen.resident = Math.min(seen.resident, 150);
       },
     },
@@ -35,7 +33,7 @@ describe("SpareMemory", () => {
     await clock.advance(5000);
     expect(seen.given).toBe(1);
     await clock.advance(100_000);
-    expect(seen.given).toBe(5);
+    expect(seen.given).toBe(8);
   });
 
   it("gives back what a busy time has taken, once that is over", async () => {
@@ -43,41 +41,24 @@ describe("SpareMemory", () => {
     await clock.advance(100_000);
     seen.given = 0;
     seen.resident = 400;
-    seen.active = 3500;
+    seen.isLight = false;
     await clock.advance(5000);
     expect(seen.given).toBe(0);
+    seen.isLight = true;
     // V8 lets go of some of it only when it has been quiet for a while.
     await clock.advance(100_000);
-    expect(seen.given).toBe(5);
+    expect(seen.given).toBe(8);
     // What is left is needed: only what comes on top of it counts.
-    seen.resident = 200;
+    seen.resident = 151;
     await clock.advance(30_000);
-    expect(seen.given).toBe(5);
+    expect(seen.given).toBe(8);
     seen.resident = 300;
-    await clock.advance(10_000);
-    expect(seen.given).toBe(6);
+    await clock.advance(5000);
+    expect(seen.given).toBe(9);
     spare.stop();
     seen.resident = 900;
     await clock.advance(30_000);
-    expect(seen.given).toBe(6);
-  });
-
-  it("lets work that comes in bursts keep its memory, but for once in a while", async () => {
-    const { clock, seen } = watch();
-    await clock.advance(100_000);
-    seen.given = 0;
-    const burst = async (): Promise<void> => {
-      seen.active += 200;
-      seen.resident = 400;
-      await clock.advance(5000);
-    };
-    for (let i = 0; i < 11; i++) await burst();
-    expect(seen.given).toBe(0);
-    await burst();
-    expect(seen.given).toBe(1);
-    // Ten minutes.
-    for (let i = 0; i < 120; i++) await burst();
-    expect(seen.given).toBe(21);
+    expect(seen.given).toBe(9);
   });
 
   it("has V8 look for what work has left, also between two rounds, and not for what is needed", async () => {
@@ -85,7 +66,6 @@ describe("SpareMemory", () => {
     await clock.advance(100_000);
     const work = async (buffers: number): Promise<void> => {
       seen.buffers = buffers;
-      seen.active += 3500;
       await clock.advance(15_000);
     };
     for (let turn = 1; turn <= 3; turn++) {
@@ -94,13 +74,7 @@ describe("SpareMemory", () => {
     }
     seen.given = 0;
     for (let turn = 1; turn <= 20; turn++) await work(130);
-    expect([seen.given, seen.collected]).toEqual([4, 3]);
-  });
-
-  it("lets it be where the system has no such call", async () => {
-    const { clock, seen } = watch(() => Promise.reject(new Error("no such function")));
-    await clock.advance(100_000);
-    expect(seen.given).toBe(1);
+    expect([seen.given, seen.collected]).toEqual([5, 3]);
   });
 
   it("finds buffers that nobody needs any more", async () => {

@@ -12,6 +12,7 @@ const keyBytesMax = 1024;
 const keyBytesExpected = 32;
 /** The part of the memory that records get. Their keys are remembered for much longer. */
 const recordsShare = 1 / 2;
+const shrunkBytes = 1024 * 1024;
 
 /**
  * An entry, in numbers of 32 bits: the next entry of its bucket (from 1; 0: none), the key's hash and its place in `#keys`, the
@@ -200,6 +201,11 @@ export class RecentKeys {
   /** Lets go of records that are too many. */
   trim(bytesMax?: number): void {
     this.#records.trim(bytesMax);
+  }
+
+  /** Keeps only the newest records. Under a light load, reading the others from the database costs little. */
+  shrink(): void {
+    this.#records.trim(shrunkBytes);
   }
 
   get bytes(): number {

@@ -27,7 +27,7 @@ export interface HttpCall {
   readBody(reader: BodyReader): void;
   resumeBody(): void;
   /** Answers with a whole body. Names of headers in lower case. */
-  answer(status: number, headers: HeaderPairs, body: string): void;
+  answer(status: number, headers: HeaderPairs, body: string | Uint8Array): void;
   /** Begins an answer whose body comes in pieces. */
   head(status: number, headers: HeaderPairs): void;
   /**

@@ -45,6 +45,11 @@ export class Http1Call implements HttpCall {
     });
   }
 
+  /** A GET asks for a page, which a client may still read after it has closed its sending side. */
+  get awaitsPage(): boolean {
+    return this.info.method === "GET" && !this.#response.headersSent;
+  }
+
   get isReadingBody(): boolean {
     return this.#reader !== undefined && !this.#request.complete && !this.#response.writableEnded;
   }
@@ -82,7 +87,7 @@ export class Http1Call implements HttpCall {
     this.#request.resume();
   }
 
-  answer(status: number, headers: HeaderPairs, body: string): void {
+  answer(status: number, headers: HeaderPairs, body: string | Uint8Array): void {
     const response = this.#response;
     if (response.destroyed || response.headersSent) return;
     const length = Buffer.byteLength(body);

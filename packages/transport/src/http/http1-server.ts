@@ -81,7 +81,9 @@ export class Http1Server {
   /** A probe such as `printf ... | nc` closes its side and still reads the page. Any other client has gone. */
   private onHalfClose(socket: Socket): void {
     const exchange = this.running.get(socket);
-    if (exchange instanceof Http1Exchange && !exchange.hasResponded) {
+    if (
+      exchange instanceof Http1Call ? exchange.awaitsPage : exchange instanceof Http1Exchange && !exchange.hasResponded
+    ) {
       const timer = this.ports.clock.after(halfClosedMs, () => socket.end());
       socket.once("close", () => timer.cancel());
     } else socket.end();

@@ -114,7 +114,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.#onDrain?.();
   }
 
-  answer(status: number, headers: HeaderPairs, body: string): void {
+  answer(status: number, headers: HeaderPairs, body: string | Uint8Array): void {
     const bytes = Buffer.from(body);
     this.head(status, [...headers, ["content-length", String(bytes.length)]]);
     this.#stream.write(bytes);

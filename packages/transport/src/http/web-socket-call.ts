@@ -82,8 +82,8 @@ class WebSocketCall implements HttpCall {
     this.#socket.resume();
   }
 
-  answer(_status: number, _headers: HeaderPairs, body: string): void {
-    this.write(body);
+  answer(_status: number, _headers: HeaderPairs, body: string | Uint8Array): void {
+    this.write(typeof body === "string" ? body : Buffer.from(body).toString());
     this.end();
   }
 

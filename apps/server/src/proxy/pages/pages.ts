@@ -2,7 +2,7 @@ import { parseEndpoint } from "@quorate/client";
 import { joinHostPort, type Logger } from "@quorate/common";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
-import { errorText, methodNotAllowed, notFound, withoutBody } from "../../http/answers.js";
+import { errorText, methodNotAllowed, notFound, withoutBody, responseOf } from "../../http/answers.js";
 import { type ProcessView, profilePage } from "../../http/debug-pages.js";
 import { metricsPage } from "../../http/metrics-page.js";
 import { Profiler, type Wait } from "../../http/profiles.js";
@@ -34,7 +34,7 @@ export function proxyPages(options: { hasProfiles: boolean }, ports: PagesPorts)
   const pages: Readonly<Record<string, Page>> = {
     "/metrics": () => memberMetrics(ports),
     "/health": () => membersHealth(ports.members),
-    "/proxy/metrics": (request, query) => metricsPage(request, query, ports.metrics),
+    "/proxy/metrics": (request, query) => metricsPage(request, query, ports.metrics).then(responseOf),
     "/proxy/health": () => proxyHealth(ports.members),
   };
   return async (request, { target, method }) => {

@@ -1,0 +1,63 @@
+import process from "node:process";
+import { setFlagsFromString } from "node:v8";
+import type { Clock, Timer } from "@quorate/common";
+
+/**
+ * `light`: the usual load of a control plane, under which optimizing code costs more than it saves.
+ * `heavy`: throughput counts. `heavy-limited`: the same, but the compiler would take its CPU time from requests.
+ */
+export type Load = "light" | "heavy" | "heavy-limited";
+
+/** V8 complains about flags that it does not have. */
+const hasFlags = /^1[34]\.6\./.test(process.versions.v8);
+
+/** The middle column has V8's defaults. */
+const flags: Readonly<Record<string, Readonly<Record<Load, number>>>> = {
+  "invocation-count-for-maglev": { light: 1000, "heavy-limited": 400, heavy: 100 },
+  "invocation-count-for-turbofan": { light: 20_000, "heavy-limited": 3000, heavy: 1000 },
+  "minimum-invocations-after-ic-update": { light: 500, "heavy-limited": 500, heavy: 100 },
+  "semi-space-growth-factor": { light: 1, "heavy-limited": 2, heavy: 2 },
+};
+
+const lookEveryMs = 250;
+/** V8 rejects code that is cached after a flag has changed, so this is later than `run-bundled.ts` saves it. */
+const firstLookMs = 700;
+/** A light load stays below these rates, apart from a burst such as the start of an API server. */
+const light = { entries: { perMs: 0.2, burst: 400 }, cpuMs: { perMs: 0.5, burst: 600 } };
+const heavyLastsMs = 15_000;
+const spareCoreFromMillicores = 1500;
+
+/** Sets when V8 optimizes code, and whether it lets young generations grow, for all threads. */
+export function tuneRuntime(load: Load): void {
+  if (hasFlags) for (const [name, values] of Object.entries(flags)) setFlagsFromString(`--${name}=${values[load]}`);
+}
+
+/** Totals since any fixed moment. */
+type Work = Readonly<{ entries: number; cpuMs: number }>;
+
+/** Classifies a member's load, and reports the first result and each change. */
+export function watchLoad(
+  { work, millicores, changed }: { work(): Work; millicores: number; changed(load: Load): void },
+  clock: Clock,
+): Timer & Readonly<{ isLight(): boolean }> {
+  let last = { atMs: clock.monotonicMs(), ...work() };
+  let heavyUntilMs = Number.NEGATIVE_INFINITY;
+  let load: Load | undefined;
+  const excess = { entries: 0, cpuMs: 0 };
+  const look = (): void => {
+    timer = clock.after(lookEveryMs, look, "coarse");
+    const now = { atMs: clock.monotonicMs(), ...work() };
+    for (const name of ["entries", "cpuMs"] as const) {
+      const { perMs, burst } = light[name];
+      const added = now[name] - last[name] - perMs * (now.atMs - last.atMs);
+      excess[name] = Math.min(Math.max(excess[name] + added, 0), burst);
+      if (excess[name] === burst) heavyUntilMs = now.atMs + heavyLastsMs;
+    }
+    last = now;
+    const next = now.atMs >= heavyUntilMs ? "light" : millicores >= spareCoreFromMillicores ? "heavy" : "heavy-limited";
+    if (next !== load) changed(next);
+    load = next;
+  };
+  let timer = clock.after(firstLookMs, look, "coarse");
+  return { cancel: () => timer.cancel(), isLight: () => load === "light" };
+}

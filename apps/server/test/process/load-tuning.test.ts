@@ -1,0 +1,22 @@
+import { SimulatedClock } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { watchLoad } from "../../src/process/load-tuning.js";
+
+it.each([
+  ["a control plane with churn", { entries: 80, cpuMs: 200, seconds: 60 }, Infinity, []],
+  ["the start of an API server", { entries: 300, cpuMs: 1000, seconds: 1 }, Infinity, []],
+  ["one client that writes without pause", { entries: 800, cpuMs: 300, seconds: 1 }, Infinity, ["heavy", "light"]],
+  ["many reads", { entries: 0, cpuMs: 1000, seconds: 60 }, 2000, ["heavy", "light"]],
+  ["many writes under a CPU limit", { entries: 800, cpuMs: 500, seconds: 60 }, 500, ["heavy-limited", "light"]],
+])("classifies %s", async (_, rates, millicores, expected) => {
+  const clock = new SimulatedClock();
+  const fromMs = clock.monotonicMs() + 5000;
+  const work = () => {
+    const seconds = Math.min(Math.max(clock.monotonicMs() - fromMs, 0) / 1000, rates.seconds);
+    return { entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
+  };
+  const loads: string[] = [];
+  watchLoad({ work, millicores, changed: (load) => loads.push(load) }, clock);
+  await clock.advance(100_000);
+  expect(loads).toEqual(["light", ...expected]);
+});

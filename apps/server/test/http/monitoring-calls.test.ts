@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RealClock, RealRandom, silentLogger } from "@quorate/common";
+import { RealClock, RealRandom, silentLogger, silentMeter } from "@quorate/common";
 import { createListener } from "@quorate/transport";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { createMetricsHandler } from "../../src/http/http-handler.js";
@@ -14,7 +14,7 @@ async function serve({ isDirect }: { isDirect: boolean }) {
   const http = vi.fn(createMetricsHandler(ports));
   const listener = createListener(
     { http, ...(isDirect ? { httpCalls: monitoringCalls(ports) } : {}) },
-    { clock: new RealClock(), random: new RealRandom(), logger: silentLogger },
+    { clock: new RealClock(), random: new RealRandom(), logger: silentLogger, meter: silentMeter },
   );
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });
   onTestFinished(() => listener.stop({ graceMs: 0 }));

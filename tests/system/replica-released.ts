@@ -1,4 +1,5 @@
-// Upgrades a cluster of @quorate/replica 0.2.0 member by member, on real files and ports, and takes it back.
+// Upgrades a cluster of @quorate/replica member by member, on real files and ports, and takes it back.
+// The argument is the released version to start from: 0.2.0 or 0.3.0.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
@@ -8,7 +9,9 @@ import * as current from "../../packages/replica/dist/index.js";
 import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
 import { findFreePort, until } from "../harness/dist/index.js";
 
-const checkout = join(releasedBinaryOrSkip("a478c781", "replicas beside version 0.2.0"), "../..");
+const version = process.argv[2] ?? "0.3.0";
+const commit = { "0.2.0": "a478c781", "0.3.0": "7a08ae16" }[version] ?? assert.fail(`unknown version ${version}`);
+const checkout = join(releasedBinaryOrSkip(commit, `replicas beside version ${version}`), "../..");
 const entry = join(checkout, "packages/replica/dist/index.js");
 if (!existsSync(entry)) execFileSync("pnpm", ["run", "build", "--filter=@quorate/replica"], { cwd: checkout });
 const released: typeof current = await import(entry);
@@ -81,10 +84,11 @@ async function compared(name: string, count: number): Promise<void> {
 for (const name of names) await open(name, released);
 await checkAll();
 await restart("a", current);
-// A leader of 0.2.0 sends a snapshot to a new member, and the reverse.
+await assert.rejects(get("a").adoptState("a"), /upgrade it first/);
+// An old leader sends a snapshot to a new member, and the reverse.
 await get("a").transferLeadership("c");
 await restart("b", current, () => add("c", 60));
-await compared("b", 2);
+await compared("b", version === "0.2.0" ? 2 : 3);
 await get("a").transferLeadership("a");
 await restart("c", released, async () => {
   for (let snapshots = 0; snapshots < 3; snapshots++) {
@@ -95,15 +99,11 @@ await restart("c", released, async () => {
 await restart("c", current);
 for (const name of names) await compared(name, 3);
 
-// Members that began with snapshots of 0.2.0 find a difference.
+// Members that began with old snapshots find a difference.
 totals.set("c", -1);
 await add("a", 1);
-await until("the warnings", () => warnings.length >= 3 && warnings.includes("c replica/diverged"));
-totals.set("c", expected);
-await get("a").resetComparison();
-const { appliedIndex } = get("a").status();
-await add("a", 30);
-await until("a snapshot", () => get("c").status().snapshotIndex > appliedIndex);
+await until("the warnings", () => names.every((name) => warnings.includes(`${name} replica/members-differ`)));
+await get("c").adoptState("a");
 for (const name of names) await compared(name, 3);
 warnings.length = 0;
 

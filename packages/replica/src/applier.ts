@@ -1,10 +1,11 @@
 import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import { assert, type LogIndex, type Term } from "@quorate/common";
 import { decodeConfChange, type Entry, type EntryId, entryBytes, type MemberChange } from "@quorate/raft";
+import { Adoption, type AdoptionSource } from "./adoption.js";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks, mebibyte } from "./options.js";
-import { contradicts, Outcomes } from "./outcomes.js";
+import { agreement, Outcomes } from "./outcomes.js";
 import type { SnapshotTurn } from "./snapshot-turn.js";
 import { nextTurn } from "./ports.js";
 import { decodeProposal, type Proposal } from "./proposal-codec.js";
@@ -12,10 +13,12 @@ import type { Proposals } from "./proposals.js";
 import { ReplicaError } from "./replica-error.js";
 import { changeRoster, type MemberRecord, type Roster, type RosterChange } from "./roster.js";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.js";
-import type { StoredSnapshot } from "./storage.js";
+import type { SnapshotHead, StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
-  proposals: Pick<Proposals, "applied" | "covered">;
+  proposals: Pick<Proposals, "applied" | "covered" | "resend">;
+  /** Hands a step of an adoption to Raft, which may lose it. */
+  propose(data: Uint8Array): void;
   /** Without it no snapshots are taken. */
   turn: SnapshotTurn | undefined;
   /** Entries up to here were committed before this start. */
@@ -38,7 +41,8 @@ const overdueBytes = 64 * mebibyte;
 /** The only caller of the user's machine. It applies entries, takes snapshots and restores them, one at a time. */
 export class Applier {
   roster: Roster = [];
-  readonly outcomes = new Outcomes();
+  readonly outcomes: Outcomes;
+  adoption: Adoption | undefined;
   applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
   /** Committed entries that wait. */
   queuedBytes = 0;
@@ -52,6 +56,8 @@ export class Applier {
   #syncedChange: Entry | undefined;
   #bytesSinceSnapshot = 0;
   #isSnapshotRequested = false;
+  /** The latest entry that belongs to an adoption. */
+  #adoptionIndex = 0;
   #isCapturing = false;
   #snapshotRetryMs = Number.NEGATIVE_INFINITY;
   #saving: Promise<void> | undefined;
@@ -62,12 +68,13 @@ export class Applier {
   constructor(context: Context, host: ApplierHost) {
     this.#context = context;
     this.#host = host;
+    this.outcomes = new Outcomes(context.settings.machine.comparisonMethod);
     this.#id = String(context.storage.id);
   }
 
-  /** True while a snapshot keeps entries from being applied. */
+  /** True while a snapshot or an adoption keeps commands from being applied. */
   get isPaused(): boolean {
-    return this.isRestoring || this.#isCapturing;
+    return this.isRestoring || this.#isCapturing || this.adoption !== undefined;
   }
 
   push(entries: readonly Entry[]): void {
@@ -99,6 +106,7 @@ export class Applier {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
+    await this.adoption?.stop();
     await this.#saving;
   }
 
@@ -114,7 +122,8 @@ export class Applier {
       while (!this.#stopping.signal.aborted) {
         const [next] = this.#queue;
         if (this.#toRestore !== undefined) await this.#restore(this.#toRestore);
-        else if (this.#isSnapshotDue()) await this.#startSnapshot();
+        else if (this.adoption?.end !== undefined) await this.#endAdoption(this.adoption);
+        else if (this.adoption === undefined && this.#isSnapshotDue()) await this.#startSnapshot();
         else if (next === undefined) break;
         else if (next.kind !== "normal" && next !== this.#syncedChange) {
           // With the commit index on disk, a restart cannot bring back a configuration that needs a removed member.
@@ -144,18 +153,16 @@ export class Applier {
       this.queuedBytes -= entryBytes(entry);
       this.#bytesSinceSnapshot += entry.data.length + entryOverheadBytes;
       count++;
-      if (clock.monotonicMs() >= endMs) break;
+      if (clock.monotonicMs() >= endMs || this.adoption?.end !== undefined) break;
     }
     this.#queue.splice(0, count);
-    this.#host.advanced();
+    if (!this.isRestoring) this.#host.advanced();
   }
 
   #checkReplay(index: number): void {
     const { storage, warn } = this.#context;
     if (index !== storage.digest?.index) return;
-    const replayed = this.outcomes.at(index);
-    if (storage.digest.isDiverged === true && replayed?.hash === storage.digest.hash) this.outcomes.isDiverged = true;
-    if (!contradicts(storage.digest, replayed)) return;
+    if (agreement(storage.digest, this.outcomes.at(index)) !== false) return;
     const problem = `the commands up to index ${index} had other outcomes before the restart`;
     const causes = "the snapshot lacks a part of the state, or machine.apply has changed or is not deterministic";
     warn(new ReplicaError("replica/restore-differs", `${problem}: ${causes}`));
@@ -166,6 +173,14 @@ export class Applier {
     const data = entry.kind === "normal" ? entry.data : decodeConfChange(entry.kind, entry.data).context;
     const proposal = decodeProposal(data);
     const { epoch, sequence, previous } = proposal;
+    // Older versions cannot replay such an entry, so a snapshot must cover it before a rollback.
+    if (proposal.isAdoption) {
+      this.#adoptionIndex = entry.index;
+      this.requestSnapshot();
+    }
+    if (proposal.isAdoption && sequence === 0) return this.#applyAdoptionStep(entry, proposal);
+    // The proposer sends it again after the adoption.
+    if (this.adoption !== undefined) return;
     const record = this.roster[proposal.proposer];
     assert(record !== undefined, "a proposer is in the roster");
     const last = epoch === record.epoch ? record.sequence : 0;
@@ -174,7 +189,8 @@ export class Applier {
     record.epoch = epoch;
     record.sequence = sequence;
     const isOwn = this.#isOwnRun(record);
-    if (entry.kind === "normal") this.#applyCommand(entry, proposal, isOwn);
+    if (proposal.isAdoption) this.#beginAdoption(entry, proposal, isOwn);
+    else if (entry.kind === "normal") this.#applyCommand(entry, proposal, isOwn);
     else this.#applyRosterChange(entry, proposal, isOwn);
   }
 
@@ -208,10 +224,46 @@ export class Applier {
   #applyRosterChange({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
     const requested = jsonCodec.decode(payload) as RosterChange;
     const change = changeRoster(this.roster, requested);
-    if ("resetsOutcomes" in requested && typeof change !== "string") this.outcomes.reset(index);
+    if ("resetsOutcomes" in requested && typeof change !== "string") {
+      this.outcomes.reset(index);
+      if (requested.keepsDifference !== true) this.outcomes.resolvedAt = index;
+    }
     const refusal = typeof change === "string" ? new ReplicaError("replica/membership-refused", change) : undefined;
     if (isOwn) this.#host.proposals.applied(sequence, undefined, refusal);
     if (typeof change !== "string") this.#host.rosterChanged(change);
+  }
+
+  #beginAdoption({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
+    const source = jsonCodec.decode(payload) as AdoptionSource;
+    this.adoption = new Adoption(this.#context, { index, source }, this.#host.propose);
+    this.adoption.start(this.#saving);
+    if (isOwn) this.#host.proposals.applied(sequence, this.adoption, undefined);
+  }
+
+  #applyAdoptionStep({ index }: Entry, { payload }: Proposal): void {
+    this.adoption?.apply(payload);
+    if (this.adoption?.end?.kind !== "finish") return;
+    this.isRestoring = true;
+    this.outcomes.reset(index);
+    this.outcomes.resolvedAt = index;
+  }
+
+  /** An adopted state becomes this member's snapshot, and is restored like any other. */
+  async #endAdoption(adoption: Adoption): Promise<void> {
+    await adoption.stop();
+    if (adoption.end?.kind !== "finish") return this.#leaveAdoption();
+    await this.#saving;
+    const snapshot = { ...this.#head(), summary: adoption.end.summary, file: await adoption.writeFile() };
+    if (this.#toRestore !== undefined || this.#stopping.signal.aborted)
+      return this.#context.storage.files.remove(snapshot.file.name);
+    this.#isSnapshotRequested = false;
+    this.#host.snapshotTaken(snapshot);
+    this.#toRestore = snapshot;
+  }
+
+  #leaveAdoption(): void {
+    this.adoption = undefined;
+    this.#host.proposals.resend();
   }
 
   /** Whether the record's `sequence` counts the proposals of this run. */
@@ -224,6 +276,7 @@ export class Applier {
 
   async #restore(snapshot: StoredSnapshot): Promise<void> {
     this.#toRestore = undefined;
+    await this.adoption?.stop();
     await this.#saving;
     this.#host.turn?.release();
     await this.#context.storage.sync();
@@ -234,6 +287,7 @@ export class Applier {
     this.isRestoring = true;
     await restoreSnapshot(this.#context, snapshot, this.#stopping.signal);
     this.isRestoring = false;
+    if (this.adoption !== undefined) this.#leaveAdoption();
     this.applied = snapshot;
     this.outcomes.reset(snapshot.index, snapshot.outcomes);
     this.#checkReplay(snapshot.index);
@@ -270,12 +324,16 @@ export class Applier {
     this.#isCapturing = false;
   }
 
+  #head(): SnapshotHead {
+    const { index, term } = this.applied;
+    const { cluster } = this.#context.storage.snapshot as StoredSnapshot;
+    return { index, term, cluster, roster: structuredClone(this.roster), outcomes: this.outcomes.save() };
+  }
+
   async #save(captured: () => void): Promise<void> {
     const { storage, settings, ports, warn } = this.#context;
     const { signal } = this.#stopping;
-    const { index, term } = this.applied;
-    const { cluster } = storage.snapshot as StoredSnapshot;
-    const head = { index, term, cluster, roster: structuredClone(this.roster), outcomes: this.outcomes.save() };
+    const head = this.#head();
     const coveredBytes = this.#bytesSinceSnapshot;
     let snapshot: StoredSnapshot;
     try {
@@ -286,9 +344,9 @@ export class Applier {
       warn(new ReplicaError("replica/snapshot-failed", "cannot take a snapshot, so the log keeps growing", { cause }));
       return;
     }
-    this.#isSnapshotRequested = false;
+    this.#isSnapshotRequested = head.index < this.#adoptionIndex;
     this.#bytesSinceSnapshot -= coveredBytes;
-    const isOutdated = index < (storage.snapshot as StoredSnapshot).index;
+    const isOutdated = head.index < (storage.snapshot as StoredSnapshot).index;
     if (signal.aborted || isOutdated) storage.files.remove(snapshot.file.name);
     else this.#host.snapshotTaken(snapshot);
   }

@@ -43,7 +43,9 @@ export class Discovery {
   /** Why requests are not being answered, as far as this member can tell. */
   explain(): string {
     const { node, applier } = this.#driver;
-    if (applier.isPaused) return "the machine is taking or restoring a snapshot";
+    if (applier.adoption !== undefined && node.leader !== undefined)
+      return `the members are adopting the state of "${applier.adoption.source.name}"`;
+    if (applier.isPaused && applier.adoption === undefined) return "the machine is taking or restoring a snapshot";
     if (this.#context.storage.snapshot === undefined)
       return ["this member has no data yet", ...this.#problems].join("; ");
     if (node.leader === undefined) return ["the cluster has no leader", ...this.#problems].join("; ");

@@ -20,6 +20,7 @@ import {
 import { Applier } from "./applier.js";
 import type { Context } from "./context.js";
 import { electionTicks, mebibyte } from "./options.js";
+import { type Difference, resolvedAtOf } from "./outcomes.js";
 import { Peers } from "./peers.js";
 import { traceOf } from "./proposal-codec.js";
 import { Proposals, type Submission } from "./proposals.js";
@@ -34,8 +35,6 @@ import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } fro
 const backlogBytesMax = 32 * mebibyte;
 /** A leader that has finished none of its writes for this long lets another member lead. */
 const stallTicks = 3 * electionTicks;
-/** A diverged leader that finds no successor for this long sends its snapshot, so that the cluster stays available. */
-const withheldTicks = 10 * electionTicks;
 /** How often the outcomes are recorded for the check after a crash. */
 const digestTicks = 5 * electionTicks;
 
@@ -46,6 +45,8 @@ export class Driver {
   readonly peers: Peers;
   /** Ticks since this member has led or has heard from a leader. */
   leaderlessTicks = 0;
+  /** Whether the entries that were committed before this start have been applied. */
+  isReplayed = false;
   readonly #requests: Requests;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
@@ -68,7 +69,6 @@ export class Driver {
   #stalledTicks = 0;
   /** Attempts to transfer the current leadership. */
   #handOvers = 0;
-  #divergedLeaderTicks = 0;
   #isScheduled = false;
   #isStopped = false;
 
@@ -100,6 +100,7 @@ export class Driver {
       turn: this.#turn,
       proposals: this.#proposals,
       replayIndex,
+      propose: (data) => this.#step({ kind: "propose-batch", proposals: [{ data }] }),
       rosterChanged: (change) => {
         if (change)
           this.#step({ kind: "conf-change-applied", change: { version: 1, change, context: new Uint8Array() } });
@@ -110,7 +111,8 @@ export class Driver {
       advanced: () => {
         this.#step({ kind: "applied", index: this.applier.applied.index });
         this.#serveReads();
-        if (this.applier.applied.index >= replayIndex) this.#replayed.resolve();
+        this.isReplayed = this.applier.applied.index >= replayIndex;
+        if (this.isReplayed) this.#replayed.resolve();
       },
       snapshotTaken: (taken) => {
         // The entries since the snapshot before stay in memory, for followers that lag or are still receiving it.
@@ -136,12 +138,17 @@ export class Driver {
           roster,
           last: this.last,
           digest: outcomes.at(digestIndex),
-          isDiverged: outcomes.isDiverged,
-          isDisputedCopy: outcomes.isDisputedCopy,
+          epoch: storage.epoch,
+          difference: this.difference,
           turn: this.#turn.request,
         };
       },
     });
+  }
+
+  /** A difference between members that the operator has not resolved yet. */
+  get difference(): Difference | undefined {
+    return this.isReplayed ? this.applier.outcomes.unresolved(this.#context.storage.difference) : undefined;
   }
 
   /** The end of this member's log. */
@@ -190,7 +197,6 @@ export class Driver {
     this.#step({ kind: "tick" });
     const { node } = this;
     this.leaderlessTicks = node.isLeader ? 0 : this.leaderlessTicks + 1;
-    this.#divergedLeaderTicks = node.isLeader && this.applier.outcomes.isDiverged ? this.#divergedLeaderTicks + 1 : 0;
     if (node.leader !== undefined) this.#eagerTicks = 0;
     // The coin keeps members that lost their leader at the same moment from splitting the vote.
     const isEager = this.#eagerTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
@@ -203,6 +209,7 @@ export class Driver {
     else this.#handOvers = 0;
     // While the applier is held up, its silence does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
+    this.applier.adoption?.tick(node.isLeader);
     this.#reads.tick();
     this.#turn.tick();
     if (++this.#ticks % digestTicks === 0) this.saveDigest();
@@ -213,7 +220,7 @@ export class Driver {
     const { outcomes, applied } = this.applier;
     const digest = outcomes.at(applied.index);
     try {
-      if (digest !== undefined) this.#context.storage.saveDigest({ ...digest, isDiverged: outcomes.isDiverged });
+      if (digest !== undefined) this.#context.storage.saveDigest(digest);
     } catch (error) {
       this.#context.fail(error);
     }
@@ -262,7 +269,7 @@ export class Driver {
   }
 
   #submit(): void {
-    if (this.#proposer >= 0) {
+    if (this.#proposer >= 0 && this.applier.adoption === undefined) {
       this.#proposals.send(this.#proposer, (input) => {
         if (input.kind === "propose-batch")
           for (const { data } of input.proposals) this.#trace({ kind: "normal", data });
@@ -340,23 +347,25 @@ export class Driver {
   }
 
   #install(from: MemberId, term: Term, snapshot: StoredSnapshot): void {
-    const { storage } = this.#context;
+    const { storage, settings, warn } = this.#context;
     // This member may have joined another cluster while the file was being written.
     if ((storage.snapshot ?? snapshot).cluster === snapshot.cluster) {
       this.#step({ kind: "message", from, message: { kind: "snapshot", term, snapshot: toRaftSnapshot(snapshot) } });
       this.#flush(); // at once, so that no older entry is applied to the snapshot's configuration
     }
     if (storage.snapshot?.file.name !== snapshot.file.name) storage.files.remove(snapshot.file.name);
+    else if (storage.difference !== undefined && storage.difference.index >= resolvedAtOf(snapshot.outcomes)) {
+      // The report may name this member for a state that it no longer has.
+      const sender = snapshot.roster.find((record) => idOf(record) === from)?.name ?? "the leader";
+      const message = `"${settings.name}" was behind while members differ, and now has a copy of the state of "${sender}"`;
+      warn(new ReplicaError("replica/members-differ", message));
+    }
   }
 
   /** A member ignores a snapshot from before it was added, so a new member needs a new snapshot. */
   #snapshotToSend(): Snapshot | undefined {
-    const { isDiverged, isDisputed, isDisputedCopy } = this.applier.outcomes;
-    if (isDiverged && this.#divergedLeaderTicks < withheldTicks) return undefined;
-    let snapshot = this.#context.storage.snapshot as StoredSnapshot;
-    // The snapshot may have been taken after the states diverged, but before the comparison showed it.
-    if (snapshot.outcomes !== undefined && (isDiverged || isDisputed || isDisputedCopy))
-      snapshot = { ...snapshot, outcomes: { ...snapshot.outcomes, isDisputedCopy: true } };
+    const { storage } = this.#context;
+    const snapshot = { ...(storage.snapshot as StoredSnapshot), difference: storage.difference };
     const included = currentMembers(snapshot.roster).map(idOf);
     if (membersOf(this.node.confState).every((member) => included.includes(member))) return toRaftSnapshot(snapshot);
     this.applier.requestSnapshot();

@@ -40,11 +40,7 @@ export class Leadership {
   tick(): void {
     const [transfer] = this.#transfers;
     const { node, applier } = this.#driver;
-    if (transfer === undefined) {
-      // A diverged leader would give its state to the members that fall behind. After a failure, the next tick tries again.
-      if (node.isLeader && applier.outcomes.isDiverged) this.transfer(undefined, undefined).catch(() => {});
-      return;
-    }
+    if (transfer === undefined) return;
     const { request, to } = transfer;
     const targets = votersIn(applier.roster).filter((one) =>
       to === undefined ? idOf(one) !== node.id : one.name === to,
@@ -70,11 +66,7 @@ export class Leadership {
     if (!this.#requests.isOpen(request) || transfer.waitTicks > 0) return;
     if (typeof report === "string") request.problem = report;
     else if (report.id !== id || report.applied < commit) request.problem = `"${name}" has not caught up`;
-    else if (report.isDiverged === true) {
-      request.problem = `"${name}" has diverged; replace it, or call resetComparison if its state is the right one`;
-      if (transfer.to !== undefined)
-        this.#requests.reject(request, new ReplicaError("replica/membership-refused", request.problem));
-    } else {
+    else {
       request.problem = `"${name}" has not won the election`;
       transfer.waitTicks = retryTicks;
       this.#driver.transfer(idOf({ id }));

@@ -1,4 +1,5 @@
 import { isAsyncFunction, isPromise } from "node:util/types";
+import { crc32 } from "node:zlib";
 import { withCode } from "@quorate/common";
 import type { Codec } from "./codec.js";
 import { check } from "./replica-error.js";
@@ -41,6 +42,8 @@ export type Machine<Command, Result, State> =
 export type RecordMachine = Readonly<{
   apply(command: unknown, index: number): unknown;
   comparedValue(result: unknown): unknown;
+  /** Identifies `comparedValue` by its source text. Values of different functions are not compared. */
+  comparisonMethod: number;
   summarize(signal: AbortSignal): Promise<StateSummary>;
   records(summarizer?: StateSummarizer): AsyncIterable<Uint8Array>;
   restore(records: AsyncIterable<Uint8Array>): Promise<void>;
@@ -61,6 +64,7 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
   );
   return {
     isSnapshotImmutable: machine.isSnapshotImmutable === true,
+    comparisonMethod: given.comparedValue === undefined ? 0 : crc32(String(given.comparedValue)),
     apply(command, index) {
       const result = machine.apply(command, index);
       if (!isPromise(result)) return result;

@@ -46,7 +46,7 @@ export class Monitor {
         appliedIndex,
         matchIndex: progress.find(({ member }) => member === idOf({ id }))?.match,
         lag: this.#lags.get(id) ?? committed - (appliedIndex ?? 0),
-        agrees: isSelf || this.#comparison.agrees.get(id),
+        agrees: isSelf || this.#comparison.agrees(id),
       };
     });
     const voterRole = role === "leader" || role === "follower" ? role : "candidate";
@@ -59,7 +59,7 @@ export class Monitor {
       appliedIndex: applier.applied.index,
       snapshotIndex: this.#context.storage.snapshot?.index ?? 0,
       isPaused: applier.isPaused,
-      isDiverged: applier.outcomes.isDiverged,
+      isDiverged: this.#driver.difference !== undefined,
       members: members.sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
   }
@@ -77,6 +77,6 @@ export class Monitor {
     const committed = Math.max(commit, ...reports.map(({ applied }) => applied));
     this.#lags = new Map(reports.map(({ id, applied }) => [id, committed - applied]));
     for (const { id, applied } of reports) this.#applied.set(id, applied);
-    if (own?.since === applier.outcomes.save().since) this.#comparison.compare(own, reports);
+    if (this.#driver.isReplayed) this.#comparison.compare(own, reports);
   }
 }

@@ -7,6 +7,7 @@ import { RunningReplica } from "./running-replica.js";
 import type { Context } from "./context.js";
 import { type Restart, Storage } from "./storage.js";
 import { listen, lock, SnapshotDisk } from "./system.js";
+import { type Operation, traceCall } from "./tracing.js";
 
 /**
  * Starts one member. It resolves when the machine has been restored from the directory, without waiting for the other
@@ -17,7 +18,7 @@ export function openReplica<Command, Result, State>(
   options: ReplicaOptions<Command, Result, State>,
   ports: Partial<ReplicaPorts> = {},
 ): Promise<Replica<Command, Result>> {
-  return withResources(options, ports, async ({ parts, restart, release, onFatal }) => {
+  return withResources("replica.open", options, ports, async ({ parts, restart, release, onFatal }) => {
     const replica = new RunningReplica<Command, Result>(parts, restart, release);
     onFatal((error) => replica.fail(error));
     await replica.start();
@@ -35,6 +36,7 @@ type Resources = Readonly<{
 
 /** Opens a member's directory and port. They are released if `use` fails, and otherwise belong to it. */
 export async function withResources<Value>(
+  operation: Operation,
   options: ReplicaOptions<unknown, unknown, unknown>,
   ports: Partial<ReplicaPorts>,
   use: (resources: Resources) => Promise<Value>,
@@ -42,6 +44,14 @@ export async function withResources<Value>(
   checkNodeVersion("@quorate/replica");
   const settings = settingsOf(options);
   const system = withDefaults(ports);
+  return traceCall(system.tracer, { operation, member: settings.name }, () => openResources(settings, system, use));
+}
+
+async function openResources<Value>(
+  settings: Settings,
+  system: ReplicaPorts,
+  use: (resources: Resources) => Promise<Value>,
+): Promise<Value> {
   await checkInitialState(settings);
   const opened: (() => unknown)[] = [];
   const release = async (): Promise<void> => {

@@ -1,19 +1,26 @@
 import { mix, ValueHasher } from "./value-hash.js";
 
-/** A hash of the outcomes of all commands after the index `since`, up to `index`. */
-export type OutcomeDigest = Readonly<{ since: number; index: number; hash: number }>;
-
-/** What a snapshot keeps, so that a restored member continues the same hash. */
-export type SavedOutcomes = Readonly<{
+type Hashes = Readonly<{
   since: number;
+  /** Covers the outcomes of all commands after the index `since`. */
   hash: number;
-  debt: number;
-  isDiverged: boolean;
-  isDisputedCopy?: boolean;
+  /** Identifies the `comparedValue` behind `hash`: null if there were several, and absent in version 0.3. */
+  method?: number | null;
+  /** Covers only which commands threw, whatever the method. Absent if an older version has applied some of them. */
+  throws?: number | undefined;
 }>;
+
+/** The hashes as of `index`. */
+export type OutcomeDigest = Hashes & Readonly<{ index: number }>;
+
+/** What a snapshot keeps, so that a restored member continues the same hashes. Only version 0.3 sets `isDiverged`. */
+export type SavedOutcomes = Hashes & Readonly<{ debt: number; resolvedAt?: number; isDiverged: boolean }>;
 
 /** What is recorded between snapshots. */
 export type RecordedDigest = OutcomeDigest & Readonly<{ isDiverged?: boolean }>;
+
+/** The finding that members differed at `index`. All members store it and pass it on, until a later entry resolves it. */
+export type Difference = Readonly<{ index: number; description: string }>;
 
 /** The digest is known for this many of the latest entries. */
 export const digestsKept = 65_536;
@@ -23,13 +30,13 @@ const listing = { perCommand: 10, debtMax: 100_000 };
 
 /** The running hash of what `apply` has returned, and of where it has thrown. */
 export class Outcomes {
-  /** Whether a majority has contradicted these outcomes. It stays with the state, also in a snapshot for another member. */
-  isDiverged = false;
-  /** Whether another member has contradicted these outcomes, and no majority has decided. */
-  isDisputed = false;
-  /** Whether this state was copied from a disputed or diverged member. It is then no evidence for that member. */
-  isDisputedCopy = false;
+  /** The index of the latest `adoptState` or `resetComparison`. */
+  resolvedAt = 0;
+  readonly #ownMethod: number;
   readonly #recent = new Int32Array(digestsKept);
+  readonly #recentThrows = new Int32Array(digestsKept);
+  #method: number | null = null;
+  #throws: number | undefined;
   #since = 0;
   #first = 1;
   #last = 0;
@@ -37,21 +44,30 @@ export class Outcomes {
   /** Properties of wide results, such as the whole state, that later commands have not paid for yet. */
   #debt = 0;
 
+  constructor(method = 0) {
+    this.#ownMethod = method;
+  }
+
   /** Continues from a snapshot, or starts anew at this index. */
-  reset(index: number, saved: SavedOutcomes = { since: index, hash: 0, debt: 0, isDiverged: false }): void {
-    this.#since = saved.since;
-    this.#hash = saved.hash;
-    this.#debt = saved.debt;
-    this.isDiverged = saved.isDiverged;
-    this.isDisputed = false;
-    this.isDisputedCopy = saved.isDisputedCopy === true;
+  reset(index: number, saved?: SavedOutcomes): void {
+    this.#since = saved?.since ?? index;
+    this.#hash = saved?.hash ?? 0;
+    this.#debt = saved?.debt ?? 0;
+    this.#throws = saved === undefined ? 0 : saved.throws;
+    const isContinued = saved?.method === undefined || saved.method === this.#ownMethod || saved.since === index;
+    this.#method = isContinued ? this.#ownMethod : null;
+    if (saved !== undefined) this.resolvedAt = resolvedAtOf(saved);
     this.#first = index;
     this.advance(index);
   }
 
   save(): SavedOutcomes {
-    const { isDiverged, isDisputedCopy } = this;
-    return { since: this.#since, hash: this.#hash, debt: this.#debt, isDiverged, isDisputedCopy };
+    const hashes = { since: this.#since, hash: this.#hash, method: this.#method, throws: this.#throws };
+    return { ...hashes, debt: this.#debt, resolvedAt: this.resolvedAt, isDiverged: false };
+  }
+
+  unresolved(difference: Difference | undefined): Difference | undefined {
+    return difference !== undefined && difference.index >= this.resolvedAt ? difference : undefined;
   }
 
   returned(result: unknown): void {
@@ -68,20 +84,42 @@ export class Outcomes {
   /** The thrown value does not count: messages change with the versions of Node and of the program. */
   threw(): void {
     this.#hash = mix(this.#hash, 2);
+    if (this.#throws !== undefined) this.#throws = mix(this.#throws, this.#last + 1);
   }
 
   /** Called after every entry. */
   advance(index: number): void {
     this.#last = index;
     this.#recent[index % digestsKept] = this.#hash;
+    this.#recentThrows[index % digestsKept] = this.#throws ?? 0;
   }
 
   at(index: number): OutcomeDigest | undefined {
     if (index < this.#first || index > this.#last || index <= this.#last - digestsKept) return undefined;
-    return { since: this.#since, index, hash: this.#recent[index % digestsKept] as number };
+    const throws = this.#throws === undefined ? undefined : this.#recentThrows[index % digestsKept];
+    return {
+      since: this.#since,
+      index,
+      hash: this.#recent[index % digestsKept] as number,
+      method: this.#method,
+      throws,
+    };
   }
 }
 
-export function contradicts(one: OutcomeDigest | undefined, other: OutcomeDigest | undefined): boolean {
-  return one !== undefined && one.since === other?.since && one.hash !== other.hash;
+/** In version 0.3, every new hash resolved the differences before it. */
+export function resolvedAtOf(saved: SavedOutcomes | undefined): number {
+  return saved?.resolvedAt ?? saved?.since ?? 0;
+}
+
+/** Whether two digests for the same index agree. Undefined if they cannot be compared. */
+export function agreement(one: OutcomeDigest, other: OutcomeDigest | undefined): boolean | undefined {
+  if (one.since !== other?.since) return undefined;
+  if (areKnownToDiffer(one.throws, other.throws)) return false;
+  if (one.method === null || other.method === null || areKnownToDiffer(one.method, other.method)) return undefined;
+  return one.hash === other.hash;
+}
+
+function areKnownToDiffer(one: number | undefined, other: number | undefined): boolean {
+  return one !== undefined && other !== undefined && one !== other;
 }

@@ -3,7 +3,7 @@ import { decodeMessage, type EntryId, type Envelope, MessageEncoder, type RaftMe
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks } from "./options.js";
-import type { OutcomeDigest } from "./outcomes.js";
+import type { Difference, OutcomeDigest } from "./outcomes.js";
 import { messageOf, ReplicaError } from "./replica-error.js";
 import { currentMembers, peerIdOf, peerOf, type Roster } from "./roster.js";
 import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
@@ -25,9 +25,11 @@ export type PeerReport = Readonly<{
   last?: EntryId;
   /** Its outcomes up to the index in the question, if it knows them. */
   digest?: OutcomeDigest | undefined;
-  isDiverged?: boolean;
-  isDisputedCopy?: boolean;
   turn?: TurnRequest | undefined;
+  /** Identifies its run. Version 0.3 reports neither this nor the following fields. */
+  epoch?: number;
+  difference?: Difference | undefined;
+  isRecovering?: boolean;
 }>;
 
 export type MemberReport = PeerReport & Readonly<{ name: string }>;

@@ -6,6 +6,8 @@ import type { ProposedEntry } from "@quorate/raft";
  * (4 bytes), `epoch`, `sequence` and `previous` (6 bytes each), a trace and span ID if it is sampled, and the payload.
  */
 export type Proposal = Readonly<{
+  /** It begins an adoption or, with a `sequence` of 0, is a later step of one. */
+  isAdoption?: boolean | undefined;
   proposer: number;
   epoch: number;
   sequence: number;
@@ -19,12 +21,15 @@ const headBytes = 23;
 const spanIdAt = headBytes + 16;
 const tracedHeadBytes = spanIdAt + 8;
 const isTraced = 1;
+/** Part of the proposer's position, so that older versions stop at such an entry instead of taking it for a command. */
+const adoptionBit = 2 ** 31;
 
-export function encodeProposal({ proposer, epoch, sequence, previous, trace, payload }: Proposal): Uint8Array {
+export function encodeProposal(proposal: Proposal): Uint8Array {
+  const { isAdoption, proposer, epoch, sequence, previous, trace, payload } = proposal;
   const payloadAt = trace === undefined ? headBytes : tracedHeadBytes;
   const bytes = Buffer.allocUnsafe(payloadAt + payload.length);
   bytes[0] = trace === undefined ? 0 : isTraced;
-  bytes.writeUInt32BE(proposer, 1);
+  bytes.writeUInt32BE(isAdoption ? proposer + adoptionBit : proposer, 1);
   bytes.writeUIntBE(epoch, 5, 6);
   bytes.writeUIntBE(sequence, 11, 6);
   bytes.writeUIntBE(previous, 17, 6);
@@ -46,7 +51,8 @@ export function decodeProposal(data: Uint8Array): Proposal {
         }
       : undefined;
   return {
-    proposer: bytes.readUInt32BE(1),
+    isAdoption: bytes.readUInt32BE(1) >= adoptionBit,
+    proposer: bytes.readUInt32BE(1) & ~adoptionBit,
     epoch: bytes.readUIntBE(5, 6),
     sequence: bytes.readUIntBE(11, 6),
     previous: bytes.readUIntBE(17, 6),

@@ -6,7 +6,12 @@ import { ReplicaError } from "./replica-error.js";
 import type { Request, Requests } from "./requests.js";
 
 /** What the user has asked to put into the log. */
-export type Submission = Readonly<{ payload: Uint8Array; isRosterChange: boolean; trace: SpanContext | undefined }>;
+export type Submission = Readonly<{
+  payload: Uint8Array;
+  isRosterChange: boolean;
+  isAdoption?: boolean | undefined;
+  trace: SpanContext | undefined;
+}>;
 
 type Pending = Submission & Readonly<{ sequence: number; request: Request }>;
 
@@ -35,8 +40,8 @@ export class Proposals {
     this.#author = author;
   }
 
-  add(request: Request, { payload, isRosterChange, trace }: Submission): void {
-    const pending = { payload, isRosterChange, trace, request, sequence: ++this.#lastSequence };
+  add(request: Request, { payload, isRosterChange, isAdoption, trace }: Submission): void {
+    const pending = { payload, isRosterChange, isAdoption, trace, request, sequence: ++this.#lastSequence };
     this.#pending.set(pending.sequence, pending);
     this.#unsent.add(pending);
     request.onEnd = () => {
@@ -52,8 +57,8 @@ export class Proposals {
     let proposals: { data: Uint8Array }[] = [];
     for (const pending of this.#unsent) {
       if (this.#sentBytes >= windowBytes) break;
-      const { sequence, trace, payload, request } = pending;
-      const data = encodeProposal({ proposer, epoch, sequence, previous: this.#lastSent, trace, payload });
+      const { isAdoption, sequence, trace, payload, request } = pending;
+      const data = encodeProposal({ isAdoption, proposer, epoch, sequence, previous: this.#lastSent, trace, payload });
       this.#unsent.delete(pending);
       this.#lastSent = sequence;
       this.#sentBytes += request.bytes;
@@ -100,11 +105,11 @@ export class Proposals {
 
   /** A snapshot includes this run's proposals up to `last`. None that is unfinished can have been skipped. */
   covered(last: number): void {
-    for (const { sequence, request, isRosterChange } of this.#pending.values()) {
+    for (const { sequence, request, isRosterChange, isAdoption } of this.#pending.values()) {
       if (sequence > last) return;
       const message = "the command was applied, but this member caught up from a snapshot and never saw its result";
       // The caller of a membership change finds its result in the roster.
-      if (isRosterChange) this.#requests.resolve(request, undefined);
+      if (isRosterChange || isAdoption) this.#requests.resolve(request, undefined);
       else this.#requests.reject(request, new ReplicaError("replica/result-lost", message, { outcome: "applied" }));
     }
   }

@@ -4,25 +4,28 @@ import { Applier } from "./applier.js";
 import type { Context } from "./context.js";
 import { withResources } from "./open-replica.js";
 import { electionTicks, type ReplicaOptions } from "./options.js";
-import { Peers } from "./peers.js";
+import { type MemberReport, Peers } from "./peers.js";
 import type { ReplicaPorts } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
-import { drawMemberId, type Roster, votersIn } from "./roster.js";
+import { currentMembers, drawMemberId, type Roster, votersIn } from "./roster.js";
 import { takeSnapshot } from "./snapshots.js";
 import { type Restart, toRaftSnapshot } from "./storage.js";
 
 const ignore = (): void => {};
+/** A recovery skips this many indexes, which is more than the lost members can plausibly have used. */
+const indexGap = 2 ** 32;
 
 /**
  * Makes a closed member the only member of a new cluster, after a majority has been lost for good.
  * The state includes every command in its log. Commands that it never received are lost.
- * @throws ReplicaError "replica/membership-refused" if a majority or a member with a newer log answers.
+ * The log index jumps by 2^32, so it stays valid as a fencing token. A counter in the state can repeat its values.
+ * @throws ReplicaError "replica/membership-refused" if a majority, a member with a newer log or a recovered one answers.
  */
 export function recoverReplica<Command, Result, State>(
   options: ReplicaOptions<Command, Result, State>,
   ports: Partial<ReplicaPorts> = {},
 ): Promise<void> {
-  return withResources(options, ports, async ({ parts, restart, release, onFatal }) => {
+  return withResources("replica.recover", options, ports, async ({ parts, restart, release, onFatal }) => {
     const failed = Promise.withResolvers<never>();
     onFatal(failed.reject);
     const context: Context = { ...parts, warn: (error) => process.emitWarning(error), fail: failed.reject };
@@ -35,10 +38,12 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
   const { settings, storage, ports } = context;
   const { name, directory, addresses } = settings;
   check(storage.snapshot !== undefined, `${directory} has no data to recover`);
-  const last: EntryId = entries.at(-1) ?? storage.snapshot;
+  const end: EntryId = entries.at(-1) ?? storage.snapshot;
+  const last = { index: end.index, term: end.term };
   const replayed = Promise.withResolvers<void>();
   const applier: Applier = new Applier(context, {
-    proposals: { applied: ignore, covered: ignore },
+    proposals: { applied: ignore, covered: ignore, resend: ignore },
+    propose: ignore,
     turn: undefined,
     replayIndex: last.index,
     rosterChanged: ignore,
@@ -52,15 +57,25 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
   await applier.stop();
   await checkSurvivors(context, applier.roster, last);
 
-  const index = (last.index + 1) as LogIndex;
+  const index = (last.index + indexGap) as LogIndex;
   const term = (Math.max(last.term, hardState?.term ?? 0) + 1) as Term;
   const address = addresses.get(name) as string;
   const roster: Roster = [{ id: String(storage.id), name, address, role: "voter", epoch: storage.epoch, sequence: 0 }];
   // With a new cluster ID, former members that come back cannot exchange entries or votes with this one.
-  const head = { index, term, cluster: String(drawMemberId(name, ports.random)), roster };
+  const head = {
+    index,
+    term,
+    cluster: String(drawMemberId(name, ports.random)),
+    roster,
+    outcomes: applier.outcomes.save(),
+  };
   const snapshot = toRaftSnapshot(await takeSnapshot(context, head, { signal: new AbortController().signal }));
   const request = { snapshot, entries: [], hardState: { term, vote: undefined, commit: index }, mustSync: true };
   await new Promise<void>((resolve) => storage.persist(request, [], resolve));
+  ports.logger.warn(
+    "recovered into a new cluster: later commands are lost, so fencing tokens from a counter in the state can repeat; the log index has jumped ahead",
+    { "last-recovered-index": last.index, "new-index": index },
+  );
 }
 
 /** Refuses a recovery that would split a working cluster, or lose commands that another member has. */
@@ -72,20 +87,56 @@ async function checkSurvivors(context: Context, roster: Roster, last: EntryId): 
     linkLost: ignore,
     connectionRefused: ignore,
     // It reports no more than is known to be committed.
-    state: () => ({ applied: storage.snapshot?.index ?? 0, roster: storage.snapshot?.roster ?? [] }),
+    state: () => ({
+      applied: storage.snapshot?.index ?? 0,
+      roster: storage.snapshot?.roster ?? [],
+      last,
+      epoch: storage.epoch,
+      isRecovering: true,
+    }),
     roster: () => roster,
   });
   peers.connect();
-  await new Promise<void>((resolve) => ports.clock.after(electionTicks * settings.tickMs, resolve));
-  const reports = await peers.askMembers();
+  const names = new Set([...currentMembers(roster).map(({ name }) => name), ...settings.addresses.keys()]);
+  names.delete(settings.name);
+  const reports = new Map<string, MemberReport>();
+  const ask = async (name: string): Promise<void> => {
+    const report = await peers.ask(name);
+    if (typeof report !== "string") reports.set(name, { ...report, name });
+  };
+  // It asks throughout the wait, because a survivor is silent between its own recovery and its start.
+  const questions: Promise<void>[] = [];
+  for (let tick = 0; tick < electionTicks; tick++) {
+    await new Promise<void>((resolve) => ports.clock.after(settings.tickMs, resolve));
+    questions.push(...[...names].map(ask));
+  }
+  await Promise.all(questions);
+  const problem = findObjection(context, { roster, last }, [...reports.values()]);
+  if (problem !== undefined) throw new ReplicaError("replica/membership-refused", problem);
+}
+
+function findObjection(
+  { settings, storage }: Context,
+  { roster, last }: { roster: Roster; last: EntryId },
+  reports: readonly MemberReport[],
+): string | undefined {
+  const ownId = String(storage.id);
+  const ownCluster = storage.snapshot?.cluster;
+  for (const { name, cluster, roster: theirs } of reports) {
+    // A cluster that was never recovered has the ID of its first member. One that knows this member is a predecessor.
+    if ([undefined, ownCluster, theirs[0]?.id].includes(cluster) || theirs.some(({ id }) => id === ownId)) continue;
+    return `"${name}" is in a cluster that was already recovered; add "${settings.name}" to it with an empty directory`;
+  }
+  const members = currentMembers(roster);
+  const survivors = reports.filter((one) => one.cluster === ownCluster && members.some(({ id }) => id === one.id));
   const voters = votersIn(roster);
-  const alive = voters.filter(({ id }) => id === String(storage.id) || reports.some((report) => report.id === id));
-  if (reports.length > 0 && 2 * alive.length > voters.length) {
-    const problem = `${alive.length} of ${voters.length} voters have their data, so the cluster needs no recovery`;
-    throw new ReplicaError("replica/membership-refused", problem);
+  const alive = voters.filter(({ id }) => id === ownId || survivors.some((report) => report.id === id));
+  if (survivors.length > 0 && 2 * alive.length > voters.length)
+    return `${alive.length} of ${voters.length} voters have their data, so the cluster needs no recovery`;
+  for (const { name, applied, isRecovering, last: theirs = { index: applied, term: last.term } } of survivors) {
+    const lead = theirs.term - last.term || theirs.index - last.index;
+    if (lead > 0) return `"${name}" has a newer log; recover that member instead`;
+    if (isRecovering) return `"${name}" is being recovered too; recover only one member`;
   }
-  for (const { name, applied, last: theirs = { index: applied, term: last.term } } of reports) {
-    if ((theirs.term - last.term || theirs.index - last.index) <= 0) continue;
-    throw new ReplicaError("replica/membership-refused", `"${name}" has a newer log; recover that member instead`);
-  }
+  return undefined;
 }

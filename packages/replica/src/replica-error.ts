@@ -19,6 +19,8 @@ export type ReplicaErrorCode =
   | "replica/data-lost"
   | "replica/snapshot-failed"
   | "replica/other-cluster"
+  | "replica/adoption-failed"
+  // Only version 0.3 reports this code.
   | "replica/diverged"
   | "replica/members-differ"
   | "replica/restore-differs"

@@ -32,9 +32,9 @@ export type ReplicaStatus = Readonly<{
   commitIndex: number;
   appliedIndex: number;
   snapshotIndex: number;
-  /** Whether taking or restoring a snapshot keeps commands from being applied. */
+  /** Whether a snapshot or `adoptState` keeps commands from being applied. */
   isPaused: boolean;
-  /** Whether a majority of the voters agrees on other outcomes of `apply` than this member's, or than those of a snapshot that it has restored. */
+  /** Whether members were found to differ. It is set on all of them, right or wrong, until `adoptState` or `resetComparison`. */
   isDiverged: boolean;
   /** Sorted by name, including this member. */
   members: readonly MemberStatus[];
@@ -78,6 +78,11 @@ export interface Replica<Command, Result> extends EventEmitter<ReplicaEvents>, A
   status(): ReplicaStatus;
   /** Makes the named voter the leader. Without a name, this member hands over to any other voter if it leads. */
   transferLeadership(name?: string, options?: RequestOptions): Promise<void>;
+  /**
+   * Replaces the state of all members with that of the named one, and ends the report of a difference. Commands wait
+   * meanwhile. Members that are down adopt the state when they return.
+   */
+  adoptState(name: string, options?: RequestOptions): Promise<void>;
   /** Makes all members forget the outcomes so far, after a difference that left their states equal. */
   resetComparison(options?: RequestOptions): Promise<void>;
   /** Rejects unfinished requests and releases the directory and the port. It can be called again. */

@@ -17,7 +17,7 @@ export type MemberRecord = {
 export type Roster = MemberRecord[];
 
 export type RosterChange = Readonly<
-  | { kind: "add"; id: string; name: string; address: string; resetsOutcomes?: true }
+  | { kind: "add"; id: string; name: string; address: string; resetsOutcomes?: true; keepsDifference?: boolean }
   | { kind: "promote" | "remove"; id: string }
 >;
 

@@ -1,7 +1,8 @@
 import { EventEmitter } from "node:events";
 import { isDeepStrictEqual } from "node:util";
-import { type SpanContext, SpanStatusCode } from "@opentelemetry/api";
+import { context as traceContext, type SpanContext } from "@opentelemetry/api";
 import type { Timer } from "@quorate/common";
+import { adoptState } from "./adopt-state.js";
 import type { Context } from "./context.js";
 import { Discovery } from "./discovery.js";
 import { Driver } from "./driver.js";
@@ -15,6 +16,7 @@ import { check, ReplicaError } from "./replica-error.js";
 import { Requests } from "./requests.js";
 import { currentMembers, idOf } from "./roster.js";
 import type { Restart } from "./storage.js";
+import { type Operation, traceCall } from "./tracing.js";
 
 const commandBytesMax = 16 * mebibyte;
 
@@ -65,6 +67,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     void this.#driver.start().then(() => {
       if (this.#closing !== undefined) return;
       this.#starting = undefined;
+      this.#comparison.report();
       starting.resolve();
       this.#context.ports.turn(() => this.#releaseEvents());
     });
@@ -89,18 +92,22 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   async read<Value>(query: () => Value, options?: RequestOptions): Promise<Awaited<Value>> {
     check(typeof query === "function", "read takes a function, such as () => state");
     const signal = signalOf(options);
-    return await this.#traced("replica.read", (trace) => this.#driver.read(query, signal, trace));
+    const caller = traceContext.active();
+    const run = () => traceContext.with(caller, query);
+    return await this.#traced("replica.read", (trace) => this.#driver.read(run, signal, trace));
   }
 
   async addMember(name: string, address: string, options?: RequestOptions): Promise<void> {
     checkName(name);
     parseAddress("the address", address);
-    await this.#membership.add(name, address, signalOf(options));
+    const signal = signalOf(options);
+    await this.#traced("replica.add-member", () => this.#membership.add(name, address, signal));
   }
 
   async removeMember(name: string, options?: RequestOptions): Promise<void> {
     checkName(name);
-    await this.#membership.remove(name, signalOf(options));
+    const signal = signalOf(options);
+    await this.#traced("replica.remove-member", () => this.#membership.remove(name, signal));
   }
 
   status(): ReplicaStatus {
@@ -110,11 +117,20 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
 
   async transferLeadership(name?: string, options?: RequestOptions): Promise<void> {
     if (name !== undefined) checkName(name);
-    await this.#leadership.transfer(name, signalOf(options));
+    const signal = signalOf(options);
+    await this.#traced("replica.transfer-leadership", () => this.#leadership.transfer(name, signal));
   }
 
   async resetComparison(options?: RequestOptions): Promise<void> {
-    await this.#comparison.reset(signalOf(options));
+    const signal = signalOf(options);
+    await this.#traced("replica.reset-comparison", () => this.#comparison.reset({ signal, keepsDifference: false }));
+  }
+
+  async adoptState(name: string, options?: RequestOptions): Promise<void> {
+    checkName(name);
+    const signal = signalOf(options);
+    const parts = { context: this.#context, driver: this.#driver, requests: this.#requests };
+    await this.#traced("replica.adopt-state", () => adoptState(parts, name, signal));
   }
 
   close(): Promise<void> {
@@ -204,19 +220,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     this.#announce(error.message, () => this.emit("warning", error) || process.emitWarning(error));
   }
 
-  #traced<Value>(name: string, work: (trace: SpanContext | undefined) => Promise<Value>): Promise<Value> {
-    const span = this.#context.ports.tracer.startSpan(name);
-    if (!span.isRecording()) return work(undefined);
-    span.setAttribute("replica.name", this.name);
-    const promise = work(span.spanContext());
-    promise.then(
-      () => span.end(),
-      (error: unknown) => {
-        if (error instanceof ReplicaError)
-          span.setAttributes({ "error.type": error.code, "replica.outcome": error.outcome });
-        span.setStatus({ code: SpanStatusCode.ERROR }).end();
-      },
-    );
-    return promise;
+  #traced<Value>(name: Operation, work: (trace: SpanContext | undefined) => Promise<Value>): Promise<Value> {
+    return traceCall(this.#context.ports.tracer, { operation: name, member: this.name }, work);
   }
 }

@@ -12,7 +12,7 @@ import {
 import { openWal, type Recovered, type Wal, type WalPorts } from "@quorate/wal";
 import { jsonCodec } from "./codec.js";
 import type { Settings } from "./options.js";
-import type { RecordedDigest, SavedOutcomes } from "./outcomes.js";
+import type { Difference, RecordedDigest, SavedOutcomes } from "./outcomes.js";
 import type { StateSummary } from "./state-summary.js";
 import type { Ports } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
@@ -35,6 +35,8 @@ export type StoredSnapshot = SnapshotHead &
     file: SnapshotFile;
     /** Absent in snapshots of version 0.2. */
     summary?: StateSummary;
+    /** Added when the snapshot is recorded or sent, because a difference can be found after it was taken. */
+    difference?: Difference | undefined;
   }>;
 
 type Identity = Readonly<{ format: string; name: string; id: string }>;
@@ -64,6 +66,8 @@ export class Storage {
   snapshot: StoredSnapshot | undefined;
   /** The latest recorded outcomes. Applying the same entries after a restart must reproduce them. */
   digest: RecordedDigest | undefined;
+  /** The latest known difference between members. It may have been resolved. */
+  difference: Difference | undefined;
   readonly #wal: Wal;
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
@@ -117,13 +121,14 @@ export class Storage {
     );
     this.snapshot = snapshot;
     this.digest = digest;
+    this.difference = differenceIn(snapshot, digest);
   }
 
   persist(request: Omit<PersistRequest, "done">, links: readonly SpanContext[], done: () => void): void {
     const { snapshot, entries, hardState, mustSync } = request;
     const retire = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
     const batch = {
-      reset: snapshot && { index: snapshot.index, data: snapshot.data },
+      reset: snapshot && { index: snapshot.index, data: this.#record() },
       entries: entries.map((entry) => ({ index: entry.index, data: encodeEntry(entry) })),
       state: hardState && this.#encodeState(hardState),
       mustSync: mustSync || snapshot !== undefined,
@@ -137,22 +142,22 @@ export class Storage {
 
   /** Records a snapshot of this member's own state. */
   save(snapshot: StoredSnapshot): void {
-    this.#wal.saveSnapshot(
-      { index: snapshot.index, data: jsonCodec.encode(snapshot) },
-      this.#replaceSnapshot(snapshot),
-    );
+    const retire = this.#replaceSnapshot(snapshot);
+    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#record() }, retire);
+  }
+
+  saveDifference(difference: Difference): void {
+    if (this.snapshot === undefined || this.#isClosed) return;
+    this.difference = difference;
+    this.#wal.saveSnapshot({ index: this.snapshot.index, data: this.#record(this.digest) }, () => {});
   }
 
   /** Repeats the snapshot's record with the digest added, which version 0.2 can still read. */
   saveDigest(digest: RecordedDigest): void {
     const { snapshot } = this;
-    if (snapshot === undefined) return;
-    const isRecorded = this.digest !== undefined && this.digest.index >= snapshot.index;
-    const last = isRecorded ? (this.digest as RecordedDigest) : { ...snapshot.outcomes, index: snapshot.index };
-    const isNewlyDiverged = digest.isDiverged === true && last.isDiverged !== true;
-    if (digest.index < last.index || (digest.index === last.index && !isNewlyDiverged)) return;
+    if (snapshot === undefined || digest.index <= Math.max(snapshot.index, this.digest?.index ?? 0)) return;
     this.digest = digest;
-    this.#wal.saveSnapshot({ index: snapshot.index, data: jsonCodec.encode({ ...snapshot, digest }) }, () => {});
+    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#record(digest) }, () => {});
   }
 
   /** Resolves when everything written so far is durable, or the storage is closed. */
@@ -173,10 +178,16 @@ export class Storage {
     return this.#wal.close();
   }
 
+  #record(digest?: RecordedDigest): Uint8Array {
+    return jsonCodec.encode({ ...this.snapshot, digest, difference: this.difference });
+  }
+
   /** @returns what to run once the new record is durable. */
   #replaceSnapshot(snapshot: StoredSnapshot): () => void {
     const before = this.snapshot;
     this.snapshot = snapshot;
+    const difference = differenceIn(snapshot);
+    if (difference !== undefined && difference.index > (this.difference?.index ?? 0)) this.difference = difference;
     return () => {
       if (before !== undefined) this.files.remove(before.file.name);
       if (!this.#isClosed) this.#wal.release(snapshot.index);
@@ -188,4 +199,11 @@ export class Storage {
     epoch.writeUIntBE(this.epoch, 0, epochBytes);
     return hardState === undefined ? epoch : Buffer.concat([epoch, encodeHardState(hardState)]);
   }
+}
+
+function differenceIn(snapshot: StoredSnapshot, digest?: RecordedDigest): Difference | undefined {
+  const { index } = digest ?? snapshot;
+  const isMarked = (digest ?? snapshot.outcomes)?.isDiverged === true;
+  if (!isMarked || index <= (snapshot.difference?.index ?? 0)) return snapshot.difference;
+  return { index, description: `version 0.3 found that members had other outcomes before index ${index + 1}` };
 }

@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { fill, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
+import { fill, fillPastSnapshots, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
 
 const codes = (world: ListWorld, name: string) => world.get(name).warnings.map(({ code }) => code);
+
+const diverged = (world: ListWorld) => world.names.filter((name) => world.get(name).replica.status().isDiverged);
 
 /** The members in `old` do something else for the command "new". */
 function startMixed(old: Set<string>, instead: () => unknown, names?: string[]): Promise<ListWorld> {
@@ -17,7 +19,7 @@ describe("members whose outcomes differ", () => {
   it.each([
     ["a follower throws", 1, (): unknown => JSON.parse("{")],
     ["the leader ignores the command", 0, (): unknown => undefined],
-  ] as const)("report it until one is replaced, when %s", async (_, position, instead) => {
+  ] as const)("report it until the operator ends it, when %s", async (_, position, instead) => {
     const old = new Set<string>();
     await using world = await startMixed(old, instead);
     const roles = await world.roles();
@@ -29,10 +31,11 @@ describe("members whose outcomes differ", () => {
     const index = world.get(good).replica.status().appliedIndex;
     await world.cluster.advance(3000);
     expect(world.get(odd).warnings).toMatchObject([
-      { code: "replica/diverged", message: expect.stringContaining(`between index ${index} and ${index}`) },
+      { code: "replica/members-differ", message: expect.stringContaining(`between index ${index} and ${index}`) },
     ]);
     expect(codes(world, good)).toEqual(["replica/members-differ"]);
-    expect(world.names.filter((name) => world.get(name).replica.status().isDiverged)).toEqual([odd]);
+    expect(diverged(world)).toEqual(world.names);
+    expect((await world.roles())[0]).toBe(roles[0]);
     expect(
       world
         .get(good)
@@ -47,7 +50,7 @@ describe("members whose outcomes differ", () => {
     world.crash(odd);
     await world.start(odd);
     await world.cluster.advance(3000);
-    expect(codes(world, odd)).toEqual(["replica/diverged"]);
+    expect(codes(world, odd)).toEqual(["replica/members-differ"]);
 
     world.wipe(odd);
     await world.run(world.get(good).replica.removeMember(odd));
@@ -61,9 +64,13 @@ describe("members whose outcomes differ", () => {
         .replica.status()
         .members.map(({ agrees }) => agrees),
     ).toEqual([true, true, true]);
+    expect(diverged(world)).toEqual(world.names);
+    await world.run(world.get(good).replica.adoptState(good));
+    await world.cluster.advance(2000);
+    expect(diverged(world)).toEqual([]);
   });
 
-  it("report it under constant load, and blame nobody without a majority", async () => {
+  it("report it under constant load", async () => {
     await using world = await startMixed(new Set(["b"]), () => 0, ["a", "b"]);
     await fill(world, "a", 1, "new");
     const { clock } = world.cluster;
@@ -100,143 +107,100 @@ describe("members whose outcomes differ", () => {
     world.get("c").state.items.push("outside apply");
     await fill(world, "a", 1);
     await world.cluster.advance(2000);
-    expect(codes(world, "c")).toEqual(["replica/diverged"]);
+    expect(codes(world, "c")).toEqual(["replica/members-differ"]);
   });
 });
 
-describe("a diverged member", () => {
-  /** The leader has ignored a command, and has that state in its snapshot. */
-  async function startDiverged() {
-    const old = new Set<string>();
-    const world = await startMixed(old, () => undefined);
-    const [odd, one, other] = await world.roles();
-    old.add(odd);
-    await fill(world, one, 1, "new");
-    await world.cluster.advance(3000);
-    await fill(world, one, 20);
-    await world.cluster.advance(1000);
-    const diverged = () => world.names.filter((name) => world.get(name).replica.status().isDiverged).sort();
-    return { world, odd, one, other, diverged };
-  }
-
-  it("hands over, and is not made the leader until resetComparison", async () => {
-    const { odd, one, ...started } = await startDiverged();
-    await using world = started.world;
-    for (let round = 0; round < 6; round++) {
-      const [leader] = await world.roles();
-      expect(leader).not.toBe(odd);
-      await world.run(world.get(leader).replica.transferLeadership());
-    }
-    const { replica } = world.get(one);
-    expect(await world.failure(replica.transferLeadership(odd))).toMatchObject({ code: "replica/membership-refused" });
-    await world.run(replica.resetComparison());
-    await world.run(replica.transferLeadership(odd));
-    await world.cluster.advance(3000);
-    expect((await world.roles())[0]).toBe(odd);
-  });
-
-  /** Leaves the diverged member with one that needs a snapshot. */
-  async function leaveBehind({ world, odd, one, other }: Awaited<ReturnType<typeof startDiverged>>) {
-    world.crash(other);
-    for (let round = 0; round < 6; round++) {
-      await fill(world, one, 20);
-      await world.cluster.advance(1000);
-    }
-    world.crash(one);
-    world.crash(odd);
-    await world.start(odd);
-    await world.start(other);
-    await world.cluster.until(() => world.get(odd).replica.isLeader);
-  }
-
-  it("withholds its snapshot until a member with the right state is back", async () => {
-    const started = await startDiverged();
-    const { odd, one, other, diverged } = started;
-    await using world = started.world;
-    await leaveBehind(started);
-    await world.cluster.advance(3000);
-    await world.start(one);
-    await world.cluster.advance(5000);
-    expect(await readList(world, other)).toContain("new");
-    expect(diverged()).toEqual([odd]);
-  });
-
-  it("passes its mark on with its snapshot, and does not outvote the last member that is right", async () => {
-    const started = await startDiverged();
-    const { odd, one, other, diverged } = started;
-    await using world = started.world;
-    await leaveBehind(started);
-    await world.cluster.advance(13_000);
-    expect(await readList(world, other)).not.toContain("new");
-    expect(codes(world, other)).toEqual(["replica/diverged"]);
-    await world.start(one);
-    await world.cluster.advance(5000);
-    expect(diverged()).toEqual([odd, other].sort());
-    expect((await world.roles())[0]).toBe(one);
-  });
-});
-
-describe("a difference that the snapshot does not record", () => {
-  const diverged = (world: ListWorld) => world.names.filter((name) => world.get(name).replica.status().isDiverged);
-
-  it("is not decided by a copy of one side, also after the copy restarts", async () => {
-    const old = new Set<string>();
+describe("the report of a difference", () => {
+  it.each([0, 20])("survives a power loss after %i more commands, with no other member running", async (later) => {
+    const old = new Set(["c"]);
     await using world = await startMixed(old, () => undefined);
-    const [odd, right, absent] = await world.roles();
-    old.add(odd);
-    world.crash(absent);
-    await fill(world, right, 1, "new");
-    for (let round = 0; round < 6; round++) {
-      await fill(world, right, 20);
-      await world.cluster.advance(1000);
-    }
-    for (let start = 0; start < 2; start++) {
-      if (start > 0) world.crash(absent);
-      await world.start(absent);
-      await world.cluster.advance(5000);
-      expect(await readList(world, absent)).not.toContain("new");
-      expect(diverged(world)).toEqual([]);
-    }
-    expect(codes(world, right)).toEqual(["replica/members-differ", "replica/members-differ"]); // one for each
-
-    // After the recommended repair, the copies of the right state count again.
+    await fill(world, "a", 1, "new");
+    await world.cluster.advance(2000);
+    await fill(world, "a", later);
     old.clear();
-    const { replica } = world.get(right);
-    await world.run(replica.transferLeadership(right));
-    for (const name of [odd, absent]) {
-      await world.run(replica.removeMember(name));
-      world.wipe(name);
+    for (const name of world.names) world.crash(name, "power");
+    for (const name of world.names) {
       await world.start(name);
-      await world.run(replica.addMember(name, addressOf(name)));
-      await world.cluster.advance(3000);
-      expect(await readList(world, name)).toContain("new");
+      expect(world.get(name).replica.status().isDiverged).toBe(true);
+      await world.cluster.advance(10);
+      expect(world.get(name).warnings.at(-1)?.message).toContain('on "a" and "b" than on "c"');
+      world.crash(name);
     }
-    old.add(right);
-    await fill(world, odd, 1, "new");
-    await world.cluster.advance(3000);
-    expect(diverged(world)).toEqual([right]);
   });
 
-  it.each([
-    ["keeps a member diverged through a restart", 20, true],
-    ["keeps it diverged if the same code replays the command", 0, true],
-    ["ends if corrected code replays the command", 0, false],
-  ])("%s", async (_, later, isStillOld) => {
-    const old = new Set<string>();
-    await using world = await startMixed(old, () => undefined);
-    const [odd, one] = await world.roles();
-    old.add(odd);
-    await fill(world, one, 1, "new");
-    const index = world.get(one).replica.status().appliedIndex;
-    await fill(world, one, later);
-    await world.cluster.advance(3000);
-    expect(world.get(odd).replica.status().snapshotIndex >= index).toBe(later > 0);
-    if (!isStillOld) old.clear();
-    world.crash(one);
-    world.crash(odd);
-    await world.start(odd);
-    await world.cluster.advance(4000);
-    expect(world.get(odd).replica.status().isDiverged).toBe(isStillOld);
+  it("survives when a snapshot replaces the only state that differed, and says so", async () => {
+    await using world = await startMixed(new Set(["a", "b"]), () => undefined);
+    await fill(world, "a", 1, "new");
+    await world.cluster.advance(2000);
+    world.crash("c");
+    await fillPastSnapshots(world, "a", 40);
+    await world.start("c");
+    await world.cluster.advance(5000);
+    expect(await readList(world, "c")).not.toContain("new");
+    expect(diverged(world)).toEqual(world.names);
+    expect(world.get("c").warnings.at(-1)?.message).toMatch(/"c" .* a copy of the state of "[ab]"/);
+  });
+
+  it("does not keep the minority from leading", async () => {
+    await using world = await startMixed(new Set(["a", "b"]), () => undefined);
+    await fill(world, "a", 1, "new");
+    await world.cluster.advance(2000);
+    await world.run(world.get("a").replica.transferLeadership("c"));
+    await world.cluster.advance(5000);
+    expect((await world.roles())[0]).toBe("c");
+  });
+});
+
+describe("a rolling change of comparedValue", () => {
+  type Compared = ((result: number) => unknown) | undefined;
+  const [double, negate] = [(result: number) => 2 * result, (result: number) => -result];
+
+  async function startRolling(before: Compared, after: Compared) {
+    const changed = new Set<string>();
+    const world = await startLists((state, name) => {
+      const machine = listMachine(state);
+      const apply = (item: string) => machine.apply(item === "new" && !changed.has(name) ? "throw" : item);
+      const comparedValue = changed.has(name) ? after : before;
+      return { options: { snapshotAfterBytes: 2000, machine: { ...machine, apply, comparedValue } } };
+    });
+    const deploy = async (name: string) => {
+      await world.run(world.cluster.stop(world.id(name)));
+      changed.add(name);
+      await world.start(name);
+      await fill(world, name, 1);
+      await world.cluster.advance(3000);
+    };
+    return { world, deploy };
+  }
+
+  it.each<[string, number, Compared, Compared]>([
+    ["adding", 1, undefined, double],
+    ["adding", 17, undefined, double],
+    ["replacing", 17, double, negate],
+    ["removing", 17, negate, undefined],
+  ])("raises no alarm for %s it, %i commands apart, and comparison continues", async (_, count, before, after) => {
+    const { deploy, ...started } = await startRolling(before, after);
+    await using world = started.world;
+    for (const name of world.names) {
+      await fill(world, name, count);
+      await deploy(name);
+      expect(world.names.flatMap((one) => codes(world, one))).toEqual([]);
+    }
+    world.get("c").state.items.push("outside apply");
+    await fill(world, "a", 1);
+    await world.cluster.advance(2000);
+    expect(diverged(world)).toEqual(world.names);
+  });
+
+  it("does not hide a command that only some members know", async () => {
+    const { deploy, ...started } = await startRolling(undefined, double);
+    await using world = started.world;
+    await fill(world, "a", 17);
+    await deploy("a");
+    await fill(world, "a", 1, "new");
+    await world.cluster.advance(2000);
+    expect(diverged(world)).toEqual(world.names);
   });
 });
 

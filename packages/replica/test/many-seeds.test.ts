@@ -10,7 +10,16 @@ it(`passes ${runs} seeds, which reach every outcome and membership change`, asyn
   console.log(counts);
   expect(Object.keys(counts)).toEqual(
     expect.arrayContaining([
-      ...["additions", "removals", "replacements", "lost disks", "transfers", "resets"],
+      ...[
+        "additions",
+        "removals",
+        "replacements",
+        "lost disks",
+        "transfers",
+        "resets",
+        "adoptions",
+        "failed adoptions",
+      ],
       ...["replica/apply-threw applied", "replica/result-lost applied", "replica/closed unknown"],
       ...["replica/timeout unknown", "replica/timeout not-applied", "replica/aborted unknown"],
     ]),

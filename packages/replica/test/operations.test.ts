@@ -180,6 +180,52 @@ describe("recoverReplica", () => {
     await expect(world.recover("a")).rejects.toMatchObject(refusal(/"b" has a newer log/));
   });
 
+  it("refuses beside a recovered survivor, and beside a member that has joined it", async () => {
+    await using world = await startLists(undefined, ["a", "b", "c", "d", "e"]);
+    for (const name of ["a", "b"]) world.crash(name);
+    for (const name of ["c", "d", "e"]) world.wipe(name);
+    await world.recover("a");
+    await expect(world.recover("b")).rejects.toMatchObject(refusal(/"a" .* already recovered/));
+    await world.start("c");
+    await world.run(world.get("a").replica.addMember("c", addressOf("c")));
+    world.crash("a");
+    await expect(world.recover("b")).rejects.toMatchObject(refusal(/"c" .* already recovered/));
+    // A member of the former cluster does not prevent a recovery of the new one.
+    await world.start("b");
+    world.crash("c");
+    await world.recover("c");
+    await fill(world, "c", 1);
+  });
+
+  it.each([0, 500, 950])("never recovers both of two survivors that begin %i ms apart", async (delayMs) => {
+    await using world = await startLists(undefined, ["a", "b", "c", "d", "e"]);
+    for (const name of world.names) world.crash(name);
+    const results = [];
+    for (const name of ["b", "a"]) {
+      world.toRecover.add(name);
+      results.push(
+        world.cluster.start(world.id(name)).then(
+          () => "recovered",
+          (error) => error.code,
+        ),
+      );
+      await world.cluster.advance(delayMs);
+    }
+    expect(await world.run(Promise.all(results))).toContain("replica/membership-refused");
+  });
+
+  it("continues above the indexes that the lost majority gave out as fencing tokens", async () => {
+    await using world = await startLists((state) => ({
+      options: { machine: { ...listMachine(state), apply: (_: string, index: number) => index } },
+    }));
+    world.crash("a");
+    await fill(world, "b", 20);
+    const token = await world.run(world.get("b").replica.propose("x"));
+    for (const name of ["b", "c"]) world.wipe(name);
+    await world.recover("a");
+    expect(await world.run(world.get("a").replica.propose("x"))).toBeGreaterThan(token);
+  });
+
   it("can be repeated after a power loss at any file operation", async () => {
     let crashes = 0;
     for (let isCrashed = true; isCrashed; crashes++) {

@@ -117,6 +117,7 @@ class Run {
     while (cluster.clock.monotonicMs() < faultsMs) {
       for (let count = this.random.integer(0, 3); count > 0; count--) this.request();
       if (this.random.chance(0.08)) this.injectFault();
+      if (this.random.chance(0.02)) this.adopt();
       if (this.random.chance(0.06)) this.heal();
       this.administer();
       await cluster.advance(this.random.integer(1, 120));
@@ -183,6 +184,19 @@ class Run {
         },
       );
     });
+  }
+
+  /** All states are equal, so an adoption must not show in the history. */
+  adopt(): void {
+    const { cluster, names } = this.world;
+    if (cluster.running.length === 0) return;
+    const source = this.random.pick(names);
+    cluster.enter(this.random.pick(cluster.running), ({ replica }) =>
+      replica.adoptState(source).then(
+        () => this.count("adoptions"),
+        (error) => (error instanceof ReplicaError ? this.count("failed adoptions") : this.problems.push(`${error}`)),
+      ),
+    );
   }
 
   injectFault(): void {

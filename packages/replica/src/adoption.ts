@@ -1,0 +1,157 @@
+import { jsonCodec } from "./codec.js";
+import type { Context } from "./context.js";
+import { electionTicks, mebibyte } from "./options.js";
+import { encodeProposal } from "./proposal-codec.js";
+import { messageOf } from "./replica-error.js";
+import type { SnapshotFile } from "./snapshot-files.js";
+import { StateSummarizer, type StateSummary } from "./state-summary.js";
+
+/** The run of the member whose state is adopted. Another run might encode the same state differently. */
+export type AdoptionSource = Readonly<{ id: string; name: string; epoch: number }>;
+
+type End = Readonly<{ kind: "finish"; summary: StateSummary } | { kind: "cancel"; reason: string }>;
+type Step = Readonly<{ kind: "chunk" }> | End;
+/** A step counts only in the adoption that began at `index`, after exactly `position` chunks, so it can be resent. */
+type PlacedStep = Step & Readonly<{ index: number; position: number }>;
+
+const chunkBytes = mebibyte;
+const firstRetryTicks = electionTicks / 2;
+const stallTicksMin = 5 * electionTicks;
+
+/**
+ * One member's state on its way through the log. From the entry that begins the adoption until the
+ * one that finishes or cancels it, members ignore all other proposals and take no snapshots. Their
+ * states change only at the finishing entry, when a majority has stored all chunks.
+ */
+export class Adoption {
+  readonly source: AdoptionSource;
+  /** Set when the last entry has been applied. */
+  end: End | undefined;
+  readonly #context: Context;
+  readonly #index: number;
+  readonly #propose: (data: Uint8Array) => void;
+  /** Views of log entries. Together they have the format of a snapshot file. */
+  readonly #chunks: Uint8Array[] = [];
+  #unconfirmed: { data: Uint8Array; retryAtTicks: number; resolve(): void } | undefined;
+  #sending: Promise<void> | undefined;
+  #idleTicks = 0;
+  #isStopped = false;
+
+  constructor(context: Context, begin: { index: number; source: AdoptionSource }, propose: (data: Uint8Array) => void) {
+    this.#context = context;
+    this.#index = begin.index;
+    this.source = begin.source;
+    this.#propose = propose;
+  }
+
+  /** The source sends its state once the machine has finished the snapshot that it may be `saving`. */
+  start(saving: Promise<void> | undefined): void {
+    const { id, epoch } = this.#context.storage;
+    if (this.source.id !== String(id)) return;
+    this.#sending = Promise.resolve(saving)
+      .then(() => (this.source.epoch === epoch ? this.#sendState() : this.#send(this.#cancellation("has restarted"))))
+      .catch((error) => this.#send(this.#cancellation(`cannot take a snapshot (${messageOf(error).slice(0, 1000)})`)));
+  }
+
+  apply(payload: Uint8Array): void {
+    const headEnd = payload.indexOf(0);
+    const step = jsonCodec.decode(payload.subarray(0, headEnd)) as PlacedStep;
+    if (step.index !== this.#index || step.position !== this.#chunks.length) return;
+    if (step.kind === "chunk") this.#chunks.push(payload.subarray(headEnd + 1));
+    else this.end = step;
+    this.#idleTicks = 0;
+    this.#unconfirmed?.resolve();
+    this.#unconfirmed = undefined;
+  }
+
+  /** The source resends a lost step, and the leader cancels an adoption that makes no progress. */
+  tick(isLeader: boolean): void {
+    if (this.#isOver) return;
+    const { requestTimeoutMs, tickMs } = this.#context.settings;
+    const idleTicks = ++this.#idleTicks;
+    if (this.#unconfirmed !== undefined && idleTicks >= this.#unconfirmed.retryAtTicks) {
+      this.#unconfirmed.retryAtTicks = idleTicks + Math.min(idleTicks, 2 * electionTicks);
+      this.#propose(this.#unconfirmed.data);
+    }
+    const isStalled = idleTicks >= Math.max(stallTicksMin, requestTimeoutMs / tickMs);
+    if (isLeader && isStalled && idleTicks % electionTicks === 0)
+      this.#propose(this.#encode(this.#cancellation("has stopped sending its state")));
+  }
+
+  /** Resolves when the machine is no longer being read. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#unconfirmed?.resolve();
+    await this.#sending;
+  }
+
+  async writeFile(): Promise<SnapshotFile> {
+    const writer = this.#context.storage.files.create();
+    try {
+      for (const chunk of this.#chunks) await writer.write(chunk);
+      return await writer.finish();
+    } catch (error) {
+      writer.discard();
+      throw error;
+    }
+  }
+
+  get #isOver(): boolean {
+    return this.#isStopped || this.end !== undefined;
+  }
+
+  async #sendState(): Promise<void> {
+    const { settings, ports } = this.#context;
+    const summarizer = new StateSummarizer();
+    let parts: Uint8Array[] = [];
+    let bytes = 0;
+    let sentMs = ports.clock.monotonicMs();
+    const flush = async (): Promise<void> => {
+      const all = Buffer.concat(parts);
+      [parts, bytes] = [[], 0];
+      for (let at = 0; at < all.length; at += chunkBytes)
+        await this.#send({ kind: "chunk" }, all.subarray(at, at + chunkBytes));
+      sentMs = ports.clock.monotonicMs();
+    };
+    for await (const record of settings.machine.records(summarizer)) {
+      const length = Buffer.allocUnsafe(4);
+      length.writeUInt32BE(record.length);
+      parts.push(length, record);
+      bytes += length.length + record.length;
+      // A slow stream sends short chunks, so that the leader sees its progress.
+      if (bytes >= chunkBytes / 2 || ports.clock.monotonicMs() - sentMs >= settings.tickMs) await flush();
+      if (this.#isOver) return;
+    }
+    await flush();
+    await this.#send({ kind: "finish", summary: summarizer.summary });
+  }
+
+  /** Resolves when the step has been applied, or the adoption is over. */
+  async #send(step: Step, chunk?: Uint8Array): Promise<void> {
+    if (this.#isOver) return;
+    const data = this.#encode(step, chunk);
+    await new Promise<void>((resolve) => {
+      this.#unconfirmed = { data, retryAtTicks: this.#idleTicks + firstRetryTicks, resolve };
+      this.#propose(data);
+    });
+  }
+
+  #cancellation(problem: string): End {
+    return { kind: "cancel", reason: `"${this.source.name}" ${problem}` };
+  }
+
+  /** The payload is the step as JSON, a zero byte and the chunk. */
+  #encode(step: Step, chunk: Uint8Array = new Uint8Array()): Uint8Array {
+    const head = jsonCodec.encode({ ...step, index: this.#index, position: this.#chunks.length } satisfies PlacedStep);
+    const payload = Buffer.concat([head, Uint8Array.of(0), chunk]);
+    return encodeProposal({
+      isAdoption: true,
+      proposer: 0,
+      epoch: 0,
+      sequence: 0,
+      previous: 0,
+      trace: undefined,
+      payload,
+    });
+  }
+}

@@ -1,6 +1,8 @@
 // The end of a connection that presents a chain to Quorate. It verifies nothing.
+import { AsyncLocalStorage } from "node:async_hooks";
+import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { connect, createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import type { Chain } from "./chains.js";
 import { pem } from "./der.js";
@@ -40,12 +42,29 @@ export function request(port: number, secureContext: SecureContext, resumed?: Bu
   });
 }
 
-/** Serves one connection. `hasData` tells whether the client sent application data before it closed. */
-export async function serveOnce(secureContext: SecureContext): Promise<{ port: number; hasData: Promise<boolean> }> {
+const dialed = new AsyncLocalStorage<Socket[]>();
+subscribe("net.client.socket", (message) => dialed.getStore()?.push((message as { socket: Socket }).socket));
+
+type Served = Readonly<{
+  port: number;
+  /** Whether the client sent application data before it closed. */
+  hasData: Promise<boolean>;
+  /** Admits only the sockets that `dial` opens. The port may have belonged to another test, whose client still tries it. */
+  onlyFor<T>(dial: () => T): T;
+}>;
+
+/** Serves one connection. */
+export async function serveOnce(secureContext: SecureContext): Promise<Served> {
+  let own: Socket[] | undefined;
+  const onlyFor = <T>(dial: () => T): T => {
+    own = [];
+    return dialed.run(own, dial);
+  };
   const server = createServer({ noDelay: true }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const hasData = new Promise<boolean>((resolve) => {
-    server.once("connection", (plain) => {
+    server.on("connection", (plain) => {
+      if (own?.some(({ localPort }) => localPort === plain.remotePort) === false) return void plain.destroy();
       server.close();
       const socket = new TLSSocket(plain, { isServer: true, secureContext, ALPNProtocols: ["h2", "http/1.1"] });
       socket.on("data", () => {
@@ -56,5 +75,5 @@ export async function serveOnce(secureContext: SecureContext): Promise<{ port: n
       socket.on("close", () => resolve(false));
     });
   });
-  return { port: (server.address() as AddressInfo).port, hasData };
+  return { port: (server.address() as AddressInfo).port, hasData, onlyFor };
 }

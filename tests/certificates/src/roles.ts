@@ -98,8 +98,8 @@ export async function openRoles(checkout: string, directory: string) {
       verifies: "server",
       expected: (go) => (go.server === "" && allows(go) ? accepted : refused),
       async run(chain, presenter) {
-        const { port, hasData } = await serveOnce(presenter);
-        const close = dial(port, chain.host, trust(chain));
+        const { port, hasData, onlyFor } = await serveOnce(presenter);
+        const close = onlyFor(() => dial(port, chain.host, trust(chain)));
         const outcome = (await hasData) ? accepted : refused;
         await close();
         return outcome;
@@ -162,9 +162,9 @@ export async function openRoles(checkout: string, directory: string) {
       appliesTo: ({ host }) => host === "127.0.0.1",
       expected: (go) => (go.server === "" ? accepted : refused),
       async run(chain, presenter) {
-        const { port } = await serveOnce(presenter);
+        const { port, onlyFor } = await serveOnce(presenter);
         const options = { domain: chain.host, tls: { ca: trust(chain) } };
-        const proven: Promise<unknown> = provenMembers([{ host: chain.host, port }], options);
+        const proven: Promise<unknown> = onlyFor(() => provenMembers([{ host: chain.host, port }], options));
         return proven.then(
           () => accepted,
           () => refused,

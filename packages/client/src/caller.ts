@@ -90,6 +90,21 @@ export class Caller {
     this.#closed.abort();
   }
 
+  /** Runs after the delay, or as soon as the client is closed. */
+  after(delayMs: number, run: () => void): { cancel(): void } {
+    const cancel = () => {
+      timer.cancel();
+      this.#closed.signal.removeEventListener("abort", fire);
+    };
+    const fire = () => {
+      cancel();
+      run();
+    };
+    const timer = this.ports.clock.after(delayMs, fire);
+    this.#closed.signal.addEventListener("abort", fire);
+    return { cancel };
+  }
+
   /** Waits for the delay, but no longer than until a signal is aborted or the client is closed. */
   pause(delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
     return pause(this.ports.clock, delayMs, ...signals, this.#closed.signal);

@@ -18,6 +18,7 @@ export type LocalCode =
   | "client/lock-lost"
   | "client/not-leader"
   | "client/conflict"
+  | "client/not-awaited"
   | "client/snapshot-damaged";
 
 /** What went wrong, for programs: "client/…" was found here, "etcd/…" was answered by a member or on the way to it. */

@@ -10,8 +10,9 @@ import { ClientError, closedError } from "./client-error.js";
 import { type Backoff, checkedMs, type Clock, systemClock } from "./clock.js";
 import { type Bytes, bytes, text } from "./codec.js";
 import { Election } from "./concurrency/election.js";
-import { acquireLock, type Lock, type LockOptions } from "./concurrency/lock.js";
-import { runStm, type StmOptions, type StmView } from "./concurrency/stm.js";
+import { acquireLock, type Lock, type LockOptions, tryLock } from "./concurrency/lock.js";
+import { runStm, type StmOptions } from "./concurrency/stm.js";
+import type { StmView } from "./concurrency/stm-view.js";
 import type { LinePorts } from "./concurrency/queue.js";
 import { type Endpoint, parseEndpoint, splitEndpoints } from "./endpoint.js";
 import { EndpointSet, type EndpointState } from "./endpoint-set.js";
@@ -26,6 +27,7 @@ import { PersistentStream, type PersistentStreamHooks } from "./persistent-strea
 import type { Rpc, StreamRpc } from "./rpc.js";
 import { readStream } from "./server-stream.js";
 import { type Credentials, TokenSource } from "./token-source.js";
+import { traced } from "./tracing.js";
 import type { Transport } from "./transport.js";
 import { WatchHub } from "./watch/watch-hub.js";
 
@@ -176,10 +178,10 @@ export class Client implements AsyncDisposable {
 
   /**
    * Runs a block of reads and writes as one transaction, again if others interfere.
-   * @throws ClientError "client/conflict"
+   * @throws ClientError "client/conflict", "client/not-awaited"
    */
   transact<T>(block: (view: StmView) => Promise<T> | T, options: StmOptions = {}): Promise<T> {
-    return runStm(this.#caller, block, options);
+    return traced(this.#caller.ports.tracer, "client.transact", (span) => runStm(this.#caller, block, options, span));
   }
 
   /** Any method with one request and one answer, as messages of `@quorate/proto`; see `rpcs`. @throws ClientError */
@@ -208,12 +210,23 @@ export class Client implements AsyncDisposable {
    * be, whenever it breaks.
    */
   keepStream(path: string, options: StreamOptions, hooks: PersistentStreamHooks): PersistentStream {
-    return new PersistentStream(this.#caller, path, options, hooks);
+    const stream = new PersistentStream(this.#caller, path, options, hooks);
+    stream.link(hooks);
+    return stream;
   }
 
   /** Waits for the lock of this name. @throws ClientError "client/aborted", "client/lock-lost" */
   lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
-    return acquireLock(this.#ports(), name, options);
+    return traced(this.#caller.ports.tracer, "client.lock", () => acquireLock(this.#ports(), name, options));
+  }
+
+  /** Takes the lock if it is free. @returns undefined if another call holds it or is ahead in its queue. @throws ClientError */
+  tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
+    return traced(this.#caller.ports.tracer, "client.try-lock", async (span) => {
+      const lock = await tryLock(this.#ports(), name, options);
+      span.setAttribute("client.acquired", lock !== undefined);
+      return lock;
+    });
   }
 
   /** The election of this name. */

@@ -10,6 +10,8 @@ export interface Codec<T> {
   encode(value: T): Uint8Array;
   /** Gets a view of a network buffer: copy what you keep. What it throws reaches the caller as "client/bad-value". */
   decode(bytes: Uint8Array): T;
+  /** The bytes that every encoded key begins with. `from` and `everything` stay within them. `prefixed` sets this. */
+  readonly keyPrefix?: Uint8Array | undefined;
 }
 
 const encoder = new TextEncoder();
@@ -18,6 +20,12 @@ const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 /** The UTF-8 bytes of a text; bytes are passed through. */
 export function toBytes(value: Bytes): Uint8Array {
   return typeof value === "string" ? encodeText(value) : checkedBytes(value, "a name or value that is not a string");
+}
+
+/** Operations, watches and paged reads keep their bytes, while the caller or the codec may reuse its buffer. */
+export function encodeCopy<T>(codec: Codec<T>, value: T): Uint8Array {
+  const encoded = checkedBytes(codec.encode(value), "the result of a codec");
+  return codec.encode === encodeText ? encoded : new Uint8Array(encoded);
 }
 
 function encodeText(value: string): Uint8Array {
@@ -66,8 +74,9 @@ export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
 
 /** Keys that all begin with `start` in the store and do not in the program. */
 export function prefixed<T>(start: Bytes, rest: Codec<T>): Codec<T> {
-  const head = toBytes(start);
+  const head = new Uint8Array(toBytes(start));
   return {
+    keyPrefix: Uint8Array.from([...head, ...(rest?.keyPrefix ?? [])]),
     encode(value) {
       const tail = checkedBytes(rest.encode(value), "the result of a codec");
       const whole = new Uint8Array(head.length + tail.length);

@@ -1,11 +1,11 @@
-import type { Span } from "@opentelemetry/api";
+import type { Link, Span } from "@opentelemetry/api";
 import type { StreamOptions } from "./call-options.js";
 import type { Caller } from "./caller.js";
 import { ClientError, errorOfFailure, mayKnowElsewhere, mayPass } from "./client-error.js";
 import { backoffMs } from "./clock.js";
 import type { Connection } from "./endpoint-set.js";
 import { StatusCode } from "./status-code.js";
-import { endCall, noteEndpoint, startCall } from "./tracing.js";
+import { detached, endCall, linkToCaller, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, DuplexStream } from "./transport.js";
 
 /** What the owner of a persistent stream is told. */
@@ -19,6 +19,8 @@ export interface PersistentStreamHooks {
 
 /** A stream on which nothing has come for so long after it was opened is given up. */
 const firstAnswerMs = 10_000;
+/** The default limit of OpenTelemetry's SDK. */
+const linksMax = 128;
 
 /** Statuses that another attempt would meet again. */
 const finalStatuses = new Set<number>([
@@ -39,6 +41,8 @@ export class PersistentStream {
   readonly #path: string;
   readonly #options: StreamOptions;
   readonly #hooks: PersistentStreamHooks;
+  /** The spans in which the current users of the stream began to use it. */
+  readonly #links = new Map<object, Link>();
   #state: "idle" | "opening" | "open" | "waiting" = "idle";
   #live: Live | undefined;
   /** The connection of the stream that broke last. The next stream avoids it. */
@@ -66,7 +70,21 @@ export class PersistentStream {
   }
 
   start(): void {
-    if (this.#state === "idle") void this.#open();
+    if (this.#state === "idle") void detached(() => this.#open());
+  }
+
+  /** @internal Links the span of this stream, and those of its successors, to the active span. */
+  link(user: object): void {
+    const link = linkToCaller();
+    if (link === undefined) return;
+    this.#links.set(user, link);
+    // Spans have `addLink` from version 1.9 of the API.
+    this.#live?.span.addLink?.(link);
+  }
+
+  /** @internal */
+  unlink(user: object): void {
+    this.#links.delete(user);
   }
 
   /** Only while it is open: what a stream before was told is to be said in `onOpen`. */
@@ -117,7 +135,7 @@ export class PersistentStream {
       this.#caller.checkActive(undefined);
       const connection = endpoints.pick(this.#options.endpoint, this.#failed);
       this.#failed = undefined;
-      const { span, headers } = startCall(tracer, this.#path);
+      const { span, headers } = startCall(tracer, this.#path, [...this.#links.values()].slice(-linksMax));
       noteEndpoint(span, connection.endpoint, this.#failures + 1);
       const token = tokens.current;
       const metadata = this.#caller.metadata(this.#options, headers, token);
@@ -126,7 +144,7 @@ export class PersistentStream {
         { metadata, timeoutMs: undefined, signal: undefined },
         {
           onMessage: (message) => {
-            if (generation === this.#generation) this.#hooks.onMessage(message);
+            if (generation === this.#generation) detached(() => this.#hooks.onMessage(message));
           },
           onEnd: (failure) => this.#broken(generation, this.#errorOf(failure, connection)),
         },
@@ -145,7 +163,7 @@ export class PersistentStream {
 
   #broken(generation: number, error: ClientError): void {
     if (generation !== this.#generation) return;
-    const { clock, endpoints, tokens, random } = this.#caller.ports;
+    const { endpoints, tokens, random } = this.#caller.ports;
     this.#generation += 1;
     this.#timer?.cancel();
     const live = this.#live;
@@ -169,7 +187,7 @@ export class PersistentStream {
     this.#state = isFinal ? "idle" : "waiting";
     if (!isFinal) {
       const waitMs = backoffMs(this.#caller.retryBackoff, this.#failures, random());
-      this.#timer = clock.after(waitMs, () => void this.#open());
+      this.#timer = this.#caller.after(waitMs, () => void detached(() => this.#open()));
     }
     this.#hooks.onBroken(error, isFinal);
   }

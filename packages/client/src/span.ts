@@ -1,5 +1,5 @@
 import { prefixEnd } from "@quorate/common";
-import type { Codec } from "./codec.js";
+import { type Codec, encodeCopy, toBytes } from "./codec.js";
 
 type Shape<K> =
   | { readonly kind: "prefix"; readonly prefix: K }
@@ -22,17 +22,17 @@ export function prefix<K>(key: K): Span<K> {
   return new Span({ kind: "prefix", prefix: key });
 }
 
-/** Keys from `first` up to and without `end`, compared byte by byte. */
+/** Keys from `first` up to and without `end`, compared byte by byte. As in etcd, an end that encodes to one zero byte is no end. */
 export function between<K>(first: K, end: K): Span<K> {
   return new Span({ kind: "between", first, end });
 }
 
-/** This key and all behind it, to the end of the store: beyond the prefix of a codec too. */
+/** This key and all behind it, to the end of the codec's prefix, or of the store if it has none. */
 export function from<K>(first: K): Span<K> {
   return new Span({ kind: "from", first });
 }
 
-/** Every key of the store, whatever the codec's prefix. */
+/** Every key with the codec's prefix, or of the store if it has none. */
 export const everything: Span<never> = new Span({ kind: "everything" });
 
 /** A key and a range end as etcd's messages carry them. */
@@ -43,19 +43,23 @@ const zero = new Uint8Array([0]);
 
 /** The range of a single key or a span. An empty first key means the first key there is. */
 export function wireRange<K>(target: K | Span<K>, codec: Codec<K>): WireRange {
-  if (!(target instanceof Span)) return { key: codec.encode(target), rangeEnd: none };
+  if (!(target instanceof Span)) return { key: encodeCopy(codec, target), rangeEnd: none };
   const shape = target.shape;
+  const keyPrefix = toBytes(codec.keyPrefix ?? none);
   switch (shape.kind) {
     case "prefix": {
-      const key = codec.encode(shape.prefix);
+      const key = encodeCopy(codec, shape.prefix);
       return { key: firstKey(key), rangeEnd: prefixEnd(key) };
     }
-    case "between":
-      return { key: firstKey(codec.encode(shape.first)), rangeEnd: codec.encode(shape.end) };
+    case "between": {
+      const range = { key: firstKey(encodeCopy(codec, shape.first)), rangeEnd: encodeCopy(codec, shape.end) };
+      // No key is below the empty one, but on the wire an empty end selects the first key.
+      return range.rangeEnd.length > 0 ? range : { key: Uint8Array.of(1), rangeEnd: Uint8Array.of(1) };
+    }
     case "from":
-      return { key: firstKey(codec.encode(shape.first)), rangeEnd: zero };
+      return { key: firstKey(encodeCopy(codec, shape.first)), rangeEnd: prefixEnd(keyPrefix) };
     case "everything":
-      return { key: zero, rangeEnd: zero };
+      return { key: firstKey(keyPrefix), rangeEnd: prefixEnd(keyPrefix) };
   }
 }
 

@@ -2,7 +2,9 @@ import {
   type Context,
   context,
   isSpanContextValid,
+  type Link,
   propagation,
+  ROOT_CONTEXT,
   type Span,
   SpanKind,
   SpanStatusCode,
@@ -10,7 +12,7 @@ import {
   trace,
 } from "@opentelemetry/api";
 import { RpcConventions } from "@quorate/common";
-import type { ClientError } from "./client-error.js";
+import { ClientError } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 
 /** The span of one call, and the headers that make the member's spans its children. */
@@ -20,14 +22,63 @@ const conventions = new RpcConventions(globalThis.process?.env ?? {});
 
 const setter = { set: (carrier: Map<string, string>, name: string, value: string) => carrier.set(name, value) };
 
+type OperationName =
+  | "client.lock"
+  | "client.try-lock"
+  | "client.unlock"
+  | "client.campaign"
+  | "client.proclaim"
+  | "client.resign"
+  | "client.transact"
+  | "client.hold";
+
+/** Runs an operation of several calls in a span under the active context. */
+export async function traced<T>(tracer: Tracer, name: OperationName, work: (span: Span) => Promise<T>): Promise<T> {
+  const span = tracer.startSpan(name);
+  try {
+    return await context.with(trace.setSpan(context.active(), span), work, undefined, span);
+  } catch (error) {
+    noteFailure(span, error);
+    throw error;
+  } finally {
+    span.end();
+  }
+}
+
+/** Gives the creation of a watch a span, if the caller has one. The watch itself may outlive any trace. */
+export function traceWatch<Watch extends { ready: Promise<unknown> }>(tracer: Tracer, create: () => Watch): Watch {
+  const watch = create();
+  if (linkToCaller() === undefined) return watch;
+  const span = tracer.startSpan("client.watch");
+  void watch.ready.catch((error) => noteFailure(span, error)).then(() => span.end());
+  return watch;
+}
+
+/** The message is left out, because it can contain a key. */
+function noteFailure(span: Span, error: unknown): void {
+  span.setAttribute("error.type", error instanceof ClientError ? error.code : "_OTHER");
+  span.setStatus({ code: SpanStatusCode.ERROR });
+}
+
+/** Runs work that is shared or outlives its caller, outside the caller's trace. */
+export function detached<T>(work: () => T): T {
+  return context.with(ROOT_CONTEXT, work);
+}
+
+export function linkToCaller(): Link | undefined {
+  const caller = trace.getSpanContext(context.active());
+  return caller !== undefined && isSpanContextValid(caller) ? { context: caller } : undefined;
+}
+
 /** Starts the span of a call under the caller's active one. Conventions: OpenTelemetry's for RPC and database clients. */
-export function startCall(tracer: Tracer, path: string): TracedCall {
+export function startCall(tracer: Tracer, path: string, links: Link[] = []): TracedCall {
   const [, service = "", method = ""] = path.split("/");
   const parent = context.active();
   const span = tracer.startSpan(
     `${service}/${method}`,
     {
       kind: SpanKind.CLIENT,
+      links,
       attributes: { ...conventions.call(service, method), "db.system.name": "etcd", "db.operation.name": method },
     },
     parent,

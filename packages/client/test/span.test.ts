@@ -19,9 +19,9 @@ describe("wireRange", () => {
     expect([hex(range.key), hex(range.rangeEnd)]).toEqual(["612f", "6130"]);
   });
 
-  it("leaves the prefix of a codec for everything", () => {
-    const range = wireRange(everything, prefixed("a/", text));
-    expect([hex(range.key), hex(range.rangeEnd)]).toEqual(["00", "00"]);
+  it("of everything stays within nested prefixes", () => {
+    const range = wireRange(everything, prefixed("a", prefixed("/", text)));
+    expect([hex(range.key), hex(range.rangeEnd)]).toEqual(["612f", "6130"]);
   });
 
   it("of two keys ends before the second, and from a key on never", () => {

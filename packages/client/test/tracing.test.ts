@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { Context, ContextManager } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildClient, errorOf } from "./build.js";
+import { buildClient, errorOf, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 import { Refusal } from "./fake/fake-store.js";
 
@@ -125,4 +125,71 @@ describe("a watch's stream", () => {
     expect(exporter.getFinishedSpans().map((span) => span.name)).toEqual(["etcdserverpb.Watch/Watch"]);
     client.close();
   });
+});
+
+describe("an application's trace", () => {
+  const childrenOf = (id: string | undefined) =>
+    exporter.getFinishedSpans().filter((span) => span.parentSpanContext?.spanId === id);
+
+  it("shows its operations, each with its calls", async () => {
+    await using member = await FakeMember.start();
+    await using client = buildClient(member, {}, { tracer });
+    const id = await tracer.startActiveSpan("work", async (span) => {
+      const lease = await client.leases.hold({ ttlSeconds: 600 });
+      await using _lock = await client.lock("l", { lease });
+      await client.tryLock("l", { lease });
+      await using leadership = await client.election("e").campaign(lease, "a");
+      await leadership.proclaim("b");
+      await client.transact(async (view) => view.put(client.text, "a", `${await view.get(client.text, "a")}`));
+      await errorOf(client.transact(() => JSON.parse("{")));
+      return span.spanContext().spanId;
+    });
+    client.close();
+    const shown = childrenOf(id).map((span) => {
+      const calls = childrenOf(span.spanContext().spanId).map(({ name }) => name.split("/")[1]);
+      return [span.name, calls.join(" "), span.attributes];
+    });
+    expect(shown).toEqual([
+      ["client.hold", "LeaseGrant", {}],
+      ["client.lock", "Txn Range Range", {}],
+      ["client.try-lock", "", { "client.acquired": false }],
+      ["client.campaign", "Txn Range Range", {}],
+      ["client.proclaim", "Txn", {}],
+      ["client.transact", "Range Txn", { "client.runs": 1 }],
+      ["client.transact", "", { "client.runs": 1, "error.type": "_OTHER" }],
+      ["client.resign", "Txn", {}],
+      ["client.unlock", "Txn", {}],
+    ]);
+  });
+
+  it.each(["Watch", "LeaseKeepAlive"])(
+    "is linked from the shared stream %s, and from its successor",
+    async (method) => {
+      await using member = await FakeMember.start();
+      await using other = await FakeMember.start();
+      await using client = buildClient(member, {}, { tracer });
+      exporter.reset();
+      const use = () =>
+        tracer.startActiveSpan("work", async (span) => {
+          const user =
+            method === "Watch" ? client.text.watch("a") : await client.leases.hold({ ttlSeconds: 600, onLost() {} });
+          if ("ready" in user) await user.ready;
+          return { user, traceId: span.spanContext().traceId };
+        });
+      const [first, second] = [await use(), await use()];
+      await first.user[Symbol.asyncDispose]();
+      client.setEndpoints(other.url);
+      await until(() => other.calls.length > 0);
+      client.close();
+      const streams = childrenOf(undefined).filter(({ name }) => name.endsWith(`/${method}`));
+      expect(streams.map(({ links }) => links.map((link) => link.context.traceId))).toEqual([
+        [first.traceId, second.traceId],
+        [second.traceId],
+      ]);
+      const own = exporter.getFinishedSpans().filter((span) => span.spanContext().traceId === first.traceId);
+      expect(own.map(({ name }) => name)).toEqual(
+        method === "Watch" ? ["client.watch"] : ["etcdserverpb.Lease/LeaseGrant", "client.hold"],
+      );
+    },
+  );
 });

@@ -15,7 +15,7 @@ import type { WatchValues, WatchWords, watchFlags } from "./watch-words.js";
 export function openWatch(session: Session, words: WatchWords, flags: WatchValues): Watch<Uint8Array, Uint8Array> {
   const key = argumentBytes(words.key);
   const end = words.rangeEnd === undefined ? undefined : argumentBytes(words.rangeEnd);
-  const target = flags.prefix ? prefix(key) : end === undefined ? key : between(key, end);
+  const target = flags.prefix ? prefix(key) : end === undefined || end.length === 0 ? key : between(key, end);
   return session.client.bytes.watch(target, {
     startRevision: flags.rev === 0n ? undefined : flags.rev,
     previous: flags["prev-kv"],

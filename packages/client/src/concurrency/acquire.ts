@@ -13,6 +13,8 @@ type Request = Readonly<{
   signal: AbortSignal | undefined;
   timeoutMs: number | undefined;
   timeoutMessage: string;
+  /** Called when another call is ahead. It can throw to give up. */
+  beforeWaiting?: (() => void) | undefined;
   enter(claim: Claim, signal: AbortSignal): Promise<Place>;
 }>;
 
@@ -40,8 +42,10 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     const leave = () => (belongsTo === "own" ? lease.release() : claim.leave());
     try {
       const any = AbortSignal.any([lease.quietSignal, late.signal, given.signal]);
+      caller.checkActive(any);
+      if (claim.hasRival) request.beforeWaiting?.();
       const place = await request.enter(claim, any);
-      const since = await line.waitForTurn(place, any);
+      const since = await line.waitForTurn(place, any, request.beforeWaiting);
       caller.checkActive(any);
       const tenure = new Tenure(line, { ...place, since }, { lease, belongsTo }, () => claim.lost());
       const release = () => {

@@ -4,6 +4,7 @@ import { ClientError } from "../client-error.js";
 import { type Backoff, backoffMs } from "../clock.js";
 import { commitTxn } from "../kv/txn.js";
 import type { HeldLease } from "../lease/held-lease.js";
+import { detached } from "../tracing.js";
 import { type Place, sessionOver, type WaitingLine } from "./queue.js";
 
 const cleanupBackoff: Backoff = { firstMs: 100, maxMs: 5_000 };
@@ -49,6 +50,11 @@ export class Claim {
     else first.#wanted?.abort();
   }
 
+  /** Whether another call with this lease holds the key or waits for it. */
+  get hasRival(): boolean {
+    return [...this.#queue].some((claim) => claim !== this && !claim.#isLeft);
+  }
+
   /** Waits for the earlier calls with this lease. Then creates the key, or adopts that of an earlier process. */
   async enter(value: Uint8Array, signal: AbortSignal): Promise<Entered> {
     if (this.#turn.signal.aborted) return this.#create(value, signal);
@@ -92,14 +98,14 @@ export class Claim {
     try {
       await this.#remove();
     } finally {
-      void this.#cleanUp();
+      void detached(() => this.#cleanUp());
     }
   }
 
   /** The key was deleted, or goes with its lease. The holder may never call `leave`. */
   lost(): void {
     if (!this.#lease.quietSignal.aborted) this.#revision = undefined;
-    void this.#cleanUp();
+    void detached(() => this.#cleanUp());
   }
 
   /** Ends the claim without deleting the key. The next call takes over what is left to clean up. */

@@ -7,14 +7,15 @@ import type { Entry } from "../kv/entry.js";
 import { commitTxn } from "../kv/txn.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { prefix } from "../span.js";
+import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { type LinePorts, type Place, WaitingLine } from "./queue.js";
 
 /** One place in an election that was won. Disposing of it resigns. */
 export type Leadership = AsyncDisposable & {
   /**
-   * Aborted when the lead is lost: with its lease, or because somebody has deleted its key. Who never asks for it gets an unhandled
-   * rejection instead, unless the lease's own `signal` or `onLost` is used.
+   * Aborted when the lead is lost: with its lease, or because somebody has deleted its key. If it is never read, the loss goes to
+   * the lease's `signal` and `onLost`, and is otherwise an unhandled rejection.
    */
   readonly signal: AbortSignal;
   /** Of the leader's key: grows from leader to leader. */
@@ -46,27 +47,31 @@ export class Election {
   ): Promise<Leadership> {
     checkCallOptions(options);
     checkHeld(lease);
-    const proposal = toBytes(value);
-    const { place, tenure, release } = await acquire(this.#ports, {
-      line: this.#line,
-      lease,
-      signal: options.signal,
-      timeoutMs: options.timeoutMs,
-      timeoutMessage: "the election was not won in time",
-      enter: async (claim, signal) => {
-        const entered = await claim.enter(proposal, signal);
-        if (!isEqual(entered.value, proposal)) await this.#proclaim(entered, lease, proposal, { signal });
-        return entered;
-      },
-    });
+    const proposal = new Uint8Array(toBytes(value));
+    const { tracer } = this.#ports.caller.ports;
+    const { place, tenure, release } = await traced(tracer, "client.campaign", () =>
+      acquire(this.#ports, {
+        line: this.#line,
+        lease,
+        signal: options.signal,
+        timeoutMs: options.timeoutMs,
+        timeoutMessage: "the election was not won in time",
+        enter: async (claim, signal) => {
+          const entered = await claim.enter(proposal, signal);
+          if (!isEqual(entered.value, proposal)) await this.#proclaim(entered, lease, proposal, { signal });
+          return entered;
+        },
+      }),
+    );
+    const resign = () => traced(tracer, "client.resign", release);
     return {
       get signal() {
         return tenure.signal;
       },
       revision: place.createRevision,
-      proclaim: (next, call) => this.#proclaim(place, lease, next, call),
-      resign: release,
-      [Symbol.asyncDispose]: release,
+      proclaim: (next, call) => traced(tracer, "client.proclaim", () => this.#proclaim(place, lease, next, call)),
+      resign,
+      [Symbol.asyncDispose]: resign,
     };
   }
 

@@ -1,7 +1,9 @@
 import type { CallOptions } from "../call-options.js";
 import { checkCallOptions } from "../checks.js";
+import { ClientError } from "../client-error.js";
 import type { Bytes } from "../codec.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
+import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { type LinePorts, WaitingLine } from "./queue.js";
 import type { Tenure } from "./tenure.js";
@@ -37,8 +39,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Aborted when the lock is lost: with its lease, or because somebody has deleted its key. Who never asks for it gets an unhandled
-   * rejection instead.
+   * Aborted when the lock is lost: with its lease, or because somebody has deleted its key. If it is never read, the loss goes to
+   * the `signal` and `onLost` of the given lease, and is otherwise an unhandled rejection.
    */
   get signal(): AbortSignal {
     return this.#tenure.signal;
@@ -55,7 +57,12 @@ export class Lock implements AsyncDisposable {
 }
 
 /** Waits for a lock. @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost" */
-export async function acquireLock(ports: LinePorts, name: Bytes, options: LockOptions): Promise<Lock> {
+export async function acquireLock(
+  ports: LinePorts,
+  name: Bytes,
+  options: LockOptions,
+  beforeWaiting?: () => void,
+): Promise<Lock> {
   checkCallOptions(options);
   if (options.lease !== undefined) checkHeld(options.lease);
   const { signal, timeoutMs, ttlSeconds = 15 } = options;
@@ -66,8 +73,23 @@ export async function acquireLock(ports: LinePorts, name: Bytes, options: LockOp
     lease: options.lease ?? { ownTtlSeconds: ttlSeconds },
     signal,
     timeoutMs,
+    beforeWaiting,
     timeoutMessage: `the lock "${shown}" was not free in time`,
     enter: (claim, ended) => claim.enter(new Uint8Array(0), ended),
   });
-  return new Lock({ key: line.space.keyBytes(place.key), revision: place.createRevision }, tenure, release);
+  const unlock = () => traced(ports.caller.ports.tracer, "client.unlock", release);
+  return new Lock({ key: line.space.keyBytes(place.key), revision: place.createRevision }, tenure, unlock);
+}
+
+/** @returns undefined where `acquireLock` would wait for another call. */
+export async function tryLock(ports: LinePorts, name: Bytes, options: LockOptions): Promise<Lock | undefined> {
+  const taken = new ClientError({ code: "client/conflict", message: "the lock is taken" });
+  try {
+    return await acquireLock(ports, name, options, () => {
+      throw taken;
+    });
+  } catch (error) {
+    if (error === taken) return undefined;
+    throw error;
+  }
 }

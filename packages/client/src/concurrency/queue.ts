@@ -3,6 +3,7 @@ import { bytes, type Bytes, prefixed, text, toBytes } from "../codec.js";
 import type { Leases } from "../lease/leases.js";
 import { Keyspace, type KeyspacePorts } from "../kv/keyspace.js";
 import { prefix, type Span } from "../span.js";
+import { detached } from "../tracing.js";
 import type { WatchOptions } from "../watch/watch.js";
 
 const guardAgainMs = 1_000;
@@ -36,7 +37,7 @@ export class WaitingLine {
    * @returns a revision at which the place was there, and the first.
    * @throws ClientError "client/lock-lost" if the own key goes first.
    */
-  async waitForTurn(place: Place, signal: AbortSignal): Promise<bigint> {
+  async waitForTurn(place: Place, signal: AbortSignal, beforeWaiting?: () => void): Promise<bigint> {
     for (;;) {
       const before = await this.space.read(prefix(""), {
         maxCreateRevision: place.createRevision - 1n,
@@ -47,6 +48,7 @@ export class WaitingLine {
       });
       const [rival] = before.entries;
       if (rival === undefined) break;
+      beforeWaiting?.();
       await this.waitForEvent(rival.key, { startRevision: before.header.revision + 1n, only: "delete", signal });
     }
     const { entries, header } = await this.space.read(place.key, { signal, keysOnly: true });
@@ -62,7 +64,7 @@ export class WaitingLine {
    */
   guard(place: Place, since: bigint, onGone: (error: ClientError) => void): () => void {
     const ended = new AbortController();
-    this.#waitUntilGone(place, since, ended.signal).then(
+    detached(() => this.#waitUntilGone(place, since, ended.signal)).then(
       () => onGone(sessionOver(place.key)),
       (error: unknown) => {
         // Ended, or not allowed to look: a loss still shows with the lease.

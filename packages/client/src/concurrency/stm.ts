@@ -1,3 +1,5 @@
+import { nextTick } from "node:process";
+import type { Span } from "@opentelemetry/api";
 import { checkType } from "@quorate/common";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
@@ -5,12 +7,11 @@ import { checkCallOptions, checked } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { checkedMs } from "../clock.js";
 import { bytes } from "../codec.js";
-import { type Comparison, Comparisons } from "../kv/comparison.js";
-import type { Entry } from "../kv/entry.js";
-import type { Keyspace } from "../kv/keyspace.js";
-import { type Operation, Operations } from "../kv/operation.js";
+import { Comparisons } from "../kv/comparison.js";
+import { Operations } from "../kv/operation.js";
 import { commitTxn } from "../kv/txn.js";
 import type { Lock } from "./lock.js";
+import { type StmView, View } from "./stm-view.js";
 
 /** What can be asked of a block that is run as a transaction. */
 export type StmOptions = CallOptions & {
@@ -19,14 +20,6 @@ export type StmOptions = CallOptions & {
   /** Writes only while this lock is held, however late the commit arrives. Else it fails with "client/lock-lost". */
   readonly lock?: Pick<Lock, "key" | "revision"> | undefined;
 };
-
-/** Reads of a run, all as of one revision, and its writes, which happen together at the end or not at all. */
-export interface StmView {
-  /** Sees what this run has written. @throws ClientError */
-  get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined>;
-  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options?: { readonly lease?: bigint }): void;
-  delete<K, V>(space: Keyspace<K, V>, key: K): void;
-}
 
 const runsMaxDefault = 32;
 const backoffMaxMs = 5_000;
@@ -37,12 +30,13 @@ const keys = { op: new Operations(byteKeys), compare: new Comparisons(byteKeys) 
  * Runs `block` against a snapshot and commits what it has written if nothing that it has read was changed meanwhile; otherwise
  * runs it again. Serializable, and optimistic: the block must do no harm when it is run several times.
  * @returns what the run that was committed returned.
- * @throws ClientError "client/conflict", "client/lock-lost"; whatever `block` throws, and then nothing is written.
+ * @throws ClientError "client/conflict", "client/lock-lost", "client/not-awaited"; whatever `block` throws, and then nothing is written.
  */
 export async function runStm<T>(
   caller: Caller,
   block: (view: StmView) => Promise<T> | T,
   options: StmOptions,
+  span: Span,
 ): Promise<T> {
   checkCallOptions(options);
   checked("client/bad-option", () => checkType(block, "the first argument of transact", "function"));
@@ -78,7 +72,8 @@ export async function runStm<T>(
       startMs = clock.nowMs();
     }
     caller.checkActive(options.signal);
-    const view = new View(remaining);
+    span.setAttribute("client.runs", run);
+    const view = new View(caller, remaining);
     let result: T;
     try {
       result = await runBlock(view);
@@ -87,11 +82,14 @@ export async function runStm<T>(
       if (error instanceof ClientError && error.code === "etcd/compacted") continue;
       throw error;
     }
-    if (view.writes.size === 0) return result; // reads of one revision are consistent by themselves
+    // Callbacks that the block has not awaited now run until they end or wait for I/O.
+    await new Promise((resolve) => nextTick(resolve));
+    const { conditions, operations } = view.finish();
+    if (operations.length === 0) return result; // reads of one revision are consistent by themselves
     const { lock } = options;
     const held = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
     const look = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
-    const txn = { if: [...held, ...view.conditions()], success: view.operations(), failure: look };
+    const txn = { if: [...held, ...conditions], success: operations, failure: look };
     let uncertain = 0;
     const answer = await commitTxn(caller, txn, { ...remaining(), onUncertain: () => uncertain++ });
     if (answer.succeeded) return result;
@@ -106,71 +104,7 @@ export async function runStm<T>(
   throw new ClientError({ code: "client/conflict", message });
 }
 
-type Read = { readonly entry: Entry<unknown, unknown> | undefined; readonly condition: Comparison };
-type Write = { readonly operation: Operation<unknown>; readonly value: unknown };
-
-class View implements StmView {
-  readonly writes = new Map<string, Write>();
-  readonly #reads = new Map<string, Read>();
-  readonly #options: () => CallOptions;
-  /** The read that is fixing the revision. Reads that start meanwhile wait for it. Never rejects. */
-  #first: Promise<unknown> | undefined;
-  #revision: bigint | undefined;
-
-  constructor(options: () => CallOptions) {
-    this.#options = options;
-  }
-
-  async get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined> {
-    const name = nameOf(space, key);
-    const written = this.writes.get(name);
-    if (written !== undefined) return written.value as V | undefined;
-    while (this.#first !== undefined) await this.#first;
-    const known = this.#reads.get(name);
-    if (known !== undefined) return known.entry?.value as V | undefined;
-    const reading = space.read(key, { ...this.#options(), revision: this.#revision });
-    if (this.#revision === undefined) {
-      const finish = (revision?: bigint) => {
-        this.#revision = revision;
-        this.#first = undefined;
-      };
-      this.#first = reading.then(
-        ({ header }) => finish(header.revision),
-        () => finish(),
-      );
-    }
-    const found = await reading;
-    const [entry] = found.entries;
-    const condition = space.compare.modRevision(key, "=", entry?.modRevision ?? 0n);
-    this.#reads.set(name, { entry, condition });
-    return entry?.value;
-  }
-
-  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options: { readonly lease?: bigint } = {}): void {
-    this.writes.set(nameOf(space, key), { operation: space.op.put(key, value, options), value });
-  }
-
-  delete<K, V>(space: Keyspace<K, V>, key: K): void {
-    this.writes.set(nameOf(space, key), { operation: space.op.delete(key), value: undefined });
-  }
-
-  conditions(): Comparison[] {
-    return [...this.#reads.values()].map((read) => read.condition);
-  }
-
-  operations(): Operation<unknown>[] {
-    return [...this.writes.values()].map((write) => write.operation);
-  }
-}
-
 function lockLost(key: Uint8Array): ClientError {
   const name = new TextDecoder().decode(key);
   return new ClientError({ code: "client/lock-lost", message: `nothing was written: the lock "${name}" is lost` });
-}
-
-/** A key's bytes as a text, one character a byte: keyspaces that overlap name the same key alike. */
-function nameOf<K, V>(space: Keyspace<K, V>, key: K): string {
-  let name = "";
-  for (const byte of space.keyBytes(key)) name += String.fromCharCode(byte);
-  return name;
 }

@@ -1,4 +1,4 @@
-import type { ClientError } from "../client-error.js";
+import { ClientError } from "../client-error.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import type { Place, WaitingLine } from "./queue.js";
 
@@ -7,7 +7,7 @@ type TenureLease = { readonly lease: HeldLease; readonly belongsTo: "own" | "cal
 
 /**
  * The time in which a place at the head of a line is held. It ends when it is given up, or is lost with its lease or its key. A loss
- * aborts `signal`. If nobody has asked for that, and nobody hears of the lease either, it is an unhandled rejection.
+ * aborts `signal`. If nobody has asked for that, it is reported as a loss of the caller's lease, or else as an unhandled rejection.
  */
 export class Tenure {
   readonly #controller = new AbortController();
@@ -31,7 +31,13 @@ export class Tenure {
     this.#lease = lease;
     this.#belongsTo = belongsTo;
     this.#endGuard = line.guard(place, place.since, (error) => {
-      this.#lose(error, belongsTo === "caller" && lease.isHeard);
+      if (this.#isOver) return;
+      const isLeaseHeard = belongsTo === "caller" && lease.isHeard;
+      this.#lose(error, isLeaseHeard);
+      if (!isLeaseHeard || this.#isWatched || lease.isGivenUp) return;
+      // The holder listens only to its lease. Renewals end too, because nobody is expected to release a lost lease.
+      const message = `lease ${lease.id.toString(16)} is lost with its lock or leadership: ${error.message}`;
+      lease.lose(new ClientError({ code: "client/lease-lost", message, cause: error }), true);
     });
     lease.quietSignal.addEventListener("abort", this.#onLeaseLost, { once: true });
   }

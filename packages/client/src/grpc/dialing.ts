@@ -16,7 +16,6 @@ import {
   type SocketPlace,
   splitHostPort,
   tcpKeepAliveMs,
-  withoutZone,
 } from "@quorate/common";
 
 // grpc-js opens its sockets itself. This file adds what Go's dialer has and that one lacks: TCP keepalives, Go's rules for
@@ -25,12 +24,19 @@ import {
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
 const tunnelMs = 20_000;
 const zonedScheme = "quorate-zoned";
+const closableScheme = "quorate";
+/** The channel option with the signal that destroys all sockets of the channel. */
+export const closedOption = "quorate.closed";
 
 /** What grpc-js is to connect to for a place. */
 export function dialTarget(place: SocketPlace): string {
+  experimental.registerResolver(closableScheme, ClosableAddresses);
+  return `${closableScheme}:${innerTarget(place)}`;
+}
+
+function innerTarget(place: SocketPlace): string {
   if ("path" in place) return `unix:${place.path.replace(/^@/, "\0")}`;
   if (!place.host.includes("%")) return `dns:${joinHostPort(place.host, place.port)}`;
-  experimental.registerResolver(zonedScheme, ZonedAddress);
   return `${zonedScheme}:${joinHostPort(place.host, place.port)}`;
 }
 
@@ -69,7 +75,8 @@ export class DialingCredentials extends ChannelCredentials {
         if (this.#secure === undefined) return inner.connect(plain);
         return { socket: await connectTls(plain, this.#secure, closed.signal), secure: true };
       },
-      waitForReady: () => inner.waitForReady(),
+      // A subchannel that was destroyed during its backoff still makes its next attempt.
+      waitForReady: async () => closed.signal.throwIfAborted(),
       getCallCredentials: () => inner.getCallCredentials(),
       destroy() {
         closed.abort();
@@ -79,6 +86,8 @@ export class DialingCredentials extends ChannelCredentials {
   }
 
   async #prepare(socket: Socket, closed: AbortSignal): Promise<Socket> {
+    // The signal destroys a socket with an error, possibly after grpc-js has stopped listening.
+    socket.on("error", () => {});
     socket.setKeepAlive(true, tcpKeepAliveMs);
     if (this.#tunnel === undefined) return socket;
     const late = new AbortController();
@@ -91,6 +100,42 @@ export class DialingCredentials extends ChannelCredentials {
   }
 }
 
+/**
+ * Adds the channel's signal to each resolved address, which grpc-js passes to `net.connect`. Closing
+ * a channel would otherwise leave the sockets that are still connecting, or whose server is silent.
+ */
+class ClosableAddresses implements experimental.Resolver {
+  readonly #inner: experimental.Resolver;
+
+  constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
+    const signal: AbortSignal = options[closedOption];
+    const withSignal = ({ addresses }: experimental.Endpoint) => ({
+      addresses: addresses.map((one) => ({ ...one, signal })),
+    });
+    const colon = target.path.indexOf(":");
+    const inner = { scheme: target.path.slice(0, colon), path: target.path.slice(colon + 1) };
+    const report: experimental.ResolverListener = (found, ...rest) =>
+      listener(found.ok ? experimental.statusOrFromValue(found.value.map(withSignal)) : found, ...rest);
+    this.#inner =
+      inner.scheme === zonedScheme
+        ? new ZonedAddress(inner, report)
+        : experimental.createResolver(inner, report, options);
+  }
+
+  /** Never sent: each channel has the option `grpc.default_authority`. */
+  static getDefaultAuthority(): string {
+    return "localhost";
+  }
+
+  updateResolution(): void {
+    this.#inner.updateResolution();
+  }
+
+  destroy(): void {
+    this.#inner.destroy();
+  }
+}
+
 /** Resolves an address with a zone to itself. The resolvers of grpc-js put the zone into a URL, which cannot have one. */
 class ZonedAddress implements experimental.Resolver {
   readonly #address: HostPort;
@@ -100,11 +145,6 @@ class ZonedAddress implements experimental.Resolver {
   constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener) {
     this.#address = addressOf(target);
     this.#listener = listener;
-  }
-
-  static getDefaultAuthority(target: experimental.GrpcUri): string {
-    const { host, port } = addressOf(target);
-    return joinHostPort(withoutZone(host), port);
   }
 
   updateResolution(): void {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import process from "node:process";
 import {
   Client,
@@ -21,7 +22,7 @@ import type {
   UnaryOutcome,
 } from "../transport.js";
 import { channelOptions, channelTls, type KeepAlivePings, type TlsOptions } from "./channel-options.js";
-import { DialingCredentials, dialTarget } from "./dialing.js";
+import { closedOption, DialingCredentials, dialTarget } from "./dialing.js";
 
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const closedFailure: CallFailure = {
@@ -45,16 +46,18 @@ export function createGrpcTransport(
   const proxy = proxyFor(place, "https", process.env);
   const tunnel = proxy === undefined || "path" in place ? undefined : { proxy, server: place };
   const tls = channelTls(endpoint, options.tls);
-  const client = new Client(
-    dialTarget(proxy ?? place),
-    new DialingCredentials(tls && { place, tls }, tunnel),
-    channelOptions(endpoint, options.tls, options.pings),
-  );
-  return new GrpcTransport(client, options.connectTimeoutMs, tls?.cert);
+  const sockets = new AbortController();
+  setMaxListeners(0, sockets.signal);
+  const client = new Client(dialTarget(proxy ?? place), new DialingCredentials(tls && { place, tls }, tunnel), {
+    ...channelOptions(endpoint, options.tls, options.pings),
+    [closedOption]: sockets.signal,
+  });
+  return new GrpcTransport(client, sockets, options.connectTimeoutMs, tls?.cert);
 }
 
 class GrpcTransport implements Transport {
   readonly #client: Client;
+  readonly #sockets: AbortController;
   readonly #target: string;
   readonly #connectTimeoutMs: number;
   readonly #certificate: string | undefined;
@@ -62,9 +65,10 @@ class GrpcTransport implements Transport {
   readonly #open = new Set<{ cancel(): void }>();
   #isClosed = false;
 
-  constructor(client: Client, connectTimeoutMs: number, certificate: string | undefined) {
+  constructor(client: Client, sockets: AbortController, connectTimeoutMs: number, certificate: string | undefined) {
     this.#certificate = certificate;
     this.#client = client;
+    this.#sockets = sockets;
     this.#connectTimeoutMs = connectTimeoutMs;
     this.#target = client.getChannel().getTarget();
   }
@@ -117,6 +121,7 @@ class GrpcTransport implements Transport {
     this.#isClosed = true;
     for (const call of this.#open) call.cancel();
     this.#client.close();
+    this.#sockets.abort();
   }
 
   #unary(path: string, message: Uint8Array, settings: CallSettings): Promise<UnaryOutcome> {
@@ -168,7 +173,9 @@ class GrpcTransport implements Transport {
       }
       function look(): void {
         if (isOver) return;
-        const state = channel.getConnectivityState(true);
+        const state = channel.getConnectivityState(false);
+        // Asking a closed channel to connect would revive it.
+        if (state === connectivityState.IDLE) channel.getConnectivityState(true);
         if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
           channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, look);
         } else finish(undefined);

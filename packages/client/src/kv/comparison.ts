@@ -1,6 +1,7 @@
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@quorate/proto";
 import { checkOneOf } from "@quorate/common";
 import { checked, checkedBigInt } from "../checks.js";
+import { encodeCopy } from "../codec.js";
 import { type Span, wireRange } from "../span.js";
 import type { Codecs } from "./entry.js";
 
@@ -42,7 +43,7 @@ export class Comparisons<K, V> {
   value(target: K | Span<K>, relation: Relation, value: V): Comparison {
     return this.#make(target, relation, Compare_CompareTarget.VALUE, {
       kind: "value",
-      value: this.#codecs.value.encode(value),
+      value: encodeCopy(this.#codecs.value, value),
     });
   }
 

@@ -1,12 +1,14 @@
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checkCallOptions } from "../checks.js";
+import { encodeCopy } from "../codec.js";
 import { rpcs } from "../rpc.js";
 import type { Span } from "../span.js";
+import { traceWatch } from "../tracing.js";
 import { Watch, type WatchOptions } from "../watch/watch.js";
 import type { WatchHub } from "../watch/watch-hub.js";
 import { Comparisons } from "./comparison.js";
-import type { Codecs, Entry } from "./entry.js";
+import { type Codecs, codecsFor, type Entry } from "./entry.js";
 import {
   type DeleteOptions,
   type DeleteResult,
@@ -44,9 +46,14 @@ export class Keyspace<K, V> {
     this.compare = new Comparisons(codecs);
   }
 
+  /** @internal */
+  get codecs(): Codecs<K, V> {
+    return this.#codecs;
+  }
+
   /** The key as the store has it. */
   keyBytes(key: K): Uint8Array {
-    return this.#codecs.key.encode(key);
+    return encodeCopy(this.#codecs.key, key);
   }
 
   /** One key; `undefined` if it is not there. @throws ClientError */
@@ -60,7 +67,7 @@ export class Keyspace<K, V> {
   /** A key or a span in one answer, with everything that etcd's Range says. For large spans: `pages`. @throws ClientError */
   async read(target: K | Span<K>, options: CallOptions & ReadOptions = {}): Promise<ReadResult<K, V>> {
     const request = rangeRequest(target, options, this.#codecs);
-    return readResult(await this.#ports.caller.call(rpcs.range, request, options), this.#codecs);
+    return readResult(await this.#ports.caller.call(rpcs.range, request, options), codecsFor(request, this.#codecs));
   }
 
   /** How many keys there are. @throws ClientError */
@@ -109,6 +116,6 @@ export class Keyspace<K, V> {
     checkCallOptions(options);
     const { caller, hubFor } = this.#ports;
     const ports = { hub: hubFor(options), clock: caller.ports.clock, timeoutMs: caller.timeoutMs };
-    return new Watch(target, options, this.#codecs, ports);
+    return traceWatch(caller.ports.tracer, () => new Watch(target, options, this.#codecs, ports));
   }
 }

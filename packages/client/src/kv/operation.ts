@@ -12,9 +12,10 @@ import {
 } from "@quorate/proto";
 import { checkOneOf } from "@quorate/common";
 import { checkCallOptions, checked, checkedBigInt } from "../checks.js";
+import { encodeCopy } from "../codec.js";
 import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
-import { type Codecs, type Entry, entryOf } from "./entry.js";
+import { afterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 
 /** What can be asked of a read. */
@@ -28,7 +29,7 @@ export type ReadOptions = {
   readonly sort?:
     | { readonly by: "key" | "version" | "create" | "mod" | "value"; readonly order: "ascend" | "descend" }
     | undefined;
-  /** Leaves values out: they are decoded from no bytes. */
+  /** Leaves values out: they are decoded from no bytes, and are `undefined` if the codec refuses that, as JSON does. */
   readonly keysOnly?: boolean | undefined;
   readonly countOnly?: boolean | undefined;
   readonly minModRevision?: bigint | undefined;
@@ -124,8 +125,8 @@ export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, co
 export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
   checkCallOptions(options);
   return PutRequest.create({
-    key: codecs.key.encode(key),
-    value: codecs.value.encode(value),
+    key: encodeCopy(codecs.key, key),
+    value: encodeCopy(codecs.value, value),
     ...putFields(options),
   });
 }
@@ -133,7 +134,7 @@ export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: 
 /** A put that keeps the value. */
 export function touchRequest<K, V>(key: K, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
   checkCallOptions(options);
-  return PutRequest.create({ key: codecs.key.encode(key), ignoreValue: true, ...putFields(options) });
+  return PutRequest.create({ key: encodeCopy(codecs.key, key), ignoreValue: true, ...putFields(options) });
 }
 
 function putFields(options: PutOptions): Partial<PutRequest> {
@@ -159,12 +160,12 @@ export function readResult<K, V>(answer: RangeResponse, codecs: Codecs<K, V>): R
 }
 
 export function putResult<K, V>(answer: PutResponse, codecs: Codecs<K, V>): PutResult<K, V> {
-  const previous = answer.prevKv === undefined ? undefined : entryOf(answer.prevKv, codecs);
+  const previous = afterWrite(() => answer.prevKv && entryOf(answer.prevKv, codecs));
   return { header: headerOf(answer), previous };
 }
 
 export function deleteResult<K, V>(answer: DeleteRangeResponse, codecs: Codecs<K, V>): DeleteResult<K, V> {
-  const previous = answer.prevKvs.map((record) => entryOf(record, codecs));
+  const previous = afterWrite(() => answer.prevKvs.map((record) => entryOf(record, codecs)));
   return { header: headerOf(answer), deleted: answer.deleted, previous };
 }
 
@@ -190,7 +191,7 @@ export class Operations<K, V> {
       request: { request: { kind: "requestRange", value } },
       read: ({ response }) => {
         if (response?.kind !== "responseRange") throw strangeResponse();
-        return readResult(response.value, this.#codecs);
+        return readResult(response.value, codecsFor(value, this.#codecs));
       },
     };
   }

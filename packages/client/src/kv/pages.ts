@@ -6,7 +6,7 @@ import { ClientError } from "../client-error.js";
 import { rpcs, streamPaths } from "../rpc.js";
 import { readStream } from "../server-stream.js";
 import type { Span } from "../span.js";
-import { type Codecs, type Entry, entryOf } from "./entry.js";
+import { type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type ReadOptions, rangeRequest } from "./operation.js";
 
@@ -41,11 +41,12 @@ export async function* readPages<K, V>(
 ): AsyncGenerator<Page<K, V>, void, undefined> {
   checkCallOptions(options);
   const request = rangeRequest(target, { ...options, limit: options.pageSize ?? 1_000 }, codecs);
+  const decoders = codecsFor(request, codecs);
   for (;;) {
     const answer = await caller.call(rpcs.range, request, options);
     const header = headerOf(answer);
     if (request.revision <= 0n) request.revision = header.revision;
-    const entries = answer.kvs.map((record) => entryOf(record, codecs));
+    const entries = answer.kvs.map((record) => entryOf(record, decoders));
     yield { header, revision: request.revision, entries, remaining: answer.count };
     const last = answer.kvs.at(-1);
     if (!answer.more || last === undefined) return;
@@ -63,12 +64,14 @@ export async function* streamEntries<K, V>(
   options: PageOptions,
   codecs: Codecs<K, V>,
 ): AsyncGenerator<Entry<K, V>, void, undefined> {
-  const message = RangeRequest.encode(rangeRequest(target, options, codecs));
+  const range = rangeRequest(target, options, codecs);
+  const decoders = codecsFor(range, codecs);
+  const message = RangeRequest.encode(range);
   try {
     const request = { path: streamPaths.rangeStream, message, kind: "server" } as const;
     for await (const bytes of readStream(caller, request, options)) {
       const chunk = RangeStreamResponse.decode(bytes).rangeResponse;
-      for (const record of chunk?.kvs ?? []) yield entryOf(record, codecs);
+      for (const record of chunk?.kvs ?? []) yield entryOf(record, decoders);
     }
     return;
   } catch (error) {

@@ -5,6 +5,7 @@ import type { Caller } from "../caller.js";
 import { checked } from "../checks.js";
 import { rpcs } from "../rpc.js";
 import type { Comparison } from "./comparison.js";
+import { afterWrite } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type Operation, strangeResponse } from "./operation.js";
 
@@ -33,10 +34,10 @@ export async function commitTxn<
   const Success extends readonly Operation<unknown>[] = [],
   const Failure extends readonly Operation<unknown>[] = [],
 >(caller: Caller, txn: Txn<Success, Failure>, options: InternalCallOptions = {}): Promise<TxnResult<Success, Failure>> {
-  checkTxn(txn);
+  const sent = checkedCopy(txn);
   const isRead = isReadOnly(txn);
   const answer = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);
-  return resultOf(answer, txn);
+  return isRead ? resultOf(answer, sent) : afterWrite(() => resultOf(answer, sent));
 }
 
 /** A transaction as a step of another. Its conditions are judged on the state before the outer one. */
@@ -44,18 +45,24 @@ export function nested<
   const Success extends readonly Operation<unknown>[] = [],
   const Failure extends readonly Operation<unknown>[] = [],
 >(txn: Txn<Success, Failure>): Operation<TxnResult<Success, Failure>> {
-  checkTxn(txn);
+  const sent = checkedCopy(txn);
   return {
     isRead: isReadOnly(txn),
     request: { request: { kind: "requestTxn", value: requestOf(txn) } },
     read: ({ response }) => {
       if (response?.kind !== "responseTxn") throw strangeResponse();
-      return resultOf(response.value, txn);
+      return resultOf(response.value, sent);
     },
   };
 }
 
 type AnyTxn = Txn<readonly Operation<unknown>[], readonly Operation<unknown>[]>;
+
+/** The caller may reuse its lists before the response arrives. */
+function checkedCopy<Given extends AnyTxn>(txn: Given): Given {
+  checkTxn(txn);
+  return { ...txn, success: txn.success?.slice(), failure: txn.failure?.slice() };
+}
 
 /** A misnamed list would be ignored, and a transaction without its conditions always succeeds. */
 function checkTxn(txn: AnyTxn): void {

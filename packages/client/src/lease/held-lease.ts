@@ -65,6 +65,11 @@ export class HeldLease implements AsyncDisposable {
     return this.#isWatched || this.#isGivenUp || this.#onLost !== undefined;
   }
 
+  /** @internal Whether it was released or abandoned. */
+  get isGivenUp(): boolean {
+    return this.#isGivenUp;
+  }
+
   get isLost(): boolean {
     return this.#controller.signal.aborted;
   }
@@ -89,10 +94,11 @@ export class HeldLease implements AsyncDisposable {
     this.#actions.forget();
   }
 
-  /** @internal `isReleased`: through another handle. That revocation may fail, so `release` still sends its own. */
-  lose(error: ClientError, isReleased = false): void {
+  /** @internal `mayExist`: the server may still have the lease, so `release` still revokes it. */
+  lose(error: ClientError, mayExist = false): void {
     if (this.#isOver) return;
-    if (isReleased) this.#isGivenUp = true;
+    this.#actions.forget();
+    if (mayExist) this.#isGivenUp = true;
     else this.#isOver = true;
     this.#controller.abort(error);
     this.#ended.abort(error);

@@ -57,6 +57,7 @@ export class KeepAliveHub {
 
   /** @param times `aliveUntilMs`: the lease is known to live until here. */
   add(id: bigint, times: { ttlMs: number; aliveUntilMs: number }, listener: LeaseListener): void {
+    this.#stream.link(listener);
     const known = this.#leases.get(id);
     if (known !== undefined) {
       known.listeners.add(listener);
@@ -81,6 +82,7 @@ export class KeepAliveHub {
 
   /** Renewals end with the last listener. */
   remove(id: bigint, listener: LeaseListener): void {
+    this.#stream.unlink(listener);
     const lease = this.#leases.get(id);
     if (lease?.listeners.delete(listener) !== true || lease.listeners.size > 0) return;
     lease.timer?.cancel();

@@ -6,6 +6,7 @@ import { ClientError } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { rpcs, streamPaths } from "../rpc.js";
 import { readStream } from "../server-stream.js";
+import { detached, traced } from "../tracing.js";
 import { HeldLease } from "./held-lease.js";
 import { KeepAliveHub, type LeaseListener } from "./keep-alive-hub.js";
 
@@ -54,10 +55,18 @@ function wholeSeconds(ttlSeconds: number): bigint {
 /** Pauses before the attempts to revoke a failed grant, which may reach the cluster after the first of them. */
 const undoPausesMs = [0, 1_000, 5_000];
 
+/** Renewals of a new lease that may be slow before it is returned with the time that it has left. */
+const refreshesMax = 3;
+
 /** Not from the port `random`: clients with the same seed would take each other's leases for their own. */
 function newLeaseId(): bigint {
   const [bits = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (bits >> 2n) | (1n << 62n);
+}
+
+function tooSlow(id: bigint, cause?: unknown): ClientError {
+  const message = `lease ${id.toString(16)} is lost: the response took longer than its TTL`;
+  return new ClientError({ code: "client/lease-lost", message, mayHaveRun: true, cause });
 }
 
 /** Leases: keys that go away with whoever put them. */
@@ -78,7 +87,7 @@ export class Leases {
     const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
     const onUncertain = () => {
       if (request.ID === options.id) return;
-      void this.#undoGrant(request.ID, options);
+      void detached(() => this.#undoGrant(request.ID, options));
       request.ID = newLeaseId();
     };
     const answer = await this.#caller.call(rpcs.leaseGrant, request, { ...options, onUncertain });
@@ -86,10 +95,19 @@ export class Leases {
   }
 
   /** A lease that is renewed until it is released. @throws ClientError */
-  async hold(options: HoldOptions): Promise<HeldLease> {
-    const sentMs = this.#caller.ports.clock.nowMs();
-    const granted = await this.grant(options?.ttlSeconds, options);
-    return this.#keep(granted, sentMs, options);
+  hold(options: HoldOptions): Promise<HeldLease> {
+    return traced(this.#caller.ports.tracer, "client.hold", async () => {
+      const startMs = this.#caller.ports.clock.nowMs();
+      const granted = await this.grant(options?.ttlSeconds, options);
+      try {
+        return this.#keep(granted, await this.#refresh(granted, startMs, options), options);
+      } catch (error) {
+        if (granted.id !== options.id) void detached(() => this.#undoGrant(granted.id, options));
+        if (!(error instanceof ClientError)) throw error;
+        if (error.code === "etcd/lease-not-found") throw tooSlow(granted.id, error);
+        throw new ClientError({ ...error, message: error.message, cause: error.cause, mayHaveRun: true });
+      }
+    });
   }
 
   /** Renews a lease that is there already, from now on. @throws ClientError "etcd/lease-not-found" */
@@ -97,9 +115,9 @@ export class Leases {
     id: bigint,
     options: CallOptions & Pick<HoldOptions, "onLost" | "onRenewed"> = {},
   ): Promise<HeldLease> {
-    const sentMs = this.#caller.ports.clock.nowMs();
-    const ttlSeconds = await this.keepAliveOnce(id, options);
-    return this.#keep({ id, ttlSeconds }, sentMs, options);
+    const startMs = this.#caller.ports.clock.nowMs();
+    const lease = { id, ttlSeconds: await this.keepAliveOnce(id, options) };
+    return this.#keep(lease, await this.#refresh(lease, startMs, options), options);
   }
 
   /** Renews a lease once. @returns its TTL in seconds. @throws ClientError "etcd/lease-not-found" */
@@ -144,6 +162,23 @@ export class Leases {
   /** @internal */
   close(error: ClientError): void {
     this.#hub.close(error);
+  }
+
+  /**
+   * A lease is known to live only for one TTL after its request was sent, so a slow request is followed by a renewal.
+   * @returns when the last confirmed request was sent.
+   */
+  async #refresh(lease: { id: bigint; ttlSeconds: number }, startMs: number, options: CallOptions): Promise<number> {
+    const { clock } = this.#caller.ports;
+    const ttlMs = lease.ttlSeconds * 1_000;
+    const deadlineMs = startMs + (options.timeoutMs ?? this.#caller.timeoutMs);
+    let sentMs = startMs;
+    for (let count = 0; count < refreshesMax && clock.nowMs() - sentMs > ttlMs / 3; count += 1) {
+      sentMs = clock.nowMs();
+      await this.keepAliveOnce(lease.id, { ...options, timeoutMs: deadlineMs - sentMs });
+    }
+    if (clock.nowMs() - sentMs >= ttlMs) throw tooSlow(lease.id);
+    return sentMs;
   }
 
   #keep(

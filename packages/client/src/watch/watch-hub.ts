@@ -45,6 +45,7 @@ export class WatchHub {
   add(watcher: Watcher): void {
     watcher.silentSinceMs = this.#caller.ports.clock.nowMs();
     this.#watchers.add(watcher);
+    this.#stream.link(watcher);
     if (this.#stream.isOpen) this.#create(watcher);
     else this.#stream.start();
   }
@@ -52,6 +53,7 @@ export class WatchHub {
   /** The watcher wants no more. */
   remove(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
+    this.#stream.unlink(watcher);
     this.#cancelOnStream(watcher);
     if (this.#watchers.size === 0) this.#stop();
   }
@@ -222,6 +224,7 @@ export class WatchHub {
 
   #fail(watcher: Watcher, error: ClientError): void {
     if (!this.#watchers.delete(watcher)) return;
+    this.#stream.unlink(watcher);
     if (this.#watchers.size === 0) this.#stop();
     watcher.fail(error);
   }

@@ -68,6 +68,10 @@ export const tasks = {
     await exclusively(shared, "lock", lock.signal);
     await together([lock.release(), lock.release()]);
   },
+  async tryLock(shared, options) {
+    await using lock = await shared.client.tryLock("line/lock", { ...options, lease: shared.lease });
+    if (lock !== undefined) await exclusively(shared, "lock", lock.signal);
+  },
   async lockWithSecondHandle(shared, options) {
     const lease = await shared.client.leases.keepAlive(shared.lease.id, { ...options, onLost });
     try {

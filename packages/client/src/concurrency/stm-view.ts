@@ -1,0 +1,112 @@
+import { KeyValue } from "@quorate/proto";
+import type { CallOptions } from "../call-options.js";
+import type { Caller } from "../caller.js";
+import { ClientError } from "../client-error.js";
+import { bytes } from "../codec.js";
+import { type Comparison, Comparisons } from "../kv/comparison.js";
+import { decodeValue } from "../kv/entry.js";
+import { headerOf } from "../kv/header.js";
+import type { Keyspace } from "../kv/keyspace.js";
+import type { Operation } from "../kv/operation.js";
+import { rpcs } from "../rpc.js";
+
+/** Reads of a run, all as of one revision, and its writes, which happen together at the end or not at all. */
+export interface StmView {
+  /** Sees what this run has written. Each call returns its own copy. @throws ClientError */
+  get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined>;
+  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options?: { readonly lease?: bigint }): void;
+  delete<K, V>(space: Keyspace<K, V>, key: K): void;
+}
+
+const compare = new Comparisons({ key: bytes, value: bytes });
+
+/** One run of a transaction. It keeps bytes, because keyspaces with different codecs can name the same key. */
+export class View implements StmView {
+  readonly #writes = new Map<string, Operation<unknown>>();
+  /** A missing key has a record with a `modRevision` of 0. */
+  readonly #reads = new Map<string, KeyValue>();
+  readonly #caller: Caller;
+  readonly #options: () => CallOptions;
+  /** The read that is fixing the revision. Reads that start meanwhile wait for it. Never rejects. */
+  #first: Promise<unknown> | undefined;
+  #revision: bigint | undefined;
+  #pendingReads = 0;
+  #isFinished = false;
+
+  constructor(caller: Caller, options: () => CallOptions) {
+    this.#caller = caller;
+    this.#options = options;
+  }
+
+  async get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined> {
+    const encoded = this.#keyOf(space, key);
+    const written = this.#writes.get(nameOf(encoded))?.request.request;
+    // A codec may return a view of its input, which the caller may then change.
+    const decode = (value: Uint8Array) => decodeValue({ key: encoded, value: new Uint8Array(value) }, space.codecs);
+    if (written !== undefined) return written.kind === "requestPut" ? decode(written.value.value) : undefined;
+    this.#pendingReads += 1;
+    try {
+      const record = await this.#read(encoded);
+      return record.modRevision === 0n ? undefined : decode(record.value);
+    } finally {
+      this.#pendingReads -= 1;
+    }
+  }
+
+  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options: { readonly lease?: bigint } = {}): void {
+    this.#writes.set(nameOf(this.#keyOf(space, key)), space.op.put(key, value, options));
+  }
+
+  delete<K, V>(space: Keyspace<K, V>, key: K): void {
+    this.#writes.set(nameOf(this.#keyOf(space, key)), space.op.delete(key));
+  }
+
+  /**
+   * Ends the run, after which any use of the view throws. A run that fails is never finished: its
+   * caller has the error, and further ones would only be unhandled rejections.
+   * @throws ClientError "client/not-awaited" if reads are pending, since writes may depend on them.
+   */
+  finish(): { conditions: Comparison[]; operations: Operation<unknown>[] } {
+    if (this.#pendingReads > 0) throw notAwaited("nothing was written: the function returned while reads were pending");
+    this.#isFinished = true;
+    const conditions = [...this.#reads.values()].map(({ key, modRevision }) =>
+      compare.modRevision(key, "=", modRevision),
+    );
+    return { conditions, operations: [...this.#writes.values()] };
+  }
+
+  #keyOf<K, V>(space: Keyspace<K, V>, key: K): Uint8Array {
+    if (this.#isFinished)
+      throw notAwaited("this call is not part of the transaction: its function has already returned");
+    return space.keyBytes(key);
+  }
+
+  async #read(key: Uint8Array): Promise<KeyValue> {
+    while (this.#first !== undefined) await this.#first;
+    const known = this.#reads.get(nameOf(key));
+    if (known !== undefined) return known;
+    const reading = this.#caller.call(rpcs.range, { key, revision: this.#revision ?? 0n }, this.#options());
+    if (this.#revision === undefined) {
+      const fix = (revision?: bigint) => {
+        this.#revision = revision;
+        this.#first = undefined;
+      };
+      this.#first = reading.then(
+        (response) => fix(headerOf(response).revision),
+        () => fix(),
+      );
+    }
+    const record = (await reading).kvs[0] ?? KeyValue.create({ key });
+    this.#reads.set(nameOf(key), record);
+    return record;
+  }
+}
+
+function notAwaited(problem: string): ClientError {
+  const message = `${problem}; in transact, await all work, for example with for...of or Promise.all instead of forEach`;
+  return new ClientError({ code: "client/not-awaited", message });
+}
+
+function nameOf(key: Uint8Array): string {
+  return Buffer.from(key).toString("latin1");
+}

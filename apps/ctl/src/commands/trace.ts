@@ -23,6 +23,7 @@ export const trace = defineCommand({
   short: "Shows traces of slow and failed requests",
   long: `Lists the slowest requests of each method and the failed ones of the last hour, as recorded by all members.
 Given a request ID, shows that request's spans on each member as a timeline.
+Given a trace ID, shows the slowest request of that trace and lists the others.
 
 To trace a request of your own: put --trace <key> <value>`,
   group: "Cluster maintenance commands",
@@ -39,7 +40,12 @@ To trace a request of your own: put --trace <key> <value>`,
       const answer = await session.call(rpcs.trace, { id, exportedNames }, { timeoutMs });
       const silent = await silentLines(session, answer.silentMembers);
       return {
-        simple: (page) => page.text(drawWaterfall(answer) + silent),
+        simple: (page) => {
+          page.text(drawWaterfall(answer) + silent);
+          if (answer.related.length > 0) page.line("Other requests of this trace:");
+          for (const one of answer.related)
+            page.line(rowOf({ ...one, explanation: `${one.method}  ${one.explanation}`.trim() }).join("  "));
+        },
         json: () => messageJson(TraceResponse.name, answer),
         protobuf: () => TraceResponse.encode(answer),
       };

@@ -3,6 +3,7 @@ import type { TraceSpan } from "@quorate/proto";
 import { type CallInfo, Code, Metadata } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
 import { ifSampled } from "../core/tracing/sampled.js";
+import { type CallStep, CallSteps } from "./call-steps.js";
 
 /** Metadata by which a client asks for the stages of its request in the trailers of the answer. */
 const askKey = "quorate-trace";
@@ -18,6 +19,7 @@ export type EndedCall = Readonly<{
   path: string;
   /** What the core was asked, if it was. */
   question: ToCore | undefined;
+  steps?: readonly CallStep[] | undefined;
   startMs: number;
   endMs: number;
   /** The code of gRPC. */
@@ -52,6 +54,7 @@ export class CallRecorder {
   readonly #clock: Clock;
   /** Calls whose stages are asked for, and when they began. */
   readonly #asked = new Map<object, number>();
+  readonly #steps = new WeakMap<object, CallSteps>();
   /** What the client of the call that ends right now was told. */
   #refusal: { readonly call: object; readonly message: string } | undefined;
 
@@ -63,6 +66,13 @@ export class CallRecorder {
   begun(call: CallInfo): void {
     if (call.metadata.get(askKey) === undefined || this.#asked.size >= askedMax) return;
     this.#asked.set(call, this.#clock.monotonicMs());
+  }
+
+  /** Begins the record of a call that is served in several steps. */
+  recordSteps(call: object): CallSteps {
+    const steps = new CallSteps(this.#clock);
+    this.#steps.set(call, steps);
+    return steps;
   }
 
   /** A call is about to be told why it fails. */
@@ -110,7 +120,8 @@ export class CallRecorder {
     const clientTrace = /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(call.metadata.get("traceparent") ?? "")?.[1] ?? "";
     const traceId = ifSampled(call.span?.spanContext())?.traceId ?? "";
     const question = call.context as ToCore | undefined;
-    return { path: call.path, question, startMs, endMs, refusal, clientTrace, traceId };
+    const steps = this.#steps.get(call)?.list;
+    return { path: call.path, question, steps, startMs, endMs, refusal, clientTrace, traceId };
   }
 }
 

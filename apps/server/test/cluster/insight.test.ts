@@ -89,6 +89,41 @@ describe("a trace that a member remembers", () => {
     expect(tree).toEqual(treeOf(exported).filter((line) => !omitted.test(line)));
   });
 
+  it("is the slowest request of a client's trace, whichever member is asked, and lists the others", async () => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    const id = "4".repeat(32);
+    const options = { metadata: new Metadata([["traceparent", `00-${id}-${"1".repeat(16)}-00`]]) };
+    await harness.must(leader, "KV/Put", { key: "a" }, options);
+    for (const at of harness.founders) await harness.must(at, "KV/Range", { key: "a", serializable: true }, options);
+    for (const at of harness.founders) {
+      const { trace, related } = await traceAt(harness, at, id);
+      expect(trace?.method).toBe("etcdserverpb.KV/Put");
+      expect(related.map(({ memberId }) => memberId).sort()).toEqual([...harness.founders].sort());
+      expect(await traceAt(harness, at, related[0]?.id ?? "")).toMatchObject({ trace: related[0], related: [] });
+    }
+  });
+
+  it.each([1, 10])("of a Lock has its steps, after it has waited for %i others", async (count) => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    for (let n = 0; n < count; n++) await harness.must(leader, "KV/Put", { key: `l/${n}` });
+    const waiting = harness.begin(leader, "Lock/Lock", { name: "l" });
+    for (let n = count - 1; n >= 0; n--) {
+      await harness.cluster.advance(500);
+      await harness.must(leader, "KV/DeleteRange", { key: `l/${n}` });
+    }
+    await harness.cluster.until(() => waiting.isOver);
+    const { traces } = await tracesAt(harness, leader, { method: "v3lockpb.Lock/Lock" });
+    const { trace, spans } = await traceAt(harness, leader, traces[0]?.id ?? "", true);
+    expect(trace?.explanation).toMatch(/^Lock took .* waiting for another holder/);
+    const steps = spans.filter(({ parentId }) => parentId === spans[0]?.id);
+    const waits = Array(Math.min(count, 6)).fill("Range Watch").join(" ");
+    expect(steps.map(({ name }) => name.split("/")[1]).join(" ")).toBe(`LeaseGrant Txn ${waits} Range Range`);
+    expect(treeOf(spans.map(lineOf), steps[1]?.id).filter((line) => line.includes("wal.append"))).toHaveLength(3);
+    expect(treeOf(spans.map(lineOf), steps[2]?.id)).toEqual([`mvcc.range @${leader}`, `raft.read-index @${leader}`]);
+  });
+
   // A member remembers the stages of its last 16,384 requests.
   it.each([0, 16_384])("attributes the wait of a physical compaction to it, after %i puts", async (puts) => {
     const harness = await mustStart();

@@ -20,13 +20,14 @@ export function explainRequest(request: KeptRequest, self: MemberId, nameOf: Nam
   const method = request.path.slice(request.path.lastIndexOf("/") + 1);
   if (request.hasFailed) {
     const failed = `${method} failed after ${duration(tookMs)}${refusal === "" ? "" : `: ${refusal}`}`;
-    return why === "" || request.work.kind === "none" || tookMs < 100 ? failed : `${failed} (${why})`;
+    return why === "" || tookMs < 100 ? failed : `${failed} (${why})`;
   }
   return why === "" ? "" : `${method} took ${duration(tookMs)}: ${why}`;
 }
 
 function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): Stretch | undefined {
-  const { work } = request;
+  const { work, steps } = request;
+  if (steps !== undefined) return longestOfSteps(steps, self, nameOf);
   if (work.kind === "none") return undefined;
   const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, self, nameOf);
   // An entry's stages go on after a timeout, and those of other members are placed only approximately.
@@ -34,6 +35,17 @@ function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): S
   const during = waits.map((wait) => ({ ...wait, startMs: clamp(wait.startMs), endMs: clamp(wait.endMs) }));
   const stretches = attributeWaits(withQueueTime(during, request, nameOf(self)), request.interruptions, nameOf);
   return stretches.reduce<Stretch | undefined>((best, one) => (best && best.ms >= one.ms ? best : one), undefined);
+}
+
+function longestOfSteps(steps: readonly KeptRequest[], self: MemberId, nameOf: NameOf): Stretch | undefined {
+  const totals = new Map<string, number>();
+  for (const step of steps) {
+    const stretch = step.path.endsWith("/Watch")
+      ? { what: "waiting for another holder or candidate", ms: step.tookMs }
+      : longestStretch(step, self, nameOf);
+    if (stretch !== undefined) totals.set(stretch.what, (totals.get(stretch.what) ?? 0) + stretch.ms);
+  }
+  return [...totals].map(([what, ms]) => ({ what, ms })).sort((a, b) => b.ms - a.ms)[0];
 }
 
 /** Takes a request's time in the queue out of the stage in which it first waited, and the rest out of its last stage. */

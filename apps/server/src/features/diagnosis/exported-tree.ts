@@ -7,8 +7,7 @@ import { addApply, addRequest, type NameOf, SpanTree } from "./span-tree.js";
 /** The stages of a request, with the names and parents that they have in an exported trace. */
 export function exportedSpansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
-  const root = addRequest(tree, request, self, { readIndex: "raft.read-index", range: "mvcc.range" });
-  if (request.work.kind === "write") addWrite(tree, root, request, self);
+  addRequest(tree, request, self, { readIndex: "raft.read-index", range: "mvcc.range", addWrite });
   const { spans } = tree;
   return spans.map((span) => limited(span, spans[0]?.durationUs ?? 0n));
 }

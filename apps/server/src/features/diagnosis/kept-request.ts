@@ -24,6 +24,8 @@ export type KeptRequest = {
   /** Why, in the words that the client got. */
   readonly refusal: string;
   readonly work: Work;
+  /** The calls that the member has made to itself for a lock or an election. */
+  readonly steps?: readonly KeptRequest[] | undefined;
   /** Absent when it has not waited for its client's share of the member. */
   readonly queued?: QueueTime | undefined;
   /** What members did for its entry, this one first. */

@@ -2,7 +2,6 @@ import { type Clock, type Logger, type LogIndex, type MemberId, type Timer, form
 import { EntryPartsRequest, EntryPartsResponse, type TraceSpan, TraceSummary } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
-import type { ToCore } from "../../core/contract/core-link.js";
 import type { Limits } from "../../core/contract/core-options.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
@@ -12,6 +11,7 @@ import type { Stages } from "../../core/tracing/stages.js";
 import type { RequestIds } from "../../core/wire/request-ids.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EndedCall } from "../../front/call-recorder.js";
+import type { CallStep, RequestMark } from "../../front/call-steps.js";
 import {
   encodablePart,
   encodablePiece,
@@ -85,9 +85,10 @@ export class RequestTraces {
     const request = this.#requestOf(call);
     if (call.isAsked) this.#shelves.addAsked(request);
     if (request.hasFailed || this.isSlow(call.path, call.endMs, request.tookMs)) this.#shelves.add(request);
-    if (request.work.kind === "none") return;
-    this.#pending.push(request);
-    if (this.#pending.length > pendingMax) this.#pending.shift();
+    const staged = withStages(request);
+    if (staged.length === 0) return;
+    this.#pending.push(...staged);
+    while (this.#pending.length > pendingMax) this.#pending.shift();
     this.#timer ??= this.#clock.after(gatherAfterMs, () => void this.#gatherPending());
   }
 
@@ -112,10 +113,10 @@ export class RequestTraces {
     return this.#shelves.list(this.#clock.monotonicMs());
   }
 
-  /** @param id of the request, or of the trace that its client has begun. */
-  find(id: string): KeptRequest | undefined {
-    const all = this.list();
-    return all.find((request) => request.id === id) ?? all.findLast(({ clientTrace }) => clientTrace === id);
+  /** The request with this ID, or all requests of the client's trace with it, slowest first. */
+  find(id: string): KeptRequest[] {
+    const found = this.list().filter((request) => request.id === id || request.clientTrace === id);
+    return found.sort((a, b) => b.tookMs - a.tookMs);
   }
 
   /**
@@ -123,11 +124,13 @@ export class RequestTraces {
    * when it next hears of the leader, so those of a request that has just ended are asked once more.
    */
   async complete(request: KeptRequest): Promise<void> {
-    await this.#gather([request]);
+    const staged = withStages(request);
+    await this.#gather(staged);
     const ageMs = this.#clock.monotonicMs() - request.endMs;
-    if (request.work.kind !== "write" || ageMs > gatherAfterMs || isComplete(request, this.#members)) return;
+    const isDone = staged.every((one) => one.work.kind !== "write" || isComplete(one, this.#members));
+    if (isDone || ageMs > gatherAfterMs) return;
     await new Promise<void>((resolve) => void this.#clock.after(gatherAfterMs - ageMs, resolve));
-    await this.#gather([request]);
+    await this.#gather(staged);
   }
 
   summaryOf(request: KeptRequest): TraceSummary {
@@ -169,27 +172,44 @@ export class RequestTraces {
     const id = isRoot ? traceId : state.member.toString(16).padStart(16, "0") + ids.hexOf(serial);
     const tookMs = endMs - startMs;
     const startWallMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - startMs);
+    const identity = { id, clientTrace, traceId, path, startMs, endMs, tookMs, startWallMs, code, refusal };
+    const request = { ...identity, hasFailed: code !== 0, ...this.#stagesOf(question) };
+    return { ...request, steps: call.steps?.map((step) => this.#stepOf(request, step)) };
+  }
+
+  #stepOf(request: KeptRequest, step: CallStep): KeptRequest {
+    const { path, question, startMs, endMs = request.endMs } = step;
+    // After a long wait for a lock, the stages of its first steps may have been overwritten.
+    const isOpen = step.endMs === undefined;
+    const isKnown =
+      isOpen || (question?.serial !== undefined && this.#parts.stages.findServed(question.serial) !== undefined);
+    const stages = this.#stagesOf(isKnown ? question : undefined);
+    return { ...request, path, startMs, endMs, tookMs: endMs - startMs, hasFailed: isOpen, ...stages };
+  }
+
+  #stagesOf(
+    question: RequestMark | undefined,
+  ): Pick<KeptRequest, "work" | "queued" | "parts" | "silent" | "interruptions"> {
     const work = this.#workOf(question);
-    const request = { id, clientTrace, traceId, path, startMs, endMs, tookMs, startWallMs, code, refusal, work };
     const own = work.kind === "write" && work.index !== undefined ? this.#ownPart(work.index) : undefined;
     return {
-      ...request,
-      hasFailed: code !== 0,
-      queued: this.#parts.stages.findQueued(serial),
+      work,
+      queued: question?.serial === undefined ? undefined : this.#parts.stages.findQueued(question.serial),
       parts: own === undefined ? [] : [own],
       silent: [],
       interruptions: new Map(),
     };
   }
 
-  #workOf(question: ToCore | undefined): Work {
-    if (question?.kind === "range" || question?.kind === "read-txn") {
+  #workOf(question: RequestMark | undefined): Work {
+    if (question?.serial === undefined) return { kind: "none" };
+    if (question.kind === "range" || question.kind === "read-txn") {
       const servedMs = this.#parts.stages.findServed(question.serial)?.atMs;
       const isTxn = question.kind === "read-txn";
       const isAlone = this.#parts.others.ids.length === 0;
       return { kind: "read", isLinearizable: !question.serializable, isTxn, isAlone, servedMs };
     }
-    if (question?.kind !== "propose") return { kind: "none" };
+    if (question.kind !== "propose") return { kind: "none" };
     const { serial } = question;
     return { kind: "write", serial, index: this.#parts.stages.findServed(serial)?.index as LogIndex | undefined };
   }
@@ -288,6 +308,11 @@ export class RequestTraces {
       "slow-requests": slow.length,
     });
   }
+}
+
+/** The request itself or its steps, as far as they are reads or writes. */
+function withStages(request: KeptRequest): KeptRequest[] {
+  return (request.steps ?? [request]).filter(({ work }) => work.kind !== "none");
 }
 
 /** Every member has applied the entry and has said what it did; nothing of it goes on. */

@@ -14,20 +14,20 @@ export type NameOf = (member: MemberId) => string;
  */
 export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
-  const root = addRequest(tree, request, self, { readIndex: "core.read-index", range: "core.range" });
-  if (request.work.kind === "write") addWrite(tree, root, request, self);
+  addRequest(tree, request, self, { readIndex: "core.read-index", range: "core.range", addWrite });
   return tree.spans;
 }
 
-/** Adds the request's own span, its time in the queue and the stages of a read. @returns the first. */
+/** Adds the request's own span, its time in the queue, its stages and its steps. */
 export function addRequest(
   tree: SpanTree,
   request: KeptRequest,
   self: MemberId,
-  names: { readIndex: string; range: string },
-): string {
+  style: { readIndex: string; range: string; addWrite: typeof addWrite },
+  parent = "",
+): void {
   const { work, queued, startMs, endMs } = request;
-  const root = tree.add("", self, { name: request.path.slice(1), startMs, endMs });
+  const root = tree.add(parent, self, { name: request.path.slice(1), startMs, endMs });
   if (queued !== undefined) {
     const facts = [{ name: "queue.total_ms", value: queued.totalMs.toFixed(1) }];
     tree.add(root, self, { name: "core.queue", startMs: queued.startMs, endMs: queued.endMs, facts });
@@ -35,11 +35,12 @@ export function addRequest(
   if (work.kind === "read") {
     const { isLinearizable, isTxn, servedMs } = work;
     const allowedMs = Math.min(servedMs ?? endMs, queued?.startMs ?? endMs);
-    if (isLinearizable) tree.add(root, self, { name: names.readIndex, startMs, endMs: allowedMs });
-    const name = isTxn ? "core.read-txn" : names.range;
+    if (isLinearizable) tree.add(root, self, { name: style.readIndex, startMs, endMs: allowedMs });
+    const name = isTxn ? "core.read-txn" : style.range;
     if (servedMs !== undefined) tree.add(root, self, { name, startMs: servedMs, endMs });
   }
-  return root;
+  if (work.kind === "write") style.addWrite(tree, root, request, self);
+  for (const step of request.steps ?? []) addRequest(tree, step, self, style, root);
 }
 
 function addWrite(tree: SpanTree, root: string, { parts, startMs, endMs }: KeptRequest, self: MemberId): void {

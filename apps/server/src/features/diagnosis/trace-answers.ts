@@ -61,14 +61,21 @@ export class TraceAnswers {
     };
   }
 
-  /** One trace, wherever it is remembered. */
+  /** One request, wherever it is remembered. For a client's trace it is the slowest, with a list of the others. */
   async show(asked: TraceRequest, trace?: SpanContext): Promise<Told<TraceResponse>> {
     const own = await this.#find(asked);
-    if (own !== undefined) return { answer: own };
+    if (own?.trace?.id === asked.id) return { answer: own };
     const question = TraceRequest.encode(asked);
     const answers = await this.#others.ask(PeerQuestion.trace, question, TraceResponse, { timeoutMs: showMs, trace });
-    const found = answers.find(({ answer }) => answer.trace !== undefined);
-    return found === undefined ? unknown : { answer: found.answer };
+    const found = [...(own === undefined ? [] : [own]), ...answers.map(({ answer }) => answer)];
+    const all = found.flatMap((one) => (one.trace === undefined ? [] : [one.trace, ...one.related]));
+    const [slowest] = found.flatMap((one) => one.trace ?? []).sort(slowestFirst);
+    const shown = slowest && found.find((one) => one.trace === slowest);
+    const related = all
+      .filter((one) => one !== slowest)
+      .sort(slowestFirst)
+      .slice(0, limitDefault);
+    return shown === undefined ? unknown : { answer: { ...shown, related } };
   }
 
   async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
@@ -84,14 +91,15 @@ export class TraceAnswers {
   }
 
   async #find(asked: TraceRequest): Promise<TraceResponse | undefined> {
-    const request = this.#traces.find(asked.id);
+    const [request, ...related] = this.#traces.find(asked.id);
     if (request === undefined) return undefined;
     await this.#traces.complete(request);
     const spans = this.#traces.spansOf(request, asked);
     return TraceResponse.create({
       trace: this.#traces.summaryOf(request),
       spans,
-      silentMembers: [...request.silent],
+      silentMembers: [...new Set((request.steps ?? [request]).flatMap(({ silent }) => silent))],
+      related: related.slice(0, limitDefault).map((one) => this.#traces.summaryOf(one)),
     });
   }
 }

@@ -11,6 +11,7 @@ import {
   WatchResponse,
 } from "@quorate/proto";
 import { type CallInfo, Code, type LocalCall, type LocalCaller, type Status } from "@quorate/transport";
+import type { CallSteps, RequestMark } from "../call-steps.js";
 
 /** A question that the member's own services have refused. */
 export class RefusedError extends Error {
@@ -39,8 +40,10 @@ export interface OwnWatch {
 export class OwnClient {
   readonly #caller: LocalCaller;
   readonly #client: CallInfo;
+  readonly #steps: CallSteps;
 
-  constructor(caller: LocalCaller, client: CallInfo) {
+  constructor(caller: LocalCaller, client: CallInfo, steps: CallSteps) {
+    this.#steps = steps;
     this.#caller = caller;
     this.#client = client;
   }
@@ -63,6 +66,7 @@ export class OwnClient {
    */
   #ask<T>(method: string, request: Uint8Array, codec: MessageCodec<T>): Promise<T> {
     return new Promise((resolve, reject) => {
+      const step = this.#steps.begin(`/etcdserverpb.${method}`);
       let answer: Uint8Array | undefined;
       const call = this.#open(method, {
         message: (parts) => {
@@ -70,11 +74,14 @@ export class OwnClient {
           return true;
         },
         end: (status) => {
+          step.end();
           if (status.code === Code.OK && answer !== undefined) resolve(codec.decode(answer));
           else reject(new RefusedError(status));
         },
       });
       call.request(request);
+      // A local call is the same object for its caller and its handler.
+      step.asked((call as { context?: RequestMark }).context);
     });
   }
 
@@ -84,6 +91,7 @@ export class OwnClient {
     const ended = new Promise<void>((resolve) => {
       end = resolve;
     });
+    void ended.then(this.#steps.begin("/etcdserverpb.Watch/Watch").end);
     const call = this.#open("Watch/Watch", {
       message: (parts) => {
         const response = WatchResponse.decode(Buffer.concat(parts));

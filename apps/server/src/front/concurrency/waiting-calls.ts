@@ -78,7 +78,7 @@ export class WaitingCalls {
     };
     this.#front.joinStreams(stream);
     call.onCancel(() => controller.abort("gone" satisfies WaitEnd));
-    run(new OwnClient(this.#caller, call), controller.signal)
+    run(new OwnClient(this.#caller, call, this.#front.recorder.recordSteps(call)), controller.signal)
       .catch((error: unknown) => {
         if (!(error instanceof RefusedError)) throw error;
         // etcd's services are clients of their own server and pass its errors on without their

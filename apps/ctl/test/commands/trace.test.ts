@@ -113,6 +113,13 @@ describe("trace", () => {
     }
   });
 
+  it("lists the other requests of an application's trace", async () => {
+    const related = [{ ...summary, id: "other", method: "etcdserverpb.KV/Range", explanation: "" }];
+    const answers = { "/quoratepb.Insight/Trace": () => TraceResponse.encode({ trace: summary, related }) };
+    const { stdout } = await runFake(["trace", id], { answers });
+    expect(stdout).toMatch(/\nOther requests of this trace:\n.* other {2}etcdserverpb.KV\/Range\n$/);
+  });
+
   it("refuses more than one id", async () => {
     expect((await runFake(["trace", id, id], member)).exitCode).toBe(128);
   });

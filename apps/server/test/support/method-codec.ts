@@ -9,7 +9,11 @@ const codecs = new Map<string, { request: MessageCodec<unknown>; response: Messa
 
 /** The path of a method like "KV/Put". */
 export const pathOf = (method: string): string =>
-  /^(Insight|Migration)\//.test(method) ? `/quoratepb.${method}` : `/etcdserverpb.${method}`;
+  method.startsWith("Lock/")
+    ? `/v3lockpb.${method}`
+    : /^(Insight|Migration)\//.test(method)
+      ? `/quoratepb.${method}`
+      : `/etcdserverpb.${method}`;
 
 /** The codecs of a method like "KV/Put". */
 export function codecsOf(method: string): { request: MessageCodec<unknown>; response: MessageCodec<unknown> } {

@@ -37,7 +37,7 @@ export class Tenure {
       if (!isLeaseHeard || this.#isWatched || lease.isGivenUp) return;
       // The holder listens only to its lease. Renewals end too, because nobody is expected to release a lost lease.
       const message = `lease ${lease.id.toString(16)} is lost with its lock or leadership: ${error.message}`;
-      lease.lose(new ClientError({ code: "client/lease-lost", message, cause: error }), true);
+      lease.lose(new ClientError({ code: "client/lease-lost", message, cause: error }), true, error);
     });
     lease.quietSignal.addEventListener("abort", this.#onLeaseLost, { once: true });
   }

@@ -114,7 +114,9 @@ class ClosableAddresses implements experimental.Resolver {
     });
     const colon = target.path.indexOf(":");
     const inner = { scheme: target.path.slice(0, colon), path: target.path.slice(colon + 1) };
+    // The resolvers of grpc-js can report after the channel was closed, which would make it connect again.
     const report: experimental.ResolverListener = (found, ...rest) =>
+      signal.aborted ||
       listener(found.ok ? experimental.statusOrFromValue(found.value.map(withSignal)) : found, ...rest);
     this.#inner =
       inner.scheme === zonedScheme

@@ -95,13 +95,13 @@ export class HeldLease implements AsyncDisposable {
   }
 
   /** @internal `mayExist`: the server may still have the lease, so `release` still revokes it. */
-  lose(error: ClientError, mayExist = false): void {
+  lose(error: ClientError, mayExist = false, errorForLocks = error): void {
     if (this.#isOver) return;
     this.#actions.forget();
     if (mayExist) this.#isGivenUp = true;
     else this.#isOver = true;
     this.#controller.abort(error);
-    this.#ended.abort(error);
+    this.#ended.abort(errorForLocks);
     this.#onLost?.(error);
     // Who closes the client knows that its leases are not renewed any more.
     const isExpected = error.code === "client/closed" || this.isHeard;

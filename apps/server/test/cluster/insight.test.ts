@@ -108,7 +108,7 @@ describe("a trace that a member remembers", () => {
     const harness = await mustStart();
     const leader = await harness.led();
     for (let n = 0; n < count; n++) await harness.must(leader, "KV/Put", { key: `l/${n}` });
-    const waiting = harness.begin(leader, "Lock/Lock", { name: "l" });
+    const waiting = harness.begin(leader, "Lock/Lock", { name: Buffer.from("l") });
     for (let n = count - 1; n >= 0; n--) {
       await harness.cluster.advance(500);
       await harness.must(leader, "KV/DeleteRange", { key: `l/${n}` });

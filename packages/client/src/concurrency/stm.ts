@@ -1,4 +1,4 @@
-import { nextTick } from "node:process";
+import process from "node:process";
 import type { Span } from "@opentelemetry/api";
 import { checkType } from "@quorate/common";
 import type { CallOptions } from "../call-options.js";
@@ -83,7 +83,7 @@ export async function runStm<T>(
       throw error;
     }
     // Callbacks that the block has not awaited now run until they end or wait for I/O.
-    await new Promise((resolve) => nextTick(resolve));
+    await new Promise((resolve) => process.nextTick(resolve));
     const { conditions, operations } = view.finish();
     if (operations.length === 0) return result; // reads of one revision are consistent by themselves
     const { lock } = options;

@@ -107,11 +107,11 @@ describe("a trace that a member remembers", () => {
   it.each([1, 10])("of a Lock has its steps, after it has waited for %i others", async (count) => {
     const harness = await mustStart();
     const leader = await harness.led();
-    for (let n = 0; n < count; n++) await harness.must(leader, "KV/Put", { key: `l/${n}` });
-    const waiting = harness.begin(leader, "Lock/Lock", { name: Buffer.from("l") });
+    for (let n = 0; n < count; n++) await harness.must(leader, "KV/Put", { key: `/${n}` });
+    const waiting = harness.begin(leader, "Lock/Lock", {});
     for (let n = count - 1; n >= 0; n--) {
       await harness.cluster.advance(500);
-      await harness.must(leader, "KV/DeleteRange", { key: `l/${n}` });
+      await harness.must(leader, "KV/DeleteRange", { key: `/${n}` });
     }
     await harness.cluster.until(() => waiting.isOver);
     const { traces } = await tracesAt(harness, leader, { method: "v3lockpb.Lock/Lock" });

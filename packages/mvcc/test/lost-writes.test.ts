@@ -2,8 +2,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
+import { readMeta } from "../src/body/format/body-state.js";
+import { metaChecksum } from "../src/body/format/row-checksums.js";
 import { checkDatabase, DatabaseReader, isDamage, isInconsistent, type Mvcc, openMvcc } from "../src/index.js";
-import { buildPorts, realClock, removeScratch, scratchDirectory } from "./support/open.js";
+import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, oneKey, put, remove } from "./support/write.js";
 
 afterEach(removeScratch);
@@ -124,4 +126,45 @@ describe("a scrub of an intact database", () => {
     await expect(Promise.all([scrubbing, ...rewrites])).resolves.toBeDefined();
     await store.close();
   }, 120_000);
+});
+
+describe.each(["authUsers", "authRoles", "lease"])("a row of the side table %s", (bucket) => {
+  const set = (value: string) => (store: Mvcc) => {
+    const transaction = store.begin(nextEntry(store));
+    transaction.setBucket(bucket, "name", Buffer.from(value));
+    transaction.commit();
+  };
+
+  /** @returns a function that undoes the last write to the table's page. */
+  async function revoke(path: string): Promise<() => void> {
+    const before = await edit(path, set("granted"));
+    const after = await edit(path, set("revoked"));
+    const at = pageBytes * Math.floor(after.indexOf("revoked") / pageBytes);
+    before.copy(after, at, at, at + pageBytes);
+    return () => writeFileSync(path, after, { flag: "r+" });
+  }
+
+  it("that keeps its earlier content is found by a scrub and at the start", async () => {
+    const path = `${scratchDirectory()}/db`;
+    const loseWrite = await revoke(path);
+    const store = openMvcc({ path, storeThread: false }, { ...buildPorts(), clock: realClock });
+    loseWrite();
+    await expect(store.scrub({})).rejects.toThrow("was lost");
+    await store.close();
+    expect(() => open(path)).toThrow("was lost");
+  });
+
+  it("may be changed by a release that keeps no digest", async () => {
+    const path = `${scratchDirectory()}/db`;
+    (await revoke(path))();
+    const db = new Database(path);
+    const meta = readMeta(db).set("applied_index", 3);
+    for (const row of [...meta, ["checksum", metaChecksum(meta)]])
+      db.prepare("REPLACE INTO meta VALUES (?, ?)").run(row);
+    db.close();
+    await edit(path, set("changed"));
+    checkDatabase(path);
+    (await revoke(path))();
+    expect(() => checkDatabase(path)).toThrow("was lost");
+  });
 });

@@ -2,6 +2,7 @@ import type { DataFormat } from "../../mvcc.js";
 import { latin1FromBytes } from "../../record/key-range.js";
 import { corruption } from "../verify/corruption.js";
 import type { BodyOpened, BodyState } from "../jobs.js";
+import { addToDigest, storedDigest } from "./bucket-digest.js";
 import { RecordDecoder } from "./record-decoder.js";
 import { bucketChecksum, fenceChecksum, metaChecksum } from "./row-checksums.js";
 import { type Connection, formatOf } from "./schema.js";
@@ -93,7 +94,9 @@ export function readBuckets(db: Connection): BodyOpened["buckets"] {
 export function* walkBuckets(db: Connection): Generator<BodyOpened["buckets"][number]> {
   const format = formatOf(db);
   const rows = db.prepare(`SELECT name, key, value, ${checksumSql(format)} FROM bucket ORDER BY name, key`).raw();
-  let missing = readState(db).bucketRows;
+  const meta = readMeta(db);
+  const { bucketRows, appliedIndex } = stateOf(meta);
+  let [missing, digest] = [bucketRows, 0];
   for (const row of rows.iterate()) {
     missing--;
     const [bucket, key, value, checksum] = row as [string, Uint8Array, Uint8Array, number | null];
@@ -101,9 +104,13 @@ export function* walkBuckets(db: Connection): Generator<BodyOpened["buckets"][nu
     if (!isWellTyped || (format === 2 && checksum !== bucketChecksum(bucket, key, value))) {
       throw corruption(db.name, `a row of the side table "${bucket}" does not match its checksum`);
     }
+    digest = addToDigest(digest, bucket, checksum ?? 0);
     yield { bucket, key: latin1FromBytes(key), value };
   }
   if (format === 2 && missing !== 0) throw corruption(db.name, "the side tables have lost or gained rows");
+  if (format === 2 && digest !== (storedDigest(meta, appliedIndex) ?? digest)) {
+    throw corruption(db.name, "a write to the users, roles, leases, members or alarms was lost");
+  }
 }
 
 /** A flipped bit can change the type of a column. */

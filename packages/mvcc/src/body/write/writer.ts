@@ -4,6 +4,7 @@ import type { Statement } from "better-sqlite3";
 import { bytesFromLatin1 } from "../../record/key-range.js";
 import { PackedChanges } from "../../record/run.js";
 import { metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "../format/body-state.js";
+import { addToDigest, computeDigest, digestNames, storedDigest } from "../format/bucket-digest.js";
 import { ChangeWriter } from "./change-writer.js";
 import { FenceKeeper } from "./fence-keeper.js";
 import type { FenceEdits } from "../format/fences.js";
@@ -34,6 +35,8 @@ export class BodyWriter {
   #changes: ChangeWriter | undefined;
   readonly #putBucket: Statement;
   readonly #deleteBucket: Statement;
+  readonly #getChecksum: Statement;
+  #digest = 0;
   readonly #putMeta: Statement;
 
   constructor(db: Connection) {
@@ -43,6 +46,9 @@ export class BodyWriter {
     this.#pageBytes = db.pragma("page_size", { simple: true }) as number;
     this.#putBucket = db.prepare(`INSERT OR REPLACE INTO bucket VALUES (?, ?, ?${this.#format === 1 ? "" : ", ?"})`);
     this.#deleteBucket = db.prepare("DELETE FROM bucket WHERE name = ? AND key = ?");
+    this.#getChecksum = db
+      .prepare(`SELECT ${this.#format === 1 ? 0 : "checksum"} FROM bucket WHERE name = ? AND key = ?`)
+      .pluck();
     this.#putMeta = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
     this.#meta = readMeta(db);
     this.#slackPages = readSlack(db);
@@ -78,8 +84,10 @@ export class BodyWriter {
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
       const savings = writer?.write(changes, firstSeq, step) ?? noSavings;
-      let { bucketRows } = this.state;
+      let { bucketRows, appliedIndex } = this.state;
+      if (this.#format === 2) this.#digest = storedDigest(this.#meta, appliedIndex) ?? computeDigest(this.#db);
       for (const change of bucketChanges) bucketRows += this.#changeBucket(change);
+      if (this.#format === 2) this.#writeDigest(state.appliedIndex ?? appliedIndex);
       this.writeState(this.#format === 1 || bucketChanges.length === 0 ? state : { ...state, bucketRows });
       this.count(changes.length, savings);
       return this.#fences.settle();
@@ -154,13 +162,26 @@ export class BodyWriter {
     return this.#changes;
   }
 
+  #writeDigest(appliedIndex: number): void {
+    for (const [name, value] of [
+      [digestNames.sum, this.#digest],
+      [digestNames.index, appliedIndex],
+    ] as const) {
+      if (this.#meta.get(name) === value) continue;
+      this.#meta.set(name, value);
+      this.#putMeta.run(name, value);
+    }
+  }
+
   /** @returns how the number of rows has changed. */
   #changeBucket({ bucket, key: text, value }: BucketChange): number {
     const key = bytesFromLatin1(text);
-    const removed = this.#deleteBucket.run(bucket, key).changes;
-    if (value === undefined) return -removed;
+    const former = this.#getChecksum.get(bucket, key) as number | undefined;
+    const checksum = value === undefined || this.#format === 1 ? 0 : bucketChecksum(bucket, key, value);
+    this.#digest = addToDigest(this.#digest, bucket, checksum - (former ?? 0));
+    if (value === undefined) return -this.#deleteBucket.run(bucket, key).changes;
     if (this.#format === 1) this.#putBucket.run(bucket, key, value);
-    else this.#putBucket.run(bucket, key, value, bucketChecksum(bucket, key, value));
-    return 1 - removed;
+    else this.#putBucket.run(bucket, key, value, checksum);
+    return former === undefined ? 1 : 0;
   }
 }

@@ -1,0 +1,25 @@
+// A page whose last write was lost holds rows with valid checksums. The sum of those checksums is therefore committed
+// in `meta`, with the applied index. An older release advances only the index, which makes the sum void.
+import type { Connection } from "./schema.js";
+
+export const digestNames = { sum: "bucket_digest", index: "bucket_digest_index" } as const;
+
+/** The side tables that only log entries change. The tools of older releases edit others without an entry. */
+const digested = ["alarm", "auth", "authRoles", "authUsers", "lease", "members", "members_removed"];
+
+/** @param checksum negative for a row that goes. */
+export function addToDigest(digest: number, bucket: string, checksum: number): number {
+  return digested.includes(bucket) ? (digest + checksum) >>> 0 : digest;
+}
+
+export function storedDigest(meta: ReadonlyMap<string, number>, appliedIndex: number): number | undefined {
+  return meta.get(digestNames.index) === appliedIndex ? meta.get(digestNames.sum) : undefined;
+}
+
+export function computeDigest(db: Connection): number {
+  let digest = 0;
+  for (const row of db.prepare("SELECT name, checksum FROM bucket").raw().iterate()) {
+    digest = addToDigest(digest, ...(row as [string, number]));
+  }
+  return digest;
+}

@@ -60,6 +60,24 @@ describe("a watch", () => {
     expect(seen.events).toEqual(written);
   });
 
+  it("has every progress request answered while the leader fails and another is elected", async () => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    const follower = harness.founders.find((id) => id !== leader) as MemberId;
+    const watch = openWatch(harness, follower, 0);
+    const progress = async (): Promise<PlainMessage[]> => {
+      watch.take();
+      watch.receive(encodeRequest("Watch/Watch", { requestUnion: { kind: "progressRequest", value: {} } }));
+      await harness.cluster.advance(100);
+      return watch.take().map((message) => decodeResponse("Watch/Watch", message));
+    };
+    await harness.must(follower, "KV/Put", { key: "a" });
+    harness.cluster.network.partition([[leader]]);
+    for (let i = 0; i < 40; i++) expect(await progress()).toMatchObject([{ watchId: -1n, header: { revision: 2n } }]);
+    await harness.must(follower, "KV/Put", { key: "b" });
+    expect(await progress()).toMatchObject([{ watchId: -1n, header: { revision: 3n } }]);
+  });
+
   it("at a member that was cut off gets what it has missed once it is back, and nothing twice", async () => {
     const harness = await mustStart();
     const leader = await harness.led();

@@ -313,16 +313,15 @@ describe("a watch revision that is larger than its memory", () => {
   });
 });
 
-it("takes watchers and leases beyond their share while memory is plentiful", async () => {
-  const { harness, world, watch } = await begin();
+it("takes leases beyond their share while memory is plentiful", async () => {
+  const { harness, world } = await begin();
   const refusals = async () => {
     await harness.advance(200);
-    const stream = watch(...Array.from({ length: 20 }, () => ({ key: "k" })));
     const grants = Array.from({ length: 20 }, () => harness.begin("Lease/LeaseGrant", { TTL: 60n }));
     await harness.settle();
-    return [told(stream).filter(({ canceled }) => canceled).length, grants.filter(({ status }) => status?.code).length];
+    return grants.filter(({ status }) => status?.code).length;
   };
-  expect(await refusals()).toEqual([0, 0]);
+  expect(await refusals()).toBe(0);
   world.pressure = "high";
-  expect(await refusals()).toEqual([20, 20]);
+  expect(await refusals()).toBe(20);
 });

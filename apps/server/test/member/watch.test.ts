@@ -1,3 +1,4 @@
+import type { PeerInfo } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { FakeStream } from "../support/fake-call.js";
 import type { Harness } from "../support/harness.js";
@@ -214,6 +215,31 @@ describe("a watch stream", () => {
 });
 
 describe("more watchers than a member has memory for", () => {
+  it.each([
+    ["none", 1000],
+    ["high", 500],
+  ] as const)("are refused to the client that leaks them, and not to others (pressure: %s)", async (level, share) => {
+    const memoryGauge = { pressure: () => level, unsentBytes: () => 0, allocated() {} };
+    const harness = await mustStart({ options: { heapShareBytes: 801_000 }, memoryGauge });
+    const streams: FakeStream[] = [];
+    /** @returns how many watchers a new connection gets. */
+    const create = async (remoteAddress: string, count: number): Promise<number> => {
+      const connection = { remoteAddress, remotePort: streams.length + 1 } as PeerInfo;
+      const stream = harness.stream(pathOf("Watch/Watch"), undefined, { connection });
+      streams.push(stream);
+      for (let i = 0; i < count; i++) send(stream, { kind: "createRequest", value: { key: "k" } });
+      await harness.settle();
+      return messagesOf(stream).filter(({ canceled }) => !canceled).length;
+    };
+    for (let round = 0; round < 2; round++) {
+      expect(await create("10.0.0.2", 1200)).toBe(share + 4);
+      expect(await create("10.0.0.2", 3)).toBe(3);
+      for (let i = 0; i < 60; i++) await create("10.0.0.2", 5);
+      expect([await create("10.0.0.2", 1), await create("10.0.0.3", 2)]).toEqual([0, 2]);
+      for (const stream of streams) stream.cancel();
+    }
+  });
+
   it("are refused with the limit, and taken again when others have ended", async () => {
     const harness = await mustStart({ options: { watchersMax: 3 } });
     const watch = open(harness, { key: "a" }, { key: "b" });

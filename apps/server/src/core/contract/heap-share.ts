@@ -1,6 +1,6 @@
 import type { MemoryGauge } from "./core-options.js";
 
-/** Decides whether one more of something that stays in the V8 heap, a watcher or a lease, is taken. */
+/** Decides whether one more of something that stays in the V8 heap, such as a lease, is taken. */
 export class HeapShare {
   readonly #countMax: number;
   readonly #shareBytes: number;

@@ -55,7 +55,8 @@ export class StreamCatchUp<Handle> {
     this.#scheduled.delete(stream);
     const progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
     this.#spans.stepped(stream, progress);
-    if (progress === "more") this.wake(stream);
+    if (progress === "idle") stream.sink.flush?.();
+    else if (progress === "more") this.wake(stream);
     else if (progress === "waiting") {
       this.#full.add(stream);
       this.#retryLater();

@@ -19,7 +19,6 @@ import {
   type Watcher,
   type WatchHub,
   type WatchSink,
-  type KeyRange,
 } from "@quorate/mvcc";
 import { WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
@@ -35,16 +34,18 @@ import {
   messageBytesMax,
   watchStreamBytesMin,
 } from "../contract/core-options.js";
-import { HeapShare } from "../contract/heap-share.js";
 import type { Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Flow, Flows, WatcherObserver } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import type { Delivered } from "../tracing/proposal-spans.js";
+import { CompactionGrace } from "./compaction-grace.js";
 import { LargeDelivery } from "./large-delivery.js";
+import { ProgressRequests } from "./progress-requests.js";
 import { StreamCatchUp } from "./stream-catch-up.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";
+import { type Allotment, WatcherMemory } from "./watcher-memory.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
@@ -52,8 +53,6 @@ const inFlightBytesMax = 4_194_304;
 const headBytes = 64;
 /** What a delivery costs beside its events, and the bytes beyond which those are not copied at once. */
 const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
-/** What a watcher takes in the heap beside its keys. */
-const watcherBytes = 1200;
 /** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
 const heldMax = 100_000;
 
@@ -62,7 +61,7 @@ export type Watch = {
   readonly id: bigint;
   /** The id as it stands in answers. */
   readonly idField: Uint8Array;
-  readonly range: KeyRange;
+  readonly allotment: Allotment;
   /** The user that it was made for; undefined if authorization was off then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
@@ -90,6 +89,8 @@ type Stream = {
   trace: SpanContext | undefined;
   nextId: bigint;
   inFlightBytes: number;
+  /** Since when much has been in flight without the client taking any of it. */
+  unreadSinceMs: number | undefined;
   /** While it is there, other responses wait in `held`. */
   large: LargeDelivery | undefined;
   held: (readonly Uint8Array[])[];
@@ -109,14 +110,13 @@ export class WatchStreams {
   readonly #progressMs: number;
   /** A response of this size is split, when its client can take that. */
   readonly #fragmentBytes: number;
-  readonly #heap: HeapShare;
+  readonly #heap: WatcherMemory;
   readonly #memory: ResponseMemory;
   readonly #pacer: Pacer;
   readonly #scheduler: Scheduler;
   readonly #flows: Flows;
   readonly #refusals: RefusalLog;
   readonly #streams = new Map<number, Stream>();
-  #watcherBytes = 0;
   #inFlightTotal = 0;
   /**
    * While all streams together have more than this on the way, each gets only `#inFlightBytesMin`,
@@ -131,6 +131,8 @@ export class WatchStreams {
   #deliveryBytesLeft = Number.POSITIVE_INFINITY;
   #delivered: Delivered | undefined;
   readonly #catchUp: StreamCatchUp<Watch>;
+  readonly #grace: CompactionGrace<Watch>;
+  readonly #progressRequests: ProgressRequests<Watch, Stream>;
   #progress: Timer | undefined;
 
   constructor(
@@ -159,6 +161,10 @@ export class WatchStreams {
     this.#hub = parts.hub;
     const stepBytes = () => (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined);
     this.#catchUp = new StreamCatchUp({ hub: parts.hub, scheduler: parts.scheduler, stepBytes }, ports);
+    this.#grace = new CompactionGrace(parts.hub, ({ stream }) => this.#stalledMs(stream), ports.clock);
+    this.#progressRequests = new ProgressRequests(parts.hub, (stream) =>
+      this.#sendAll(stream, [this.#replies.progress(noWatcher, this.#mvcc.revision)]),
+    );
     this.#mvcc = parts.state.mvcc;
     this.#replies = new WatchReplies(parts.headers);
     this.#access = new WatchAccess(parts.state.auth, parts.access);
@@ -166,7 +172,7 @@ export class WatchStreams {
     this.#deliveryBytes = options.deliveryBytes;
     this.#progressMs = options.watchProgressMs;
     this.#fragmentBytes = options.requestBytesMax + grpcOverheadBytes;
-    this.#heap = new HeapShare({ countMax: options.watchersMax, shareBytes: options.heapShareBytes }, ports);
+    this.#heap = new WatcherMemory(options, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
     this.#refusals = new RefusalLog("refused watchers", ports);
@@ -205,6 +211,7 @@ export class WatchStreams {
           return isFull();
         },
         fellBehind: () => this.#catchUp.wake(stream),
+        flush: () => this.#progressRequests.check(stream),
         deliver: (watcher, batch) => this.#deliver(watcher.handle, batch),
         deliverLarge: (watcher, batch) => this.#deliverLarge(watcher.handle, batch),
         compacted: (watcher, revision) => this.#compacted(watcher.handle, revision),
@@ -213,6 +220,7 @@ export class WatchStreams {
       trace: undefined,
       nextId: 0n,
       inFlightBytes: 0,
+      unreadSinceMs: undefined,
       large: undefined,
       held: [],
       progressAtMs: this.#nextProgress(),
@@ -228,13 +236,14 @@ export class WatchStreams {
     this.#inFlightTotal -= stream.inFlightBytes;
     stream.large?.cancel();
     this.#catchUp.forget(stream);
+    this.#progressRequests.forget(stream);
     for (const watch of stream.watches.values()) this.#remove(watch);
   }
 
   #remove(watch: Watch): void {
     if (!watch.stream.watches.delete(watch.id)) return;
     watch.observer?.removed();
-    this.#watcherBytes -= heapBytesOf(watch.range);
+    this.#heap.release(watch.stream.flow, watch.allotment);
     if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
   }
 
@@ -261,7 +270,7 @@ export class WatchStreams {
       case "cancelRequest":
         return this.#cancel(stream, union.value.watchId);
       case "progressRequest":
-        return this.#tellProgress(stream);
+        return this.#progressRequests.add(stream);
       case undefined: // a kind this version does not know is ignored, as in etcd
         return;
     }
@@ -275,6 +284,7 @@ export class WatchStreams {
     const drained = Math.min(bytes, stream.inFlightBytes);
     stream.inFlightBytes -= drained;
     this.#inFlightTotal -= drained;
+    stream.unreadSinceMs = stream.inFlightBytes < this.#inFlightBytesMin ? undefined : this.#clock.monotonicMs();
     stream.large?.resume();
     if (wasFull && !this.#isFull(stream)) this.#catchUp.wake(stream);
   }
@@ -289,6 +299,16 @@ export class WatchStreams {
     return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : inFlightBytesMax);
   }
 
+  #stalledMs(stream: Stream): number {
+    const { unreadSinceMs } = stream;
+    return unreadSinceMs === undefined || !this.#isFull(stream) ? 0 : this.#clock.monotonicMs() - unreadSinceMs;
+  }
+
+  /** The store is about to be compacted to `revision`. */
+  compacting(revision: Revision): void {
+    this.#grace.begin(revision);
+  }
+
   /**
    * Tells the watchers what an entry has changed. Watchers on full streams are moved on later.
    * @param delivered is filled in, for an entry that is traced.
@@ -299,6 +319,7 @@ export class WatchStreams {
     this.#hub.publish(committed);
     this.#deliveryBytesLeft = Number.POSITIVE_INFINITY;
     this.#delivered = undefined;
+    this.#progressRequests.published();
   }
 
   /** @see WatchHub.announce */
@@ -317,7 +338,7 @@ export class WatchStreams {
       if (watches.some(({ user }) => user === undefined) && this.#endsForLogin(stream)) continue;
       for (const watch of watches) {
         if (watch.watcher === undefined) continue;
-        const refusal = this.#access.findLoss(stream.caller, watch.user, watch.range);
+        const refusal = this.#access.findLoss(stream.caller, watch.user, this.#hub.rangeOf(watch.watcher));
         if (refusal !== undefined) this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, refusal));
       }
     }
@@ -325,6 +346,7 @@ export class WatchStreams {
 
   stop(): void {
     this.#catchUp.stop();
+    this.#grace.stop();
     this.#progress?.cancel();
     for (const id of [...this.#streams.keys()]) this.#close(id);
   }
@@ -352,23 +374,36 @@ export class WatchStreams {
       return undefined;
     });
     if ("reason" in plan) return this.#refuse(stream, plan.reason);
-    const { watchers } = this.#hub.stats();
-    if (!this.#heap.takes(watchers, this.#watcherBytes)) {
-      const advice = "spread watchers over more members, or raise --memory-limit";
+    const allotment = this.#heap.take(stream.flow, plan.range);
+    if (allotment === undefined) {
+      const { watchers } = this.#hub.stats();
+      const advice = "cancel unused ones, spread watchers over more members, or raise --memory-limit";
       const reason = `too many watchers: this member has ${watchers} and no memory for more; ${advice}`;
       this.#refusals.add(reason);
       return this.#refuse(stream, reason);
     }
     const id = this.#chooseId(stream, request.watchId);
-    if (id === undefined) return this.#refuse(stream, "mvcc: duplicate watch ID provided on the WatchStream");
+    if (id === undefined) {
+      this.#heap.release(stream.flow, allotment);
+      return this.#refuse(stream, "mvcc: duplicate watch ID provided on the WatchStream");
+    }
     const { range, progressNotify, fragment } = plan;
     const idField = this.#replies.idField(id);
     const observer = this.#flows.observer?.watcherAdded(stream.flow, range);
-    const asked = { id, idField, range, user, progressNotify, fragment, observer };
-    const watch: Watch = { ...asked, stream, watcher: undefined, isFresh: false };
+    const watch: Watch = {
+      id,
+      idField,
+      allotment,
+      user,
+      progressNotify,
+      fragment,
+      observer,
+      stream,
+      watcher: undefined,
+      isFresh: false,
+    };
     stream.watches.set(id, watch);
-    this.#watcherBytes += heapBytesOf(range);
-    this.#memory.allocated(heapBytesOf(range));
+    this.#memory.allocated(allotment.bytes);
     this.#sendAll(stream, [this.#replies.created(id, this.#mvcc.revision)]);
     if (!this.#streams.has(stream.id)) return; // Sending may have ended the stream.
     watch.watcher = this.#hub.add({
@@ -505,13 +540,6 @@ export class WatchStreams {
     this.#sendAll(watch.stream, [this.#replies.compacted(watch.id, compacted)]);
   }
 
-  /** One notice for the whole stream, if all its watchers have seen all there is. */
-  #tellProgress(stream: Stream): void {
-    if (stream.watches.size === 0) return;
-    for (const watch of stream.watches.values()) if (!this.#isCaughtUp(watch)) return;
-    this.#sendAll(stream, [this.#replies.progress(noWatcher, this.#mvcc.revision)]);
-  }
-
   #isCaughtUp(watch: Watch): boolean {
     return watch.watcher !== undefined && this.#hub.isSynced(watch.watcher);
   }
@@ -554,14 +582,10 @@ export class WatchStreams {
   #send(stream: Stream, parts: readonly Uint8Array[], restBytes?: number): void {
     const bytes = lengthOf(parts);
     stream.inFlightBytes += bytes;
+    if (stream.inFlightBytes >= this.#inFlightBytesMin) stream.unreadSinceMs ??= this.#clock.monotonicMs();
     if (this.#streams.has(stream.id)) this.#inFlightTotal += bytes;
     this.#emit({ kind: "watch", stream: stream.id, parts, restBytes });
   }
-}
-
-/** The keys of a watcher are kept as bytes and as text. */
-function heapBytesOf(range: KeyRange): number {
-  return watcherBytes + 2 * (range.kind === "key" ? range.key.length : range.start.length + (range.end?.length ?? 0));
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {

@@ -1,0 +1,63 @@
+import type { Watcher, WatchHub, WatchSink } from "@quorate/mvcc";
+
+/** Requests of one stream that may wait. Further ones share their responses. etcd drops them beyond 128. */
+const waitingMax = 1024;
+
+type Stream<Handle> = Readonly<{
+  sink: WatchSink<Handle>;
+  watches: ReadonlyMap<bigint, Readonly<{ watcher: Watcher<Handle> | undefined }>>;
+}>;
+
+/**
+ * Answers a stream's progress requests as soon as all its watchers have all events. etcd ignores a request while a
+ * watcher lags, but here watchers also lag when the member has postponed their events, so the request waits.
+ */
+export class ProgressRequests<Handle, Owner extends Stream<Handle>> {
+  readonly #hub: WatchHub<Handle>;
+  readonly #respond: (stream: Owner) => void;
+  readonly #waiting = new Map<Owner, number>();
+  /** Streams that wait only because the store has a revision that is not published yet. */
+  readonly #awaitingPublish = new Set<Owner>();
+
+  constructor(hub: WatchHub<Handle>, respond: (stream: Owner) => void) {
+    this.#hub = hub;
+    this.#respond = respond;
+  }
+
+  add(stream: Owner): void {
+    this.#waiting.set(stream, Math.min((this.#waiting.get(stream) ?? 0) + 1, waitingMax));
+    this.check(stream);
+  }
+
+  /** The stream's watchers may have caught up. */
+  check(stream: Owner): void {
+    const requests = this.#waiting.size === 0 ? undefined : this.#waiting.get(stream);
+    if (requests === undefined || this.#hub.progressOf(stream.sink) !== "idle") return;
+    const state = this.#stateOf(stream);
+    if (state === "unpublished") this.#awaitingPublish.add(stream);
+    else this.forget(stream);
+    if (state === "synced") for (let i = 0; i < requests; i++) this.#respond(stream);
+  }
+
+  /** The hub has learned of the store's revision. */
+  published(): void {
+    if (this.#awaitingPublish.size === 0) return;
+    const streams = [...this.#awaitingPublish];
+    this.#awaitingPublish.clear();
+    for (const stream of streams) this.check(stream);
+  }
+
+  forget(stream: Owner): void {
+    this.#waiting.delete(stream);
+    this.#awaitingPublish.delete(stream);
+  }
+
+  /** As in etcd, a stream gets no response while it has no watcher, a compacted one, or one that starts in the future. */
+  #stateOf({ watches }: Owner): "synced" | "unpublished" | "ignored" {
+    for (const { watcher } of watches.values()) {
+      if (watcher === undefined) return "ignored";
+      if (!this.#hub.isSynced(watcher)) return this.#hub.isCatchingUp(watcher) ? "unpublished" : "ignored";
+    }
+    return watches.size === 0 ? "ignored" : "synced";
+  }
+}

@@ -78,6 +78,12 @@ export function checkOptions<Options extends object>(
   }
 }
 
+/** Requires an object with only these properties, because a misspelled option would be ignored. */
+export function checkOptionNames(options: object, names: readonly string[]): void {
+  checkType(options, "options", "object");
+  for (const name of Object.keys(options)) checkOneOf(name, `the name of the option "${name}"`, names);
+}
+
 /**
  * Encodes a string as UTF-8, and returns bytes as they are.
  * @throws TypeError for any other value, and for a string with a lone surrogate, which UTF-8 cannot hold.

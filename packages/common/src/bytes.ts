@@ -23,3 +23,8 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   end[last] = (end[last] as number) + 1;
   return end;
 }
+
+/** A copy of the same class, with its own memory. A Buffer's own `slice` returns a view. */
+export function copyBytes(bytes: Uint8Array): Uint8Array {
+  return Uint8Array.prototype.slice.call(bytes);
+}

@@ -2,3 +2,7 @@
 export { verificationErrorOf } from "./tls/openssl-verdict.js";
 export { FileLocks, type Unlock } from "./system/file-locks.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
+export { checkOptionNames } from "./arguments.js";
+export { copyBytes } from "./bytes.js";
+export { consoleErrorLogger } from "./console-logger.js";
+export { interruptible } from "./interruptible.js";

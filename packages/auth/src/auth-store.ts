@@ -1,8 +1,10 @@
 import { checkInteger, checkNumber, checkType, compareBytes, type LogIndex, withCode } from "@quorate/common";
+import { copyBytes } from "@quorate/common/internal";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { allowed, type Decision, refusals } from "./decision.js";
-import { checkRange, equalRanges, isGrantable, type KeyRange, startOf } from "./key-range.js";
+import { checkRange, equalRanges, isGrantable, type KeyRange, mapKeys, startOf } from "./key-range.js";
 import { noTokens } from "./no-tokens.js";
+import { parseRecords } from "./parse-records.js";
 import {
   type AuthRecord,
   type AuthRevision,
@@ -163,14 +165,15 @@ export class AuthStore {
     checkRange(grant.range);
     if (!keepsInvalid && !isGrantable(grant.range)) throw refused("auth/invalid-range");
     const role = this.#mustFindRole(name);
+    const owned = { access: grant.access, range: mapKeys(grant.range, copyBytes) };
     const grants = [...role.grants];
     const start = startOf(grant.range);
     const place = grants.findIndex((other) => compareBytes(startOf(other.range), start) >= 0);
     const first = grants[place];
-    if (first !== undefined && equalRanges(first.range, grant.range)) grants[place] = grant;
+    if (first !== undefined && equalRanges(first.range, grant.range)) grants[place] = owned;
     else {
       const after = grants.findIndex((other) => compareBytes(startOf(other.range), start) > 0);
-      grants.splice(after < 0 ? grants.length : after, 0, grant);
+      grants.splice(after < 0 ? grants.length : after, 0, owned);
     }
     return this.#changed([this.#setRole({ name, grants })]);
   }
@@ -227,7 +230,12 @@ export class AuthStore {
 
   // Questions. `undefined` as identity is somebody without credentials.
 
-  /** May these keys be read, or written? */
+  /** Whether these keys may be read, or written. */
+  can(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): boolean {
+    return this.authorize(identity, wanted, range).kind === "allowed";
+  }
+
+  /** As `can`, with the reason for a refusal. **A refusal is an object too, and so truthy:** test its `kind`, or use `can`. */
   authorize(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): Decision {
     if (!this.#isEnabled) return allowed;
     if (identity === undefined) return refusals.noCredentials;
@@ -282,21 +290,29 @@ export class AuthStore {
   /**
    * Puts what was kept in the place of everything. Ends the tokens of users that have gone or have another password since: the changes that would have
    * done so were not applied here one by one.
+   * @param records from `records` or from the changes, also after a round trip through JSON. A later record replaces an earlier one.
+   * @throws TypeError if they are invalid or lack the status record. Nothing has changed then.
    */
   restore(records: Iterable<AuthRecord>): void {
+    const parsed = parseRecords(records);
+    // The status comes last, so records that were cut short would disable authentication.
+    if ((this.#isEnabled || parsed.length > 0) && !parsed.some(({ kind }) => kind === "status"))
+      throw withCode("argument/invalid", new TypeError('records are incomplete: none has the kind "status"'));
     const before = [...this.#users.values()];
     this.#users.clear();
     this.#roles.clear();
     this.#rights.clear();
     this.#isEnabled = false;
     this.#revision = firstRevision;
-    for (const record of records) {
+    for (const record of parsed) {
       if (record.kind === "status") {
         this.#isEnabled = record.isEnabled;
         this.#revision = record.revision;
       } else if (record.kind === "user") {
         if (record.user !== undefined) this.#users.set(record.name, record.user);
+        else this.#users.delete(record.name);
       } else if (record.role !== undefined) this.#roles.set(record.name, record.role);
+      else this.#roles.delete(record.name);
     }
     for (const { name, passwordHash } of before) {
       if (this.#users.get(name)?.passwordHash !== passwordHash) this.#tokens.endUser(name);

@@ -1,6 +1,8 @@
+export type { Auth, AuthKeys, AuthOptions } from "./auth.js";
 export { AuthError, type AuthFault } from "./auth-error.js";
 export { AuthSpans } from "./auth-spans.js";
 export { AuthStore } from "./auth-store.js";
+export { createAuth } from "./create-auth.js";
 export type { Decision } from "./decision.js";
 export { type JwtKeyFiles, type JwtMethod, jwtMethods } from "./jwt-keys.js";
 export { JwtTokens, type JwtTokensOptions } from "./jwt-tokens.js";

@@ -50,3 +50,9 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   next.set(key);
   return next;
 }
+
+/** The range with `convert` applied to each of its keys. */
+export function mapKeys(range: KeyRange, convert: (key: Uint8Array) => Uint8Array): KeyRange {
+  if (range.kind === "key") return { kind: "key", key: convert(range.key) };
+  return { kind: "span", start: convert(range.start), end: range.end === undefined ? undefined : convert(range.end) };
+}

@@ -1,3 +1,4 @@
+import { SpanStatusCode } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import type { LogIndex } from "@quorate/common";
 import { describe, expect, it } from "vitest";
@@ -6,6 +7,21 @@ import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "../src/index.js";
 const parent = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 };
 
 describe("AuthSpans", () => {
+  it("fails a span for an unexpected error, but not for a refusal", () => {
+    const exporter = new InMemorySpanExporter();
+    const spans = new AuthSpans(
+      new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test"),
+    );
+    expect(() => spans.issue(parent, () => JSON.parse("{"))).toThrow(SyntaxError);
+    expect(() => spans.issue(parent, () => new AuthStore().passwordHashOf("ann"))).toThrow("auth/not-enabled");
+    expect(
+      exporter.getFinishedSpans().map(({ status, attributes }) => [status.code, attributes["error.type"]]),
+    ).toEqual([
+      [SpanStatusCode.ERROR, undefined],
+      [SpanStatusCode.UNSET, "auth/not-enabled"],
+    ]);
+  });
+
   it("shows the outcome of password, token and permission checks, and no secret", async () => {
     const exporter = new InMemorySpanExporter();
     const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });

@@ -54,6 +54,28 @@ describe("Passwords", () => {
     await expect(passwords.hash("d")).resolves.toBeDefined();
   });
 
+  it("merges concurrent comparisons only if both the password and the hash are equal", async () => {
+    const passwords = new Passwords({ cost: 4 });
+    const other = await passwords.hash("other");
+    const pairs = [
+      ["pw", fromEtcd],
+      ["pw", other],
+      ["other", fromEtcd],
+      ["other", other],
+    ] as const;
+    expect(await Promise.all(pairs.map(([password, hash]) => passwords.matches(password, hash)))).toEqual([
+      true,
+      false,
+      false,
+      true,
+    ]);
+  });
+
+  it("names an argument that is not a string", async () => {
+    await expect(new Passwords().matches("pw", undefined as never)).rejects.toThrow("passwordHash must be");
+    await expect(new Passwords().matches(undefined as never, fromEtcd)).rejects.toThrow("password must be");
+  });
+
   it("compares once for all who come with the same password at the same time", async () => {
     const passwords = new Passwords({ cost: 4, waitingMax: 0 });
     const hash = await passwords.hash("pw");

@@ -21,6 +21,6 @@ const { revision } = store;
 if (await passwords.matches("correct horse", store.passwordHashOf("ann"))) {
   const nonce = makeNonce({ integer: (min, max) => randomInt(min, max + 1) });
   const ann = store.identify(store.login({ user: "ann", revision, nonce, index: 1 as LogIndex }));
-  console.log(store.authorize(ann, "read", { kind: "key", key: key("a/1") }).kind);
+  console.log(store.can(ann, "read", { kind: "key", key: key("a/1") }));
   console.log(store.authorize(ann, "write", { kind: "key", key: key("a/1") }));
 }

@@ -9,7 +9,7 @@ import type { ResponseBody } from "../wire/response-writer.js";
 import { AlarmTable } from "./alarm-table.js";
 import { Compatibility, type StoredMigration } from "./compatibility.js";
 import { Membership } from "./membership.js";
-import { loadAuth } from "./stored-auth.js";
+import { restoreAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
 
 /** Everything apply changes, and what its answers need. */
@@ -115,7 +115,7 @@ export function loadState(
 ): MemberState {
   const { cluster, member, mvcc, lessor, auth } = parts;
   lessor.restore(loadLeases(mvcc));
-  auth.restore(loadAuth(mvcc));
+  restoreAuth(auth, mvcc);
   const membership = new Membership(cluster, mvcc, knownMembers);
   membership.expel(expelled);
   return {
@@ -130,7 +130,7 @@ export function loadState(
 /** A snapshot has replaced the database: everything that is kept in memory of it is read again. */
 export function reloadState({ mvcc, lessor, auth, alarms, membership, compatibility }: MemberState): void {
   lessor.restore(loadLeases(mvcc));
-  auth.restore(loadAuth(mvcc));
+  restoreAuth(auth, mvcc);
   alarms.reload(mvcc);
   membership.reload(mvcc);
   compatibility.reload(mvcc);

@@ -1,4 +1,4 @@
-import type { AuthRecord, AuthRevision, Grant, Role, User } from "@quorate/auth";
+import type { AuthRecord, AuthRevision, AuthStore, Grant, Role, User } from "@quorate/auth";
 import { keyRangeFromWire, type KeyRange } from "@quorate/mvcc";
 import { type Permission, Role as StoredRole, User as StoredUser } from "@quorate/proto";
 import { decodeLeniently } from "../wire/normalize-message.js";
@@ -32,6 +32,11 @@ export function loadAuth(store: { bucket(name: string): ReadonlyMap<string, Uint
       ? []
       : [{ kind: "status", isEnabled: status.get(enabledKey)?.[0] === 1, revision: revisionFrom(revision) } as const]),
   ];
+}
+
+/** A store has no status record before the first change of its users or roles. */
+export function restoreAuth(auth: AuthStore, store: Parameters<typeof loadAuth>[0]): void {
+  auth.restore([{ kind: "status", isEnabled: false, revision: 1 as AuthRevision }, ...loadAuth(store)]);
 }
 
 /** Writes what an entry has changed. */

@@ -1,0 +1,6 @@
+export {
+  type Auth,
+  type AuthKeys,
+  type AuthOptions,
+  createAuth,
+} from "@quorate/auth";

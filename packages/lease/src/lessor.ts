@@ -201,6 +201,14 @@ export class Lessor {
     return lease === undefined ? 0 : durableSeconds(lease);
   }
 
+  /** The time until this lease expires, or without an ID until the next expiry is due. Undefined if there is none. */
+  msUntilExpiry(nowMs: number, id?: LeaseId): number | undefined {
+    checkTime(nowMs);
+    if (id !== undefined) checkId(id);
+    const dueMs = id === undefined ? this.#deadlines.first()?.dueMs : this.#leases.get(id)?.deadlineMs;
+    return dueMs === undefined ? undefined : Math.max(0, dueMs - this.#time.at(nowMs));
+  }
+
   /** True while a lease is past its deadline and not revoked yet, which is when `renew` answers "pending". */
   isOverdue(id: LeaseId, nowMs: number): boolean {
     checkId(id);

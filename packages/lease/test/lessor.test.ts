@@ -271,3 +271,9 @@ describe("events", () => {
     ]);
   });
 });
+
+it("proposes no checkpoint for a lease that it reports as expired", () => {
+  const lessor = buildPrimary({ checkpointIntervalSeconds: 2 });
+  grant(lessor, 1);
+  expect(lessor.tick(10_000)).toEqual({ expired: [1n], checkpoints: [] });
+});

@@ -11,7 +11,7 @@ function cluster(size) {
   const members = voters.map((id) => {
     const log = new MemoryLog();
     const start = { kind: "restart", hardState: undefined, confState: { ...emptyConfState, voters } };
-    return { log, node: new RaftNode({ id, start }, { random, log }) };
+    return { log, node: new RaftNode({ id, start, copiesInput: false, isTracingOn: false }, { random, log }) };
   });
   const deliver = (envelopes) => {
     for (const { from, to, message } of envelopes)

@@ -11,7 +11,10 @@ type Member = { node: RaftNode; log: MemoryLog; applied: number };
 function buildMember(id: MemberId, voters: readonly MemberId[]): Member {
   const log = new MemoryLog();
   const confState = { ...emptyConfState, voters };
-  const node = new RaftNode({ id, start: { kind: "restart", hardState: undefined, confState } }, { random, log });
+  const node = new RaftNode(
+    { id, copiesInput: false, isTracingOn: false, start: { kind: "restart", hardState: undefined, confState } },
+    { random, log },
+  );
   return { node, log, applied: 0 };
 }
 

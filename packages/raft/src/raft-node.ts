@@ -13,6 +13,7 @@ import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
 import { checkConfChange, checkMember, checkStart } from "./check-input.js";
 import { type ConfState, emptyConfState, isMember } from "./conf-change.js";
+import { copyInput } from "./copy-input.js";
 import { startElection } from "./elect.js";
 import type { HardState } from "./entry.js";
 import { readIndexOf } from "./foretell.js";
@@ -31,6 +32,7 @@ import type { PersistRequest, Ready, SoftState } from "./ready.js";
 import { receiveMessage } from "./receive.js";
 import { applyConfChange } from "./reconfigure.js";
 import { tick } from "./tick.js";
+import { ActiveSpans } from "./tracing/active-spans.js";
 import { requestTransfer } from "./transfer.js";
 
 const initialHardState: HardState = { term: 0 as Term, vote: undefined, commit: 0 as LogIndex };
@@ -42,6 +44,8 @@ const initialHardState: HardState = { term: 0 as Term, vote: undefined, commit: 
  */
 export class RaftNode {
   readonly #raft: RaftState;
+  readonly #copiesInput: boolean;
+  readonly #spans: ActiveSpans | undefined;
   /** What was handed out last, to tell what has changed. */
   #softState: SoftState = { leader: undefined, role: "follower" };
   #hardState: HardState = initialHardState;
@@ -50,6 +54,8 @@ export class RaftNode {
   constructor(options: RaftOptions, ports: RaftPorts) {
     checkStart(options, ports);
     const settings = settingsOf(options);
+    this.#copiesInput = options.copiesInput !== false;
+    this.#spans = options.isTracingOn === false ? undefined : new ActiveSpans(options.id);
     const { start } = options;
     const confState = start.kind === "restart" ? restoreConfiguration(start.confState) : emptyConfState;
     this.#raft = createState(settings, ports, confState);
@@ -133,6 +139,15 @@ export class RaftNode {
    * @throws AssertionError, RaftError "raft/invalid-conf-change": broken invariants, after which the process must stop.
    */
   step(input: RaftInput): RaftFault | undefined {
+    const owned = this.#copiesInput ? copyInput(input) : input;
+    if (this.#spans === undefined) return this.#step(owned);
+    const { lastIndex } = this.#raft.log;
+    const fault = this.#step(owned);
+    this.#spans.stepped(owned, fault, this.#raft.log.lastIndex - lastIndex);
+    return fault;
+  }
+
+  #step(input: RaftInput): RaftFault | undefined {
     const raft = this.#raft;
     switch (input.kind) {
       case "propose":
@@ -230,6 +245,7 @@ export class RaftNode {
     };
     log.unstable.accept();
     log.acceptApplying(committed);
+    this.#spans?.ready(ready);
     return ready;
   }
 

@@ -73,10 +73,14 @@ export type RaftOptions = Readonly<{
    * applies it. Default false.
    */
   mayApplyUnstable?: boolean;
+  /** `step` copies the bytes that it keeps. A driver that never modifies them afterwards can turn this off. Default true. */
+  copiesInput?: boolean;
+  /** Proposals and reads are traced under the active OpenTelemetry span. Turn this off if the driver uses `RaftSpans`. Default true. */
+  isTracingOn?: boolean;
 }>;
 
 /** `RaftOptions` with every default filled in. */
-export type RaftSettings = Required<Omit<RaftOptions, "start">>;
+export type RaftSettings = Required<Omit<RaftOptions, "start" | "copiesInput" | "isTracingOn">>;
 
 /** What the core needs from the world. */
 export type RaftPorts = Readonly<{ random: Pick<Random, "integer">; log: RaftLogSource }>;

@@ -242,3 +242,31 @@ describe("a member whose disk is stalled", () => {
     expect(cluster.member(1).node.isLeader).toBe(true);
   });
 });
+
+it("a candidate that was removed during its election becomes a follower when it wins", () => {
+  const member = buildMember(id(1), three);
+  member.node.step({ kind: "campaign" });
+  drain(member);
+  member.node.step({
+    kind: "conf-change-applied",
+    change: { version: 1, change: { kind: "remove", member: id(1) }, context: new Uint8Array() },
+  });
+  for (const from of [id(2), id(3)])
+    member.node.step({ kind: "message", from, message: { kind: "vote-response", term: term(1), isGranted: true } });
+  expect(member.node.status().role).toBe("follower");
+});
+
+it("says why a vote is refused", () => {
+  const vote = { kind: "vote", term: term(1), last: { index: at(0), term: term(0) }, isTransfer: false } as const;
+  const heartbeat = { kind: "heartbeat", term: term(1), commit: at(0), read: undefined } as const;
+  for (const [first, refusal] of [
+    [vote, "already-voted"],
+    [heartbeat, "leader-known"],
+  ] as const) {
+    const member = buildMember(id(1), three);
+    member.node.step({ kind: "message", from: id(2), message: first });
+    member.node.step({ kind: "message", from: id(3), message: vote });
+    drain(member);
+    expect(member.events.at(-1)).toMatchObject({ kind: "vote-answered", candidate: 3n, refusal });
+  }
+});

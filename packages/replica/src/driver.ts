@@ -83,7 +83,14 @@ export class Driver {
     this.#log = new MemoryLog({ ...(snapshot && { base: snapshot }), entries, snapshot: () => this.#snapshotToSend() });
     const confState = snapshot === undefined ? emptyConfState : confStateOf(snapshot.roster);
     this.node = new RaftNode(
-      { id, start: { kind: "restart", hardState, confState }, electionTicks, uncommittedBytesMax: 64 * mebibyte },
+      {
+        id,
+        start: { kind: "restart", hardState, confState },
+        electionTicks,
+        uncommittedBytesMax: 64 * mebibyte,
+        copiesInput: false,
+        isTracingOn: false,
+      },
       { random: ports.random, log: this.#log },
     );
     this.#term = this.node.term;

@@ -139,6 +139,8 @@ function assemble(
       isPreVoteOn: settings.raft.isPreVoteOn,
       readConfirmations: "few",
       isCommitForetold: true,
+      copiesInput: false,
+      isTracingOn: false,
       uncommittedBytesMax: uncommittedBytesMax(settings),
       ...raftMemoryOf(settings),
       ...(settings.raft.messageBytesMax === undefined ? {} : { messageBytesMax: settings.raft.messageBytesMax }),

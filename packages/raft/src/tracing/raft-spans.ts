@@ -46,6 +46,11 @@ export class RaftSpans<Key = string> {
     return this.#entries.size === 0 && this.#reads.isQuiet;
   }
 
+  /** True while a proposal has an open span. */
+  isTraced(key: Key): boolean {
+    return this.#entries.has(key);
+  }
+
   /** Traces a proposal that is about to be stepped: `raft.propose`, `raft.replicate` for each peer, and `raft.commit`. */
   proposed(key: Key, parent: SpanContext): void {
     if (this.#entries.has(key) || this.#entries.size >= tracedMax) return;

@@ -7,7 +7,7 @@ import { createListener, GrpcServices, systemPorts } from "../../packages/transp
 import { say } from "./measure.mjs";
 
 const load = join(import.meta.dirname, "..", "load.mjs");
-const services = new GrpcServices();
+const services = new GrpcServices({ borrowsMessages: true });
 services.unary("/etcdserverpb.KV/Put", (call, message) => call.reply(message));
 const listener = createListener({ services, accepts: "grpcOnly" }, systemPorts());
 const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });

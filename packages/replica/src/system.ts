@@ -43,7 +43,7 @@ export async function listen(
 ): Promise<{ network: GrpcPeerNetwork; stop(): Promise<void> }> {
   const ports = { clock, random, logger, meter };
   const network = createPeerNetwork({ self: peerIdOf(name), ...protocol, tls: tls && { context: tls } }, ports);
-  const services = new GrpcServices();
+  const services = new GrpcServices({ borrowsMessages: true });
   network.register(services);
   const listener = createListener(
     { services, limits: peerListenerLimits, ...(tls && { tls: { context: tls, clientCertificate: "verify" } }) },

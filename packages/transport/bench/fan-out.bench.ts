@@ -20,7 +20,7 @@ for (let c = 0; c < 10; c++) {
 }`;
 
 const calls: StreamCall[] = [];
-const services = new GrpcServices();
+const services = new GrpcServices({ borrowsMessages: true });
 services.bidi("/bench.Feed/Watch", (call) => {
   calls.push(call);
 });

@@ -13,7 +13,7 @@ import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 const generator = fileURLToPath(new URL("./generate-load.ts", import.meta.url));
 
 async function startOwn(): Promise<number> {
-  const services = new GrpcServices();
+  const services = new GrpcServices({ borrowsMessages: true });
   services.unary("/bench.Echo/Unary", (call, message) => call.reply(message));
   return (await createListener({ services }, systemPorts()).listen({ host: "127.0.0.1", port: 0 })).port;
 }

@@ -21,7 +21,7 @@ async function join(self: MemberId, message: (from: MemberId) => void) {
     snapshot: () => undefined,
     answer: () => Promise.reject(new Error("no")),
   });
-  const services = new GrpcServices();
+  const services = new GrpcServices({ borrowsMessages: true });
   network.register(services);
   const listener = createListener({ services, limits: peerListenerLimits }, ports);
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });

@@ -11,7 +11,7 @@ import { createListener, GrpcServices } from "@quorate/transport";
 const requests = Number(process.argv[2] ?? 300_000);
 const generator = fileURLToPath(new URL("./generate-load.ts", import.meta.url));
 
-const services = new GrpcServices();
+const services = new GrpcServices({ borrowsMessages: true });
 services.unary("/bench.Echo/Unary", (call, message) => call.reply(message));
 const pending: (() => void)[] = [];
 const drain = (): void => {

@@ -3,11 +3,23 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { expect, it, vi } from "vitest";
 import { Code } from "../src/index.js";
 
-it("the example in the README is the one that is compiled and run here", async () => {
-  const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+const fences = [...readme.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, fence]) => fence);
+
+it("the first example in the README is short, has no casts, and runs", async () => {
+  const example = readFileSync(new URL("./readme-first-example.ts", import.meta.url), "utf8");
+  expect(example).toBe(fences[0]?.replace('"@quorate/transport"', '"../src/index.js"'));
+  expect(example.trim().split("\n").length).toBeLessThan(20);
+  expect(example).not.toContain(" as ");
+
+  const log = vi.spyOn(console, "log").mockImplementation(() => {});
+  await import("./readme-first-example.js");
+  await expect.poll(() => log.mock.calls).toEqual([["A"], ["B"], ["hello Ann"]]);
+});
+
+it("the second example in the README is the one that is compiled and run here", async () => {
   const example = readFileSync(new URL("./readme-example.ts", import.meta.url), "utf8");
-  const fence = /```ts\n([\s\S]*?)```/.exec(readme)?.[1];
-  expect(example).toBe(fence?.replace('"@quorate/transport"', '"../src/index.js"'));
+  expect(example).toBe(fences[1]?.replace('"@quorate/transport"', '"../src/index.js"'));
 
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   const { listener, port } = await import("./readme-example.js");

@@ -36,7 +36,7 @@ export class RestartForRepair extends Error {}
 /** The process of one member, as the simulation handles it. */
 export class SimMember implements SimulatedProcess {
   readonly member: StartedMember;
-  readonly #services = new GrpcServices();
+  readonly #services = new GrpcServices({ borrowsMessages: true });
   /** Those that are open, or whose client has not read everything yet. */
   readonly #calls: Set<SimUnary | SimStream>;
 

@@ -53,7 +53,7 @@ export class ClientSide {
   readonly calls: CallMetrics;
   readonly #config: Config;
   readonly #ports: ClientSidePorts;
-  readonly #services = new GrpcServices();
+  readonly #services = new GrpcServices({ borrowsMessages: true });
   readonly #gateway: Gateway;
   readonly #work: ConnectionWork;
   readonly #listeners: OpenListener[] = [];

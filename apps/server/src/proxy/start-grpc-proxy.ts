@@ -73,7 +73,7 @@ class GrpcProxy implements RunningProgram {
   readonly #tls: MemberTls | undefined;
   readonly #ports: ProgramPorts;
   readonly #metrics: Metrics;
-  readonly #services = new GrpcServices();
+  readonly #services = new GrpcServices({ borrowsMessages: true });
   readonly #roster: Roster;
   readonly #certificates: CertificateInventory;
   readonly #listeners: Listener[] = [];

@@ -222,7 +222,7 @@ export class ClusterHarness {
         createBackup: this.#given.backup?.(world),
       },
     );
-    const services = new GrpcServices();
+    const services = new GrpcServices({ borrowsMessages: true });
     registerInterceptors(services, member.front, () => {});
     member.register(services);
     const { mvcc } = member.state;

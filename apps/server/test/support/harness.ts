@@ -207,7 +207,7 @@ export class Harness {
       },
     );
     const member = await this.finished(opening);
-    const services = new GrpcServices();
+    const services = new GrpcServices({ borrowsMessages: true });
     registerInterceptors(services, member.front, () => {});
     member.register(services);
     this.#life = { member, services, clock, directory: this.#directory };

@@ -68,7 +68,7 @@ export interface StreamCall extends CallEnd {
   sendParts(parts: readonly Uint8Array[]): boolean;
   /** Sends the response headers now, before any message. */
   sendHead(): void;
-  /** What gets each message. Nothing is read before it is set. `message` is only valid during the call: copy what is to stay. */
+  /** What gets each message. Nothing is read before it is set. With `borrowsMessages`, it is valid only during the callback. */
   onMessage(run: (message: Uint8Array) => void): void;
   /** What to run when the client has sent its last message and it has been handed over. */
   onHalfClose(run: () => void): void;
@@ -79,9 +79,9 @@ export interface StreamCall extends CallEnd {
   readonly queuedBytes: number;
 }
 
-/** Called synchronously while a read is parsed. `message` is only valid during the call: copy what is to stay. */
+/** Called synchronously while a read is parsed. With `borrowsMessages`, `message` is valid only during the callback. */
 export type UnaryHandler = (call: UnaryCall, message: Uint8Array) => void;
-/** One request message, many replies. `message` is only valid during the call. */
+/** One request message, many replies. */
 export type ServerStreamHandler = (call: StreamCall, message: Uint8Array) => void;
 /** Many requests; one reply (`send` and `end`) or many. Called when the head of the request has come. */
 export type StreamHandler = (call: StreamCall) => void;

@@ -1,10 +1,12 @@
 import type { Span } from "@opentelemetry/api";
 import { assert, checkInteger, checkType } from "@quorate/common";
+import { copyBytes } from "@quorate/common/internal";
 import type { PeerInfo } from "../http2/engine.js";
 import type { RequestHead } from "../http2/request-head.js";
 import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
 import type { WheelEntry } from "../wheel.js";
 import type { CallKind, ServerStreamHandler, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from "./call.js";
+import { isPromise } from "./handler-failure.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
 import { checkParts, lengthOf, writeAnswer, writeMessage, writePrefix } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
@@ -141,7 +143,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
       bytes[start] === 0
     ) {
       const isWhole = bytes.readUInt32BE(start + 1) === size && size <= stream.connection.engine.limits.maxReceiveBytes;
-      if (isWhole) return this.dispatch(bytes.subarray(start + 5, end)); // the common case: in place, nothing kept
+      if (isWhole) return this.dispatch(this.forHandler(bytes.subarray(start + 5, end))); // the common case: in place, nothing kept
     }
     if (this.unread !== undefined || !this.isReading) return this.keepUnread(bytes, start, end);
     const at = this.feed(bytes, start, end);
@@ -176,19 +178,24 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.countReceived(message);
     this.stream.endMessage(this.messageRun === undefined ? handled : notHandled);
     if (this.messageRun !== undefined) {
-      this.guarded(this.messageRun, message);
+      this.guarded(this.messageRun, isOwn ? message : this.forHandler(message));
       return this.isReading && !this.isOver;
     }
     if (this.message !== undefined) {
       this.fail(severalRequests);
     } else if (this.stream.connection.hold(message.length)) {
       // It waits for the end of the request, which another read may bring.
-      this.message = isOwn ? message : Uint8Array.prototype.slice.call(message);
+      this.message = isOwn ? message : copyBytes(message);
     } else {
       this.stream.connection.hold(-message.length);
       this.fail(tooMuchUnfinished);
     }
     return !this.isOver;
+  }
+
+  /** @param view part of a buffer that the next read overwrites. */
+  private forHandler(view: Uint8Array): Uint8Array {
+    return this.route.borrowsMessages ? view : copyBytes(view);
   }
 
   private countReceived(message: Uint8Array): void {
@@ -252,10 +259,10 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     const { handler } = this.route;
     try {
       if (this.route.kind === "unary" || this.route.kind === "server-stream") {
-        (handler as UnaryHandler & ServerStreamHandler)(this, message);
+        this.catchRejection((handler as UnaryHandler & ServerStreamHandler)(this, message));
       } else {
         this.isDispatched = true;
-        (handler as StreamHandler)(this);
+        this.catchRejection((handler as StreamHandler)(this));
       }
     } catch (error) {
       this.fail(this.host.failureOf(error, this.route));
@@ -264,10 +271,14 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   private guarded(run: (message: Uint8Array) => void, message: Uint8Array): void {
     try {
-      run(message);
+      this.catchRejection(run(message));
     } catch (error) {
       this.fail(this.host.failureOf(error, this.route));
     }
+  }
+
+  private catchRejection(result: unknown): void {
+    if (isPromise(result)) result.then(undefined, (error) => this.fail(this.host.failureOf(error, this.route)));
   }
 
   onMessage(run: (message: Uint8Array) => void): void {
@@ -467,7 +478,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   onRoom(): void {
-    this.drainRun?.();
+    if (this.drainRun !== undefined) this.guarded(this.drainRun, nothing);
   }
 }
 

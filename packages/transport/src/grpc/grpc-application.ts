@@ -58,9 +58,15 @@ export class GrpcApplication implements Application, ExchangeHost {
     const exchange = new Exchange(stream, head, target.route, this);
     stream.consumer = exchange;
     this.options.tracing?.begin(exchange);
-    const refusal = this.options.services.hasInterceptors ? this.options.services.refusalOf(exchange) : undefined;
-    if (refusal === undefined) exchange.begin();
-    else exchange.fail(refusal);
+    if (this.options.services.hasInterceptors) {
+      try {
+        const refusal = this.options.services.refusalOf(exchange);
+        if (refusal !== undefined) exchange.fail(refusal);
+      } catch (error) {
+        exchange.fail(this.failureOf(error, target.route));
+      }
+    }
+    if (!exchange.isOver) exchange.begin();
     return exchange;
   }
 

@@ -1,3 +1,4 @@
+import { format } from "node:util";
 import { AssertionError, type Logger } from "@quorate/common";
 import { Code, type Status } from "./status.js";
 
@@ -7,7 +8,17 @@ import { Code, type Status } from "./status.js";
  */
 export function handlerFailure(error: unknown, path: string, logger: Logger): Status {
   if (error instanceof AssertionError) throw error;
-  const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  return reportFailure(error, path, logger);
+}
+
+/** Logs the error, and returns a status that reveals nothing of it. */
+export function reportFailure(error: unknown, path: string, logger: Logger): Status {
+  const text = error instanceof Error ? (error.stack ?? error.message) : format(error);
   logger.error("grpc handler failed", { "rpc.method": path, error: text });
   return { code: Code.Internal, message: "internal error" };
+}
+
+/** The types of the callbacks also accept async functions. */
+export function isPromise(result: unknown): result is PromiseLike<unknown> {
+  return typeof (result as PromiseLike<unknown> | undefined)?.then === "function";
 }

@@ -1,5 +1,6 @@
 import type { Span } from "@opentelemetry/api";
 import type { Clock, Logger, Timer, Tracer } from "@quorate/common";
+import { copyBytes } from "@quorate/common/internal";
 import type { PeerInfo } from "../http2/engine.js";
 import type {
   HandledListener,
@@ -10,7 +11,7 @@ import type {
   UnaryCall,
   UnaryHandler,
 } from "./call.js";
-import { handlerFailure } from "./handler-failure.js";
+import { handlerFailure, isPromise } from "./handler-failure.js";
 import { checkParts, lengthOf } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
 import type { GrpcServices, HandledRoute } from "./registry.js";
@@ -182,8 +183,11 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   begin(): void {
     const { options, ports, tracing } = this.#caller;
     tracing?.begin(this);
-    const refusal = options.services.refusalOf(this);
-    if (refusal !== undefined) return this.fail(refusal);
+    this.#guarded(() => {
+      const refusal = options.services.refusalOf(this);
+      if (refusal !== undefined) this.fail(refusal);
+    });
+    if (this.#isOver) return;
     const { timeoutMs } = this.#origin;
     if (timeoutMs !== undefined) {
       if (timeoutMs <= 0) return this.#expire();
@@ -203,10 +207,14 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     }
     this.route.received++;
     this.route.receivedBytes += message.length;
-    if (this.#hasOneRequest) this.#dispatch(message);
-    else if (this.#onMessage === undefined || this.#isPaused) this.#waiting.push(copyOf(message));
-    else this.#hand(message);
+    if (this.#hasOneRequest) this.#dispatch(this.#forHandler(message));
+    else if (this.#onMessage === undefined || this.#isPaused) this.#waiting.push(copyBytes(message));
+    else this.#hand(this.#forHandler(message));
     return !this.#isPaused && this.#waiting.length === 0;
+  }
+
+  #forHandler(message: Uint8Array): Uint8Array {
+    return this.route.borrowsMessages ? message : copyBytes(message);
   }
 
   #dispatch(message: Uint8Array): void {
@@ -219,12 +227,17 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     this.#guarded(() => this.#onMessage?.(message));
   }
 
-  #guarded(run: () => void): void {
+  #guarded(run: () => unknown): void {
     try {
-      run();
+      const result = run();
+      if (isPromise(result)) result.then(undefined, (error) => this.#failWith(error));
     } catch (error) {
-      this.fail(handlerFailure(error, this.path, this.#caller.ports.logger));
+      this.#failWith(error);
     }
+  }
+
+  #failWith(error: unknown): void {
+    this.fail(handlerFailure(error, this.path, this.#caller.ports.logger));
   }
 
   onReading(run: () => void): void {
@@ -366,9 +379,4 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     if (this.span !== undefined) this.#caller.tracing?.end(this, code);
     this.#caller.options.onHandled?.(this, code, this.#startedMs, answer);
   }
-}
-
-/** A Buffer's own `slice` is no copy. */
-function copyOf(bytes: Uint8Array): Uint8Array {
-  return Uint8Array.prototype.slice.call(bytes);
 }

@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { checkType, invalidArgument, withCode } from "@quorate/common";
 
 /** A value of metadata: text, or bytes where the key ends in `-bin`. */
 export type MetadataValue = string | Uint8Array;
@@ -58,6 +58,13 @@ export class Metadata {
 
 /** No metadata. */
 export const emptyMetadata: Metadata = new Metadata();
+
+/** Converts a plain object. A Map is refused, because it would silently count as empty. */
+export function toMetadata(fields: Readonly<Record<string, MetadataValue>>): Metadata {
+  checkType(fields, "metadata", "object");
+  if (Symbol.iterator in fields || fields instanceof Metadata) invalidArgument("metadata", "a plain object", fields);
+  return new Metadata(Object.entries(fields));
+}
 
 function toWire(name: string, value: MetadataValue): readonly [string, string] {
   if (!/^[a-z0-9_.-]+$/.test(name) || name.startsWith("grpc-"))

@@ -1,5 +1,6 @@
 import { checkType, withCode } from "@quorate/common";
 import type { CallKind, Interceptor, ServerStreamHandler, StreamHandler, UnaryHandler } from "./call.js";
+import { isPromise } from "./handler-failure.js";
 import { Code, type Status } from "./status.js";
 
 /** A method that can be called, and how often it was. */
@@ -24,6 +25,7 @@ export interface Route {
 /** A route with what answers it. */
 export interface HandledRoute extends Route {
   readonly handler: UnaryHandler | ServerStreamHandler | StreamHandler;
+  readonly borrowsMessages: boolean;
 }
 
 /** The gRPC methods of a listener. Filled before it listens. */
@@ -31,6 +33,15 @@ export class GrpcServices {
   private readonly routes = new Map<string, HandledRoute>();
   private readonly services = new Set<string>();
   private readonly interceptors: Interceptor[] = [];
+  private readonly borrowsMessages: boolean;
+
+  /**
+   * @param options with `borrowsMessages`, handlers get views of a read buffer that all connections share. That saves a copy,
+   * but a message is then valid only until its callback returns or awaits.
+   */
+  constructor(options: Readonly<{ borrowsMessages?: boolean }> = {}) {
+    this.borrowsMessages = options.borrowsMessages === true;
+  }
 
   /**
    * @param path `/package.Service/Method`. @throws TypeError when it is not that, or taken. So for
@@ -74,6 +85,10 @@ export class GrpcServices {
   refusalOf(call: Parameters<Interceptor>[0]): Status | undefined {
     for (const run of this.interceptors) {
       const status = run(call);
+      if (isPromise(status)) {
+        status.then(undefined, () => {});
+        throw withCode("argument/invalid", new TypeError("an interceptor must be synchronous"));
+      }
       if (status !== undefined) return status;
     }
     return undefined;
@@ -106,6 +121,7 @@ export class GrpcServices {
       method,
       kind,
       handler,
+      borrowsMessages: this.borrowsMessages,
       started: 0,
       handled: new Float64Array(17),
       received: 0,

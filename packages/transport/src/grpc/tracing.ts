@@ -19,7 +19,7 @@ export interface TracedCall extends Pick<CallInfo, "metadata" | "peer"> {
 }
 
 /** Codes that say that the server failed; all others are refusals and leave the span alone (OpenTelemetry, RPC conventions). */
-const failures: ReadonlySet<number> = new Set([
+export const serverFailures: ReadonlySet<number> = new Set([
   Code.Unknown,
   Code.DeadlineExceeded,
   Code.Unimplemented,
@@ -66,7 +66,7 @@ export class CallTracing {
     if (span === undefined) return;
     span.setAttributes(this.conventions.status(code));
     if (code !== Code.OK) span.setAttribute("error.type", this.conventions.errorType(code));
-    if (failures.has(code)) span.setStatus({ code: SpanStatusCode.ERROR });
+    if (serverFailures.has(code)) span.setStatus({ code: SpanStatusCode.ERROR });
     span.end();
   }
 

@@ -97,7 +97,7 @@ export async function startPeer(
     ...changed,
   };
   network.receive(receiver);
-  const services = new GrpcServices();
+  const services = new GrpcServices({ borrowsMessages: true });
   network.register(services);
   const listener = createListener({ services, limits: peerListenerLimits, ...listenerOptions }, ports);
   const { port } = await listener.listen({ host, port: wantedPort });

@@ -2,7 +2,7 @@ import { GrpcServices, type StreamCall, type UnaryCall } from "../../src/index.j
 
 /** A service that echoes, and keeps the calls that it does not answer by itself. */
 export class EchoService {
-  readonly services = new GrpcServices();
+  readonly services = new GrpcServices({ borrowsMessages: true });
   /** Calls of /t.S/Hold and /t.S/Stream, in order. */
   readonly held: UnaryCall[] = [];
   readonly streams: StreamCall[] = [];

@@ -33,7 +33,7 @@ export class WaitingCalls {
   constructor(front: Front, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
     this.#front = front;
     this.#waitingMax = options.waitingMax ?? waitingMaxDefault;
-    const services = new GrpcServices();
+    const services = new GrpcServices({ borrowsMessages: true });
     registerKv(services, front);
     registerLease(services, front);
     registerWatch(services, front);

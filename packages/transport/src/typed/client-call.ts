@@ -1,0 +1,100 @@
+import { type Clock, checkNumber, checkType, type SocketPlace } from "@quorate/common";
+import { checkOptionNames, copyBytes, interruptible } from "@quorate/common/internal";
+import type { CallChannel } from "../calls/call-channel.js";
+import { type MetadataValue, toMetadata } from "../grpc/metadata.js";
+import { Code } from "../grpc/status.js";
+import type { CallSpans } from "./call-spans.js";
+import { GrpcError } from "./grpc-error.js";
+import { Inbox } from "./inbox.js";
+import { type CalledMethod, copySerialized } from "./method.js";
+import { type Messages, sendAll } from "./send-all.js";
+
+/** Options of one call. */
+export type GrpcCallOptions = Readonly<{
+  metadata?: Readonly<Record<string, MetadataValue>> | undefined;
+  /** The call fails with DEADLINE_EXCEEDED after this time, also on the server. Default: no limit. */
+  timeoutMs?: number | undefined;
+  /** Cancels the call, which then fails with the signal's reason. */
+  signal?: AbortSignal | undefined;
+}>;
+
+export type ClientParts = Readonly<{ channel: CallChannel; clock: Clock; spans: CallSpans; place: SocketPlace }>;
+
+/** Starts a call of any kind, and returns its responses. Leaving their loop cancels the call. */
+export function startCall<Request, Response>(
+  { channel, clock, spans, place }: ClientParts,
+  method: CalledMethod<Request, Response>,
+  input: Readonly<{ request: Request }> | Readonly<{ requests: Messages<Request> }>,
+  options: GrpcCallOptions = {},
+): AsyncGenerator<Response> {
+  checkOptionNames(options, ["metadata", "timeoutMs", "signal"]);
+  const { timeoutMs, signal } = options;
+  if (timeoutMs !== undefined) checkNumber(timeoutMs, "options.timeoutMs");
+  if (signal !== undefined) checkType(signal?.addEventListener, "options.signal.addEventListener", "function");
+  signal?.throwIfAborted();
+  const encode = (request: Request): Uint8Array => copySerialized(method.requestSerialize(request));
+  const outgoing = "request" in input ? { message: encode(input.request) } : input;
+  const metadata = new Map(toMetadata(options.metadata ?? {}).wireFields);
+
+  const span = spans.client(method.path, place, metadata);
+  const inbox = new Inbox({ pause: () => stream.pause(), resume: () => stream.resume() });
+  const sending = new AbortController();
+  let isFinished = false;
+  const finish = (code: Code): void => {
+    if (isFinished) return;
+    isFinished = true;
+    timer?.cancel();
+    signal?.removeEventListener("abort", onAbort);
+    span.end(code);
+    if ("requests" in outgoing) sending.abort();
+  };
+  const cancel = (code: Code, outcome?: { error: unknown }): void => {
+    if (isFinished) return;
+    stream.cancel();
+    inbox.abort(outcome);
+    finish(code);
+  };
+  const onAbort = (): void => cancel(Code.Canceled, { error: signal?.reason });
+  const onTimeout = (): void =>
+    cancel(Code.DeadlineExceeded, {
+      error: new GrpcError(Code.DeadlineExceeded, `the call did not end within ${timeoutMs} ms`),
+    });
+  const timer = timeoutMs === undefined ? undefined : clock.after(timeoutMs, onTimeout);
+  signal?.addEventListener("abort", onAbort);
+
+  const stream = channel.stream(
+    { path: method.path, metadata, timeoutMs },
+    {
+      message: (message) => inbox.push(message),
+      ended({ code, message }) {
+        const status = Number.isSafeInteger(code) && code > 0 ? code : Code.Unknown;
+        inbox.end(code === Code.OK ? {} : { error: new GrpcError(status, message) });
+        finish(code);
+      },
+    },
+  );
+  if ("message" in outgoing) {
+    stream.write(outgoing.message);
+    stream.end();
+  } else {
+    const send = (request: Request, resume: () => void): boolean => {
+      stream.write(encode(request), resume);
+      return false;
+    };
+    // A source that fails must not look like a complete stream to the server.
+    sendAll(outgoing.requests, sending.signal, send).then(
+      () => stream.end(),
+      (error) => cancel(Code.Canceled, { error }),
+    );
+  }
+
+  const decode = (message: Uint8Array): Response => {
+    try {
+      return method.responseDeserialize(copyBytes(message) as Buffer);
+    } catch (cause) {
+      cancel(Code.Internal);
+      throw new GrpcError(Code.Internal, "the response cannot be decoded", { cause });
+    }
+  };
+  return interruptible(inbox.read(decode), () => cancel(Code.Canceled));
+}

@@ -1,0 +1,71 @@
+import { checkBytes, checkType, invalidArgument, parseJsonText, withCode } from "@quorate/common";
+import type { CallKind } from "../grpc/call.js";
+
+/**
+ * The path and the codecs of a method. It has the shape of `MethodDefinition` in `@grpc/grpc-js`, so the definitions
+ * that `@grpc/proto-loader` and code generators produce for that library fit.
+ */
+export type GrpcMethod<Request, Response> = Readonly<{
+  /** `/package.Service/Method`. */
+  path: string;
+  /** If present, these two must match how the method is served or called. */
+  requestStream?: boolean;
+  responseStream?: boolean;
+  requestSerialize: (request: Request) => Buffer;
+  requestDeserialize: (bytes: Buffer) => Request;
+  responseSerialize: (response: Response) => Buffer;
+  responseDeserialize: (bytes: Buffer) => Response;
+}>;
+
+/** The parts of a method that a server uses. */
+export type ServedMethod<Request, Response> = Omit<
+  GrpcMethod<Request, Response>,
+  "requestSerialize" | "responseDeserialize"
+>;
+
+/** The parts of a method that a client uses. */
+export type CalledMethod<Request, Response> = Omit<
+  GrpcMethod<Request, Response>,
+  "requestDeserialize" | "responseSerialize"
+>;
+
+/** A method whose messages are JSON. The types are not checked at run time, so a handler validates its request. */
+export function jsonMethod<Request, Response>(path: string): GrpcMethod<Request, Response> {
+  const serialize = (message: unknown): Buffer =>
+    Buffer.from(JSON.stringify(message) ?? invalidArgument("a message", "a JSON value", message));
+  const deserialize = <T>(bytes: Buffer): T => parseJsonText(bytes.toString()) as T;
+  return {
+    path,
+    requestSerialize: serialize,
+    requestDeserialize: deserialize,
+    responseSerialize: serialize,
+    responseDeserialize: deserialize,
+  };
+}
+
+export function checkMethod<Method extends Pick<GrpcMethod<never, never>, "path" | "requestStream" | "responseStream">>(
+  method: Method,
+  kind: CallKind,
+  codecs: readonly (keyof Method & string)[],
+): void {
+  checkType(method, "method (such as the result of jsonMethod)", "object");
+  if (!/^\/[\w.-]+\/[\w.-]+$/.test(method.path))
+    invalidArgument("method.path", "like /package.Service/Method", method.path);
+  for (const name of codecs) checkType(method[name], `method.${name}`, "function");
+  if (method.requestStream === !streamsRequests(kind) || method.responseStream === !streamsResponses(kind))
+    throw withCode("argument/invalid", new TypeError(`${method.path} is not a ${kind} method`));
+}
+
+export function streamsRequests(kind: CallKind): boolean {
+  return kind === "client-stream" || kind === "bidi";
+}
+
+export function streamsResponses(kind: CallKind): boolean {
+  return kind === "server-stream" || kind === "bidi";
+}
+
+/** A serializer may return memory that its caller reuses, and the transport sends it later. */
+export function copySerialized(bytes: Uint8Array): Uint8Array {
+  checkBytes(bytes, "a serialized message");
+  return Buffer.from(bytes);
+}

@@ -1,0 +1,52 @@
+import { setImmediate as nextIteration } from "node:timers/promises";
+import { invalidArgument } from "@quorate/common";
+
+/** The messages of a stream, such as an array or an async generator. */
+export type Messages<T> = (AsyncIterable<T> | Iterable<T>) & object;
+
+/** A source that never waits would otherwise keep timers and other calls from running. */
+const messagesPerIteration = 256;
+
+/**
+ * Sends messages at the receiver's pace. When the signal aborts, the source is closed even if it is waiting for its next message.
+ * @param send returns false to wait until it calls `resume`.
+ */
+export async function sendAll<T>(
+  messages: Messages<T>,
+  signal: AbortSignal,
+  send: (message: T, resume: () => void) => boolean,
+): Promise<void> {
+  const iterator = iteratorOf(messages);
+  let resume: (() => void) | undefined;
+  let closing: Promise<unknown> | undefined;
+  const close = (): void => {
+    closing ??= (async () => iterator.return?.())();
+    // It is awaited only after the pending `next` has settled.
+    closing.catch(() => {});
+    resume?.();
+  };
+  signal.addEventListener("abort", close);
+  try {
+    for (let count = 1; !signal.aborted; count++) {
+      const { done, value } = await iterator.next();
+      if (done === true || signal.aborted) return;
+      await new Promise<void>((resolve) => {
+        resume = resolve;
+        if (send(value, resolve)) resolve();
+      });
+      if (count % messagesPerIteration === 0) await nextIteration();
+    }
+  } finally {
+    signal.removeEventListener("abort", close);
+    close();
+    await closing;
+  }
+}
+
+function iteratorOf<T>(messages: Messages<T>): AsyncIterator<T> | Iterator<T> {
+  if (typeof messages === "object" && messages !== null) {
+    if (Symbol.asyncIterator in messages) return messages[Symbol.asyncIterator]();
+    if (Symbol.iterator in messages) return messages[Symbol.iterator]();
+  }
+  return invalidArgument("a stream of messages", "an iterable or an async iterable", messages);
+}

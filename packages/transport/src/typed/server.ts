@@ -1,0 +1,107 @@
+import { checkNumber, checkType, withCode } from "@quorate/common";
+import { checkOptionNames, consoleErrorLogger } from "@quorate/common/internal";
+import type { CallInfo, CallKind, StreamCall } from "../grpc/call.js";
+import { GrpcServices } from "../grpc/registry.js";
+import { createListener, type ListenerOptions, type ListenerPorts } from "../listener/listener.js";
+import { systemPorts } from "../listener/system-ports.js";
+import { CallSpans } from "./call-spans.js";
+import { checkMethod, type ServedMethod } from "./method.js";
+import type { Messages } from "./send-all.js";
+import { type AnyHandler, type GrpcContext, ServedCall } from "./served-call.js";
+
+/** Options of `createGrpcServer`: TLS, limits, and a Fetch-style handler for HTTP requests on the same port. */
+export type GrpcServerOptions = Pick<ListenerOptions, "tls" | "limits" | "http">;
+
+type Handler<Input, Output> = (input: Input, context: GrpcContext) => Output | Promise<Output>;
+
+/**
+ * A gRPC server with typed, async handlers. Add the methods, and then call `listen`.
+ * A handler that throws a `GrpcError` returns its status. Any other error is logged and returns INTERNAL.
+ */
+export interface GrpcServer extends AsyncDisposable {
+  unary<Request, Response>(method: ServedMethod<Request, Response>, handler: NoInfer<Handler<Request, Response>>): void;
+  /** The handler is usually an async generator. It advances at the client's pace. */
+  serverStream<Request, Response>(
+    method: ServedMethod<Request, Response>,
+    handler: NoInfer<Handler<Request, Messages<Response>>>,
+  ): void;
+  /** Reading the requests throws if the call ends before the client has sent them all. */
+  clientStream<Request, Response>(
+    method: ServedMethod<Request, Response>,
+    handler: NoInfer<Handler<AsyncIterable<Request>, Response>>,
+  ): void;
+  bidi<Request, Response>(
+    method: ServedMethod<Request, Response>,
+    handler: NoInfer<Handler<AsyncIterable<Request>, Messages<Response>>>,
+  ): void;
+  /** Listens on TCP or on a Unix socket. The defaults are 127.0.0.1 and a free port. */
+  listen(address?: Readonly<{ host?: string; port?: number }> | Readonly<{ path: string }>): Promise<{ port: number }>;
+  /** Refuses new calls, and cancels those that still run after `graceMs` (default 5,000). */
+  close(options?: Readonly<{ graceMs?: number }>): Promise<void>;
+}
+
+/** Creates a gRPC server. By default it prints the errors of handlers, and traces calls with the application's SDK. */
+export function createGrpcServer(
+  options: GrpcServerOptions = {},
+  ports: Partial<Omit<ListenerPorts, "meter">> = {},
+): GrpcServer {
+  checkOptionNames(options, ["tls", "limits", "http"]);
+  const { tracer, logger = consoleErrorLogger(), ...others } = ports;
+  const spans = new CallSpans(tracer);
+  const services = new GrpcServices();
+  // Unlike `onCancel`, this also reports a call that the transport fails, and a cancelled handler keeps counting against the stream limit.
+  const onHandled = (call: CallInfo, code: number): void => {
+    if (call.context instanceof ServedCall) call.context.ended(code);
+    else spans.server(call).end(code);
+  };
+  const listener = createListener({ ...options, services, onHandled }, { ...systemPorts(), ...others, logger });
+  let listening: Promise<unknown> | undefined;
+  let closing: Promise<void> | undefined;
+
+  const register =
+    (kind: CallKind) =>
+    <Request, Response>(method: ServedMethod<Request, Response>, handler: AnyHandler): void => {
+      checkMethod(method, kind, ["requestDeserialize", "responseSerialize"]);
+      checkType(handler, "handler", "function");
+      if (listening !== undefined)
+        throw withCode("argument/invalid", new TypeError(`add ${method.path} before calling listen`));
+      const serve = (call: CallInfo, message?: Uint8Array): Promise<void> => {
+        // One class implements the calls of all kinds.
+        const served = new ServedCall(call as StreamCall, method, { span: spans.server(call), logger });
+        call.context = served;
+        return served.run(handler, message);
+      };
+      services[registryMethods[kind]](method.path, serve);
+    };
+
+  const close: GrpcServer["close"] = async (given = {}) => {
+    checkOptionNames(given, ["graceMs"]);
+    const { graceMs = 5000 } = given;
+    checkNumber(graceMs, "options.graceMs");
+    closing ??= Promise.resolve(listening).then(() => listener.stop({ graceMs }));
+    return closing;
+  };
+
+  return {
+    unary: register("unary"),
+    serverStream: register("server-stream"),
+    clientStream: register("client-stream"),
+    bidi: register("bidi"),
+    async listen(address = {}) {
+      checkOptionNames(address, ["host", "port", "path"]);
+      if (closing !== undefined) throw withCode("transport/stopped", new Error("the server is closed"));
+      const bound = listener.listen("path" in address ? address : { host: "127.0.0.1", port: 0, ...address });
+      listening = Promise.allSettled([listening, bound]);
+      return bound;
+    },
+    close,
+    [Symbol.asyncDispose]: () => close(),
+  };
+}
+
+const registryMethods = {
+  unary: "unary",
+  "server-stream": "serverStream",
+  "client-stream": "clientStream",
+  bidi: "bidi",
+} as const;

@@ -1,5 +1,6 @@
 // Translates the reads and writes of a KeyValueStore into those of the underlying store.
-import { checkBytes, checkInteger, checkOneOf, checkType, type Revision, toBytes } from "@quorate/common";
+import { checkBytes, checkInteger, checkType, type Revision, toBytes } from "@quorate/common";
+import { checkOptionNames } from "@quorate/common/internal";
 import { readKey, readRange } from "./decoded.js";
 import type { KeyValueReader, KeyValueTransaction } from "./key-value-types.js";
 import type { Mvcc, WriteTransaction } from "./mvcc.js";
@@ -76,12 +77,6 @@ export function transactionOf<Value>(transaction: WriteTransaction, codec: Codec
     delete: (key) => remove({ kind: "key", key: textCodec.encode(key, "key") }) > 0,
     deletePrefix: (prefix) => remove(rangeOfPrefix(prefix)),
   };
-}
-
-/** An option that is ignored would give a wrong answer, such as the newest value in place of an older one. */
-export function checkOptionNames(options: object, names: readonly string[]): void {
-  checkType(options, "options", "object");
-  for (const name of Object.keys(options)) checkOneOf(name, `the name of the option "${name}"`, names);
 }
 
 function revisionOf(options: Readonly<{ revision?: number }>): Revision | undefined {

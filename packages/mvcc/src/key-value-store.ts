@@ -8,16 +8,10 @@ import {
   type Revision,
   withCode,
 } from "@quorate/common";
-import {
-  bytesCodec,
-  type Codec,
-  checkOptionNames,
-  rangeOfPrefix,
-  readerOf,
-  textCodec,
-  transactionOf,
-} from "./key-value-access.js";
-import type { KeyValueOptions, KeyValueStore } from "./key-value-types.js";
+import { checkOptionNames } from "@quorate/common/internal";
+import { OperationSpans } from "@quorate/common/internal/tracing";
+import { bytesCodec, type Codec, rangeOfPrefix, readerOf, textCodec, transactionOf } from "./key-value-access.js";
+import type { KeyValueOptions, KeyValueStore, KeyValueTransaction } from "./key-value-types.js";
 import { KeyValueWatches } from "./key-value-watches.js";
 import { makeDirectory } from "./make-directory.js";
 import type { MvccOptions, MvccPorts, WriteTransaction } from "./mvcc.js";
@@ -58,7 +52,11 @@ export function openKeyValueStore(
     : open({ ...settings, path }, bytesCodec, ports);
 }
 
-function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<MvccPorts>): KeyValueStore<Value> {
+function open<Value extends string | Uint8Array>(
+  options: MvccOptions,
+  codec: Codec<Value>,
+  ports: Partial<MvccPorts>,
+): KeyValueStore<Value> {
   let failure: Error | undefined;
   let isInTransaction = false;
   let isClosed = false;
@@ -69,6 +67,7 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
   };
   const store = openMvcc({ ...options, lock: true, checks: true }, { ...ports, fatal });
   const watches = new KeyValueWatches(store, codec);
+  const spans = new OperationSpans("@quorate/mvcc", ports.tracer);
 
   function checkUsable(): void {
     if (isClosed) throw new MvccError({ code: "mvcc/closed" });
@@ -76,23 +75,24 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
   }
 
   /** Commits synchronously, and then waits for the disk. */
-  function write(change: (transaction: WriteTransaction) => void): Promise<number> {
+  function write(name: string, apply: () => Revision): Promise<number> {
     // This is thrown instead of rejected, so that it aborts the enclosing transaction.
     if (isInTransaction)
       throw withCode(
         "argument/invalid",
         new TypeError("inside a transaction, write through its argument, not through the store"),
       );
-    return (async () => {
-      const revision = commit(change);
+    return spans.run(name, async (span) => {
+      checkUsable();
+      const revision = apply();
+      span?.setAttribute("mvcc.revision", revision);
       watches.wake();
       await store.checkpoint();
       return revision;
-    })();
+    });
   }
 
   function commit(change: (transaction: WriteTransaction) => void): Revision {
-    checkUsable();
     if (store.isHeadFull()) throw new MvccError({ code: "mvcc/too-much-pending", pendingBytes: store.headBytes() });
     // There is no log, so the index only counts transactions.
     const transaction = store.begin({ index: (store.applied.index + 1) as LogIndex, term: store.applied.term });
@@ -108,8 +108,8 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
     return transaction.commit().revision;
   }
 
-  const transaction: KeyValueStore<Value>["transaction"] = (run) =>
-    write((underlying) => {
+  const transact = (run: (transaction: KeyValueTransaction<Value>) => void): Revision =>
+    commit((underlying) => {
       checkType(run, "the argument of transaction", "function");
       const result: unknown = run(transactionOf(underlying, codec));
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") return;
@@ -120,6 +120,12 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
         new TypeError("the function of a transaction must be synchronous; nothing was written"),
       );
     });
+
+  function compact(revision: number): Revision {
+    checkInteger(revision, "revision");
+    watches.readAhead(revision);
+    return commit((underlying) => underlying.compact(revision as Revision));
+  }
 
   const close = (): Promise<void> => {
     isClosed = true;
@@ -132,16 +138,24 @@ function open<Value>(options: MvccOptions, codec: Codec<Value>, ports: Partial<M
     return store.range(query);
   };
 
+  const reader = readerOf({ range }, codec);
+
   return {
-    ...readerOf({ range }, codec),
+    get: (key, given) => spans.run("mvcc.get", () => reader.get(key, given)),
+    list: (prefix, given) =>
+      spans.run("mvcc.list", (span) => {
+        const entries = reader.list(prefix, given);
+        span?.setAttribute("db.response.returned_rows", entries.length);
+        return entries;
+      }),
     get revision() {
       return store.revision;
     },
-    put: (key, value) => transaction((writer) => writer.put(key, value)),
-    delete: (key) => transaction((writer) => writer.delete(key)),
-    deletePrefix: (prefix) => transaction((writer) => writer.deletePrefix(prefix)),
-    transaction,
-    compact: (revision) => write((underlying) => underlying.compact(revision as Revision)),
+    put: (key, value) => write("mvcc.put", () => transact((writer) => writer.put(key, value))),
+    delete: (key) => write("mvcc.delete", () => transact((writer) => writer.delete(key))),
+    deletePrefix: (prefix) => write("mvcc.delete", () => transact((writer) => writer.deletePrefix(prefix))),
+    transaction: (run) => write("mvcc.txn", () => transact(run)),
+    compact: (revision) => write("mvcc.compact", () => compact(revision)),
     watch(prefix = "", given = {}) {
       checkUsable();
       checkOptionNames(given, ["startRevision", "signal"]);

@@ -74,7 +74,8 @@ export interface KeyValueStore<Value = string> extends KeyValueReader<Value>, As
   compact(revision: number): Promise<number>;
   /**
    * Reports the changes of keys that begin with `prefix`, in order, from `startRevision` or else from now on.
-   * It ends when the signal is aborted or the store is closed, and throws `mvcc/compacted` if it needs discarded history.
+   * It ends when the loop is left, the signal is aborted or the store is closed. It throws `mvcc/compacted` if it starts in
+   * discarded history, or if its consumer is more than about 1 MiB of events behind a compaction.
    */
   watch(
     prefix?: string,

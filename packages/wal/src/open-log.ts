@@ -1,5 +1,15 @@
 import { resolve as resolvePath } from "node:path";
-import { checkInteger, checkPath, checkType, equalBytes, type LogIndex, toBytes, withCode } from "@quorate/common";
+import {
+  checkInteger,
+  checkPath,
+  checkType,
+  equalBytes,
+  type LogIndex,
+  type Span,
+  toBytes,
+  withCode,
+} from "@quorate/common";
+import { OperationSpans } from "@quorate/common/internal/tracing";
 import { scanEntries } from "./entry-scanner.js";
 import type { Log, LogOptions, LogRecord } from "./log.js";
 import { openWal } from "./open-wal.js";
@@ -41,12 +51,19 @@ export async function openLog(
     index: recovered.snapshot.index,
     data: Buffer.from(recovered.snapshot.data),
   };
-  log = new PromisedLog(wal, settings.directory, recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0, snapshot);
+  const spans = new OperationSpans("@quorate/wal", ports.tracer);
+  log = new PromisedLog(
+    { wal, spans },
+    settings.directory,
+    recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0,
+    snapshot,
+  );
   return log;
 }
 
 class PromisedLog implements Log {
   readonly #wal: Wal;
+  readonly #spans: OperationSpans;
   readonly #directory: string;
   /** Rejects each write that is not on disk yet. */
   readonly #pending = new Set<(error: Error) => void>();
@@ -58,8 +75,14 @@ class PromisedLog implements Log {
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(wal: Wal, directory: string, lastIndex: number, snapshot: LogRecord | undefined) {
+  constructor(
+    { wal, spans }: { wal: Wal; spans: OperationSpans },
+    directory: string,
+    lastIndex: number,
+    snapshot: LogRecord | undefined,
+  ) {
     this.#wal = wal;
+    this.#spans = spans;
     this.#directory = directory;
     this.#lastIndex = this.#appendedIndex = lastIndex;
     this.#snapshot = snapshot;
@@ -77,12 +100,17 @@ class PromisedLog implements Log {
   async append(data: Parameters<Log["append"]>[0], ...more: unknown[]): Promise<number> {
     if (more.length > 0)
       throw withCode("argument/invalid", new TypeError("append takes one argument; pass several entries as an array"));
+    return this.#spans.run("wal.append", (span) => this.#append(data, span));
+  }
+
+  async #append(data: Parameters<Log["append"]>[0], span: Span | undefined): Promise<number> {
     const first = this.#appendedIndex + 1;
     const entries = Array.from(Array.isArray(data) ? data : [data], (one, position) => ({
       index: (first + position) as LogIndex,
       data: toBytes(one, "data"),
     }));
     const last = first + entries.length - 1;
+    span?.setAttributes({ "wal.index": first, "wal.entries": entries.length });
     await this.#write((done) => {
       this.#wal.append({ entries, mustSync: true }, () => {
         this.#lastIndex = last;
@@ -100,7 +128,11 @@ class PromisedLog implements Log {
     return readEntries(this.#directory, from ?? oldest, this.#lastIndex);
   }
 
-  async saveSnapshot(index: number, data: string | Uint8Array = ""): Promise<void> {
+  saveSnapshot(index: number, data: string | Uint8Array = ""): Promise<void> {
+    return this.#spans.run("wal.snapshot", () => this.#saveSnapshot(index, data));
+  }
+
+  async #saveSnapshot(index: number, data: string | Uint8Array): Promise<void> {
     checkInteger(index, "index", this.#coveredIndex);
     if (index > this.#appendedIndex) {
       throw withCode(

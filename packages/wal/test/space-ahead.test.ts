@@ -1,8 +1,8 @@
-import { statSync } from "node:fs";
+import { globSync, statSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { RealDisk } from "../src/index.js";
 import { nextSegmentFile, SpaceAhead } from "../src/space-ahead.js";
-import { temporaryDirectory } from "./fixtures.js";
+import { mustOpen, temporaryDirectory } from "./fixtures.js";
 
 const mib = 1024 * 1024;
 const segmentBytesMax = 16 * mib;
@@ -55,4 +55,12 @@ describe("SpaceAhead", () => {
     expect(ahead.isShort(mib)).toBe(true);
     expect(prepareAll(ahead, mib)).toBe(16);
   });
+});
+
+it("a log with a thread has space for its first batches when it opens", async () => {
+  const directory = temporaryDirectory();
+  const { wal } = await mustOpen({ directory, thread: true, segmentBytesMax });
+  const [allocated] = globSync(`${directory}/*.wal`).map((path) => statSync(path).blocks * 512);
+  await wal.close();
+  expect(allocated).toBeGreaterThanOrEqual(mib / 4);
 });

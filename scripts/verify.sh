@@ -17,14 +17,37 @@ fi
 shift
 pnpm="npx --yes pnpm@12.21.0"
 $pnpm install --frozen-lockfile --prefer-offline --reporter=append-only
-$pnpm exec biome check "$directory"
-$pnpm exec node scripts/tidy/main.mjs
-# The reference pages, the scripts and the released programs use built packages, and a change can break any of them.
-$pnpm run build
-for step in check:exports unused docs:check check:scripts; do $pnpm run "$step"; done
-# The leading dots add the package's dependents, whose types break when its interface changes.
-$pnpm exec turbo run check --filter="...{./$directory}" --output-logs=errors-only
-$pnpm exec turbo run test --filter=@quorate/tests-released --output-logs=errors-only
-$pnpm --dir "$directory" run --if-present test "$@"
+
+failed=
+# Usage: check LABEL [arguments of pnpm]. A failure does not stop the other checks.
+check() {
+  label=$1
+  shift
+  echo "== $label"
+  $pnpm "$@" || failed="$failed
+  $label: pnpm $*"
+}
+
+check tests --dir "$directory" run --if-present test "$@"
 # The state machine's model lives with the server, which also runs it against a whole member.
-[ "${directory##*/}" != state-machine ] || $pnpm --dir apps/server run test model/state-machine
+[ "${directory##*/}" != state-machine ] || check model --dir apps/server run test model/state-machine
+check lint exec biome check "$directory"
+check rules exec node scripts/tidy/main.mjs
+check exports run check:exports
+# The remaining checks use built packages, and a change can break any of them.
+before=$failed
+check build run build
+if [ "$failed" = "$before" ]; then
+  for step in unused docs:check check:scripts; do check "$step" run "$step"; done
+  # The leading dots add the package's dependents, whose types break when its interface changes.
+  check types exec turbo run check --filter="...{./$directory}" --continue=always --output-logs=errors-only
+  check released exec turbo run test --filter=@quorate/tests-released --output-logs=errors-only
+else
+  failed="$failed
+  (the checks that need the build did not run)"
+fi
+if [ -n "$failed" ]; then
+  echo "FAILED checks of $directory:$failed" >&2
+  exit 1
+fi
+echo "all checks of $directory passed"

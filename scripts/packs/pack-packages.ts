@@ -13,6 +13,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { mainExports } from "../docs/library-api/main-exports.ts";
 import { renderReference } from "../docs/library-api/render.ts";
 import { openRepository, type Repository } from "../docs/repository.ts";
 import { pagesOf } from "./package-pages.ts";
@@ -90,6 +91,7 @@ export function referenceOf(name: string): string {
   return renderReference(
     manifest.name,
     join(directoryOf(name), name === product ? (manifest.types ?? "") : "dist/index.d.ts"),
+    mainExports[name],
   );
 }
 

@@ -11,11 +11,15 @@ const groups: Readonly<Record<string, string>> = {
   TSTypeAliasDeclaration: "Types",
 };
 const supporting = "Supporting types";
+const main = "Main API";
 
 type Entry = Readonly<{ title: string; group: string; anchor: string }>;
 
-/** @param entryFile the declaration file of the package's entry point. */
-export function renderReference(packageName: string, entryFile: string): string {
+/**
+ * @param entryFile the declaration file of the package's entry point.
+ * @param mainNames come first, in this order. If there are any, all other exports are marked as advanced.
+ */
+export function renderReference(packageName: string, entryFile: string, mainNames: readonly string[] = []): string {
   const root = new DeclarationFile(entryFile);
   const entries = new Map<Declaration, Entry>();
   const add = (declaration: Declaration, title: string, group: string): void => {
@@ -24,12 +28,13 @@ export function renderReference(packageName: string, entryFile: string): string 
     entries.set(declaration, { title, group, anchor: `api-${title.toLowerCase()}${taken === 0 ? "" : `-${taken}`}` });
   };
   const notes: string[] = [];
-  for (const name of root.exportedNames) {
+  const ranked = (group: string): string => (mainNames.length === 0 ? group : `Advanced ${group.toLowerCase()}`);
+  for (const name of new Set([...mainNames, ...root.exportedNames])) {
     const found = root.findExport(name);
     if (found === undefined) throw new Error(`${packageName}: the export ${name} has no declaration`);
     if (typeof found === "string") notes.push(`\`${name}\` is re-exported from \`${found}\`.`);
     else if (entries.has(found)) notes.push(`\`${name}\` is another name for \`${entries.get(found)?.title}\`.`);
-    else add(found, name, groupOf(found));
+    else add(found, name, mainNames.includes(name) ? main : ranked(groupOf(found)));
   }
   // The loop also visits what it adds. A class that is not exported is an implementation detail.
   for (const declaration of entries.keys()) {
@@ -41,10 +46,10 @@ export function renderReference(packageName: string, entryFile: string): string 
   const linkTo = (entry: Entry): string => `[\`${entry.title}\`](#${entry.anchor})`;
   const index: string[] = [];
   const sections: string[] = [];
-  for (const group of new Set([...Object.values(groups), supporting])) {
+  for (const group of new Set([main, ...Object.values(groups).map(ranked), supporting])) {
     const members = [...entries].filter(([, entry]) => entry.group === group);
     if (members.length === 0) continue;
-    members.sort(([, a], [, b]) => a.title.localeCompare(b.title, "en"));
+    if (group !== main) members.sort(([, a], [, b]) => a.title.localeCompare(b.title, "en"));
     sections.push(`## ${group}`);
     if (group === supporting)
       sections.push("The declarations above use these names, but the package does not export them.");
@@ -57,6 +62,10 @@ export function renderReference(packageName: string, entryFile: string): string 
     }
   }
   const head = [`# ${packageName}: API reference`, "Generated from the package's type declarations."];
+  if (mainNames.length > 0)
+    head.push(
+      "Most programs need only the main API. The advanced exports are stable too, but leave more to their caller.",
+    );
   return `${[...head, ...index, ...notes, ...sections].filter((text) => text !== "").join("\n\n")}\n`;
 }
 

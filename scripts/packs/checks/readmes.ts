@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { findFreePort } from "../../../tests/harness/dist/index.js";
 import { closureOf, directoryOf, libraries, manifestOf, product, root, tarballOf } from "../pack-packages.ts";
 import { type Context, run } from "./context.ts";
+import { checkTrace, sdkDependencies, tracedPackages } from "./traces.ts";
 
 /** An example that serves until it is stopped has done its work when it has said so. */
 const lastWords = /^serving$/m;
@@ -21,12 +22,18 @@ export async function checkReadmes({ work, check }: Context): Promise<void> {
   );
   await run(workspace, "pnpm", "install", "--prefer-offline", "--no-frozen-lockfile");
   for (const name of libraries) await check(`README of ${name}`, () => checkExamples(name, join(workspace, name)));
+  for (const name of tracedPackages) await check(`trace of ${name}`, () => checkTrace(name, join(workspace, name)));
 }
 
 function writeProject(name: string, project: string, work: string): void {
   const tarballs = closureOf([name]).map((one) => [manifestOf(one).name, `file:${tarballOf(one, work)}`]);
   const tools = manifestOf(product).devDependencies;
-  const dependencies = { ...Object.fromEntries(tarballs), "@types/node": tools?.["@types/node"] };
+  const dependencies = {
+    ...Object.fromEntries(tarballs),
+    "@types/node": tools?.["@types/node"],
+    ...(tracedPackages.includes(name) && sdkDependencies),
+    ...(name === "transport" && { "@grpc/grpc-js": manifestOf(name).devDependencies?.["@grpc/grpc-js"] }),
+  };
   mkdirSync(project, { recursive: true });
   writeFileSync(join(project, "package.json"), JSON.stringify({ name, private: true, type: "module", dependencies }));
 }

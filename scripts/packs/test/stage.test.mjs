@@ -96,3 +96,11 @@ it("shows options as a table, follows supporting types, and hides what is intern
   }
   assert.doesNotMatch(page, /Secret|hidden|#private/);
 });
+
+it("puts the main exports first, and marks the others as advanced", () => {
+  const file = join(work, "ranked.d.ts");
+  writeFileSync(file, "export declare function fast(): void; export declare function open(): Db; export type Db = 1;");
+  const headings = renderReference("demo", file, ["open", "Db"]).match(/^##.*/gm);
+  assert.deepEqual(headings, ["## Main API", "### open", "### Db", "## Advanced functions", "### fast"]);
+  assert.throws(() => renderReference("demo", file, ["gone"]), /gone has no declaration/);
+});

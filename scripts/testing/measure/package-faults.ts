@@ -27,8 +27,9 @@ export async function packageFaults(workspace: Workspace, name: string, { seed, 
     // The tests that are named after the file or its folder catch most faults, so they run first.
     const words = [basename(fault.path, ".ts"), basename(dirname(fault.path))];
     const near = testFiles.filter((file) => words.some((word) => file.includes(word)));
-    const others = vitest(near.map((file) => `--exclude ${file}`).join(" "));
-    const failure = await workspace.failureOf(near.length === 0 ? others : `${vitest(near.join(" "))} && ${others}`);
+    const failure = await workspace.failureOf(
+      near.length === 0 ? vitest() : `${vitest(near.join(" "))} && ${vitest()}`,
+    );
     await workspace.run("git checkout --quiet .");
     if (failure === undefined) survivors.push(number);
     const result =

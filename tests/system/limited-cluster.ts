@@ -5,7 +5,7 @@ import { ControlGroup, type Limits } from "../../bench/control-group.ts";
 import { anonymousBytesOf } from "../../bench/process-usage.ts";
 import { Cluster, type MemberProcess, memberBinary, until } from "../harness/dist/index.js";
 
-export const limitBytes = 256 * 2 ** 20;
+const limitBytes = 256 * 2 ** 20;
 
 export type Member = MemberProcess;
 

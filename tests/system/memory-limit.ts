@@ -1,5 +1,5 @@
 // Runs three members, each in a cgroup of 256 MiB and without any memory flag, through the loads that take the most memory.
-// Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
+// An argument sets another limit in MiB. Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:http2";
@@ -7,7 +7,9 @@ import { connect as connectTcp } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
 import { keyOf } from "../../bench/load/requests.mjs";
-import { LimitedCluster, limitBytes, type Member } from "./limited-cluster.ts";
+import { LimitedCluster, type Member } from "./limited-cluster.ts";
+
+const limitBytes = Number(process.argv[2] ?? 256) * 2 ** 20;
 
 type Response = { status: string; message: string; bytes: number };
 
@@ -73,7 +75,10 @@ async function metric({ clientPort: port }: Member, name: string): Promise<numbe
 }
 
 // With so few entries kept, a member that was down gets a snapshot and not the leader's WAL.
-const cluster = await LimitedCluster.prepare({ environment: { ETCD_SNAPSHOT_CATCHUP_ENTRIES: "10" } });
+const cluster = await LimitedCluster.prepare({
+  limits: { memoryBytes: limitBytes },
+  environment: { ETCD_SNAPSHOT_CATCHUP_ENTRIES: "10" },
+});
 const [first, second, third] = cluster.members;
 const putLarge = (member: Member, total: number) =>
   many(member, { total, atOnce: 100 }, (i) => [

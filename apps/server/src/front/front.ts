@@ -114,7 +114,7 @@ export class Front {
     this.#arrivals.push({ sinceMs: ports.clock.monotonicMs(), serials: [] });
     const electionMs = electionTimeoutMs(options.raft);
     this.leaderStreams = new LeaderStreams(() => this.#state.leader !== undefined, { electionMs }, ports);
-    this.#sweeper = ports.clock.after(sweepMs, () => this.#sweep());
+    this.#sweeper = ports.clock.after(sweepMs, () => this.#sweep(), "coarse");
   }
 
   /** What the core last said of itself. */
@@ -367,7 +367,7 @@ export class Front {
     for (const { sinceMs, serials } of due) {
       for (const serial of serials) this.#expire(serial, Math.max(0, nowMs - sinceMs - sweepMs));
     }
-    this.#sweeper = this.#clock.after(sweepMs, () => this.#sweep());
+    this.#sweeper = this.#clock.after(sweepMs, () => this.#sweep(), "coarse");
   }
 
   #expire(serial: number, waitedMs: number): void {

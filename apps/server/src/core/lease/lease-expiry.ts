@@ -103,7 +103,7 @@ export class LeaseExpiry {
     if (this.#isLeading) return;
     this.#isLeading = true;
     this.#state.lessor.promote(this.#clock.monotonicMs(), extendMs);
-    this.#timer = this.#clock.after(lookMs, () => this.#look());
+    this.#timer = this.#clock.after(lookMs, () => this.#look(), "coarse");
   }
 
   /**
@@ -231,7 +231,7 @@ export class LeaseExpiry {
   }
 
   #look(): void {
-    this.#timer = this.#clock.after(lookMs, () => this.#look());
+    this.#timer = this.#clock.after(lookMs, () => this.#look(), "coarse");
     this.#inFlight.prune(this.#progress.applied.index);
     this.#recoverLostProposals();
     // A leader that cannot confirm its leadership refuses renewals, so it must not end leases either.

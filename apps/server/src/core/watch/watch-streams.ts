@@ -226,7 +226,7 @@ export class WatchStreams {
       progressAtMs: this.#nextProgress(),
     };
     this.#streams.set(id, stream);
-    this.#progress ??= this.#clock.after(this.#progressMs, () => this.#tickProgress());
+    this.#progress ??= this.#clock.after(this.#progressMs, () => this.#tickProgress(), "coarse");
   }
 
   #close(id: number): void {
@@ -554,7 +554,7 @@ export class WatchStreams {
       }
       nextMs = Math.min(nextMs, stream.progressAtMs - now);
     }
-    this.#progress = this.#clock.after(Math.max(1, nextMs), () => this.#tickProgress());
+    this.#progress = this.#clock.after(Math.max(1, nextMs), () => this.#tickProgress(), "coarse");
   }
 
   #notify(stream: Stream): void {

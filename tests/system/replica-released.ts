@@ -108,6 +108,23 @@ for (const name of names) await compared(name, 3);
 warnings.length = 0;
 
 for (const name of names) await restart(name, released);
+if (version === "0.3.0") {
+  // Its mark of divergence survives the upgrade, also while no other member runs.
+  totals.set("c", -1);
+  await add("a", 1);
+  await until("the mark", () => get("c").status().isDiverged);
+  for (const name of names) await get(name).close();
+  await open("c", current);
+  assert.equal(get("c").status().isDiverged, true);
+  for (const name of ["a", "b"]) await open(name, current);
+  await until("c to reach a", () =>
+    get("c")
+      .status()
+      .members.every(({ isReachable }) => isReachable),
+  );
+  await get("c").adoptState("a");
+  assert.equal(get("c").status().isDiverged, false);
+}
 for (const name of names) await get(name).close();
 await current.recoverReplica(optionsOf("c"));
 await open("c", current);

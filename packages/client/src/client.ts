@@ -222,11 +222,7 @@ export class Client implements AsyncDisposable {
 
   /** Takes the lock if it is free. @returns undefined if another call holds it or is ahead in its queue. @throws ClientError */
   tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
-    return traced(this.#caller.ports.tracer, "client.try-lock", async (span) => {
-      const lock = await tryLock(this.#ports(), name, options);
-      span.setAttribute("client.acquired", lock !== undefined);
-      return lock;
-    });
+    return traced(this.#caller.ports.tracer, "client.try-lock", (span) => tryLock(this.#ports(), name, options, span));
   }
 
   /** The election of this name. */

@@ -1,3 +1,4 @@
+import type { Span } from "@opentelemetry/api";
 import type { CallOptions } from "../call-options.js";
 import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
@@ -82,14 +83,19 @@ export async function acquireLock(
 }
 
 /** @returns undefined where `acquireLock` would wait for another call. */
-export async function tryLock(ports: LinePorts, name: Bytes, options: LockOptions): Promise<Lock | undefined> {
+export async function tryLock(
+  ports: LinePorts,
+  name: Bytes,
+  options: LockOptions,
+  span: Span,
+): Promise<Lock | undefined> {
   const taken = new ClientError({ code: "client/conflict", message: "the lock is taken" });
-  try {
-    return await acquireLock(ports, name, options, () => {
-      throw taken;
-    });
-  } catch (error) {
-    if (error === taken) return undefined;
-    throw error;
-  }
+  const giveUp = () => {
+    throw taken;
+  };
+  const lock = await acquireLock(ports, name, options, giveUp).catch((error) =>
+    error === taken ? undefined : Promise.reject(error),
+  );
+  span.setAttribute("client.acquired", lock !== undefined);
+  return lock;
 }

@@ -22,8 +22,8 @@ export function spanListProblems(repository: Repository, pagePath: string): stri
 }
 
 function namesIn(source: string): string[] {
-  // Metric definitions have dotted names too, in the property `name`.
-  const literals = captures(source, `(?<!\\bname: )"(${dottedName})"`);
+  // Metric definitions have dotted names too, in the property `name`, and so do the arguments that a check names.
+  const literals = captures(source, `(?<!\\bname: )"(?!options\\.)(${dottedName})"`);
   // A name such as `lease.${operation}` takes each value of that parameter's union type.
   const templates = [...source.matchAll(/`([a-z]+)\.\$\{(\w+)\}`/g)].flatMap(([, prefix, parameter]) =>
     captures(source, `\\b${parameter}: ((?:"[a-z-]+"(?: \\| )?)+)`)

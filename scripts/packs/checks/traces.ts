@@ -6,7 +6,13 @@ import { run } from "./context.ts";
 /** Paths of spans below the application's span, which the examples of each README must produce. */
 const expectedPaths: Readonly<Record<string, readonly string[]>> = {
   auth: ["auth.password", "auth.login", "auth.permission"],
-  client: ["etcdserverpb.KV/Put"],
+  client: [
+    "etcdserverpb.KV/Put",
+    "client.transact > etcdserverpb.KV/Txn",
+    "client.lock",
+    "client.campaign",
+    "client.watch",
+  ],
   lease: ["lease.grant", "lease.renew"],
   mvcc: ["mvcc.put", "mvcc.txn", "mvcc.get", "mvcc.list"],
   raft: ["raft.propose", "raft.replicate", "raft.commit", "raft.read-index"],

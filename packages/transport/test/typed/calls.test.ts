@@ -43,7 +43,7 @@ it("calls a grpc-js server", async () => {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
   const echo = { ...rawMethod, requestStream: true, responseStream: true };
-  server.addService({ echo }, { echo: (call: ServerDuplexStream<Buffer, Buffer>) => call.pipe(call) });
+  server.addService({ echo }, { echo: (call: ServerDuplexStream<unknown, unknown>) => call.pipe(call) });
   const port = await new Promise((resolve) =>
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (_, bound) => resolve(bound)),
   );

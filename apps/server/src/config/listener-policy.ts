@@ -35,7 +35,7 @@ export function listenerPolicy(
   switch (kind) {
     case "peer": {
       const { listener } = peerLimitsFor(config.limits.requestBytesMax);
-      return { ...common, limits: { ...listener, keepAliveTimeoutMs: config.raft.readTimeoutMs } };
+      return { ...common, limits: { ...httpTimeouts, ...listener, keepAliveTimeoutMs: config.raft.readTimeoutMs } };
     }
     case "client":
       // In etcd, Go's HTTP server handles every TLS port that serves HTTP, and it ignores the gRPC keep-alive settings.
@@ -69,6 +69,11 @@ export function takesCertificateNames(settings: Settings): boolean {
   return settings["client-cert-auth"];
 }
 
+/** 0 means no limit. Like etcd, it announces no number that a client could read as negative. */
+export function streamLimit(given: number): number {
+  return Math.min(given || Number.POSITIVE_INFINITY, 2 ** 31 - 1);
+}
+
 function messageBytesMax({ limits }: Config): number {
   return limits.requestBytesMax + grpcOverheadBytes;
 }
@@ -80,7 +85,7 @@ function clientLimits(config: Config): Partial<Limits> {
   const sendsPings = keepAlive.intervalMs > 0 && keepAlive.timeoutMs > 0;
   return {
     ...httpTimeouts,
-    maxConcurrentStreams: limits.concurrentStreamsMax,
+    maxConcurrentStreams: streamLimit(limits.concurrentStreamsMax),
     queuedBytesPerConnection: queuedBytes,
     queuedBytesTotal: queuedBytes,
     admittedBytes: memory.admittedBytes,

@@ -69,7 +69,7 @@ const member = {
   ),
   "grpc-keepalive-min-time": duration(
     5 * second,
-    "Minimum duration interval that a client should wait before pinging server.",
+    "Minimum duration interval that a client should wait before pinging server. The keepalive flags do not apply on a TLS port that also serves HTTP.",
   ),
   "grpc-keepalive-interval": duration(
     120 * minute,

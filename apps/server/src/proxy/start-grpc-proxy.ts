@@ -3,7 +3,7 @@ import type { Metrics } from "@quorate/telemetry";
 import { createLogger, createMeter, createMetrics } from "@quorate/telemetry";
 import { createListener, GrpcServices, type Listener, type ListenerOptions } from "@quorate/transport";
 import type { ListenerPlan } from "../config/config.js";
-import { httpTimeouts } from "../config/listener-policy.js";
+import { httpTimeouts, streamLimit } from "../config/listener-policy.js";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { reasonOf } from "../failure/system-error.js";
 import { expiriesIn } from "../certificates/expiry.js";
@@ -113,7 +113,7 @@ class GrpcProxy implements RunningProgram {
       http,
       limits: {
         ...httpTimeouts,
-        maxConcurrentStreams,
+        maxConcurrentStreams: streamLimit(maxConcurrentStreams),
         streamHighWaterBytes,
         queuedBytesPerConnection: answerBytesMax,
         queuedBytesTotal: answerBytesMax,

@@ -419,7 +419,7 @@ export class Connection implements WheelEntry, StreamHost {
   confirmDrain(): void {
     if (this.phase !== "draining" || this.goawayId !== streamIdMax) return;
     this.goawayId = this.lastStreamId;
-    this.writeGoaway(this.lastStreamId, ErrorCode.NO_ERROR, "");
+    this.writeGoaway(this.lastStreamId, ErrorCode.NO_ERROR, "graceful_stop");
     if (this.streams.size === 0) this.finishDraining();
   }
 

@@ -70,7 +70,7 @@ describe("the graceful end of a connection", () => {
     peer.send(unaryRequest(3, "/t.S/Echo", Buffer.from("late")));
     expect(service.seen).toEqual(["echo late"]);
     peer.send(frame(PING, 1, 0, ping?.payload));
-    expect(peer.lines().at(-1)).toBe("GOAWAY last=3 code=0 ");
+    expect(peer.lines().at(-1)).toBe("GOAWAY last=3 code=0 graceful_stop");
     peer.send(unaryRequest(5, "/t.S/Echo", Buffer.from("too late")));
     expect([peer.lines(), service.seen]).toEqual([[], ["echo late"]]);
     expect(peer.wire.isEnded).toBe(false);
@@ -90,7 +90,7 @@ describe("the graceful end of a connection", () => {
     peer.engine.clock.advance(4000);
     expect(peer.lines()).toEqual([]);
     peer.engine.clock.advance(2000);
-    expect(peer.lines()).toEqual(["GOAWAY last=0 code=0 "]);
+    expect(peer.lines()).toEqual(["GOAWAY last=0 code=0 graceful_stop"]);
     expect(peer.wire.isEnded).toBe(true);
   });
 });

@@ -253,3 +253,19 @@ describe("a listener with http1Only", () => {
     expect([response.resume().statusCode, peers]).toEqual([200, []]);
   });
 });
+
+it.each([
+  ["https", false, true],
+  ["https", true, false],
+  ["http", false, false],
+])(
+  "an idle %s client that pings, with keepAliveOverTls %s, keeps its connection: %s",
+  async (scheme, keepAliveOverTls, isKept) => {
+    const { port } = await start({ allowsPlain: true }, { keepAliveOverTls });
+    const session = connectHttp2(`${scheme}://localhost:${port}`, { ca }).on("error", () => {});
+    cleanups.push(() => session.destroy());
+    await once(session, "connect");
+    for (let sent = 0; sent < 8 && !session.destroyed; sent++) await new Promise((resolve) => session.ping(resolve));
+    expect(!session.destroyed).toBe(isKept);
+  },
+);

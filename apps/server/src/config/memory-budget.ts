@@ -25,25 +25,28 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
   const shared = Math.max(limitBytes - frontThreads * frontThreadBytes, limitBytesMin);
   const share = (divisor: number, capMebibytes: number): number =>
     Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
+  // Near the minimum, the runtime takes most of the limit. What fills in normal operation shrinks to half its share there.
+  const cacheShare = (divisor: number, capMebibytes: number): number =>
+    Math.floor(share(divisor, capMebibytes) * Math.min(1, shared / limitBytesMin - 0.5));
   const responseShare = (divisor: number, name: keyof typeof responseBoundsMax): number =>
     share(divisor, responseBoundsMax[name] / mebibyte);
   return {
     limitBytes,
     /** While etcd's database is converted. The thread takes about three times as much. */
     conversionCacheBytes: share(32, 32),
-    blockCacheBytes: share(32, 32),
+    blockCacheBytes: cacheShare(32, 32),
     blockIndexBytes: share(64, 32),
     /** No smaller than the write buffer, or writes have to search that for their keys. */
-    recentKeysBytes: share(32, 32),
+    recentKeysBytes: cacheShare(32, 32),
     writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
     /** The read replica of each front thread. */
     replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
-    writeBufferBytes: share(32, 24),
+    writeBufferBytes: cacheShare(32, 24),
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
     checkpointBytes: share(8, 96),
     /** Applied entries that no follower is known to need. */
-    logTailBytes: share(64, 8),
+    logTailBytes: cacheShare(64, 8),
     /** Entries for a follower that lags, and entries that a follower has not applied yet. */
     logBytes: share(16, 256),
     /** Committed entries that this member has not applied yet. */

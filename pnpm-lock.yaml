@@ -704,6 +704,13 @@ importers:
       '@quorate/tests-harness':
         specifier: workspace:*
         version: link:../harness
+      ws:
+        specifier: 8.23.4
+        version: 8.23.4
+    devDependencies:
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
 
   tests/harness: {}
 

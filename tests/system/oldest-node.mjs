@@ -17,8 +17,13 @@ const newestVersions = ["22.24.0", "26.15.1"];
 const testsOfInternals = {
   "packages/mvcc": ["test/body/record-format.test.ts", "test/head.test.ts"],
   "packages/state-machine": ["entry-codec"],
-  "packages/transport": ["test/bare-socket.test.ts", "test/http/http-call.test.ts"],
-  "tests/certificates": ["test/sessions.test.ts", "test/weak-keys.test.ts"],
+  "packages/transport": [
+    "test/bare-socket.test.ts",
+    "test/http/http-call.test.ts",
+    "test/http/framing.test.ts",
+    "test/listener/tls.test.ts",
+  ],
+  "tests/certificates": ["test/sessions.test.ts", "test/weak-keys.test.ts", "test/presented-chain.test.ts"],
 };
 
 /**

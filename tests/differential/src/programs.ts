@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { memberBinary } from "@quorate/tests-harness";
 import { hangMs } from "./connection.js";
 
-const etcdRelease = "3.7.4";
+const etcdRelease = "3.7.5";
 const root = new URL("../../../", import.meta.url);
 
 /** The releases from which a cluster is upgraded, by commit, because a clone may have no tags. */

@@ -1,0 +1,41 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { createServer } from "node:tls";
+import { Cluster, findFreePort, type MemberOptions, until } from "@quorate/tests-harness";
+import { chainOf } from "../clients/socket.js";
+import { peerOptions } from "../flags.js";
+import type { Subject } from "../subject.js";
+
+/** So many certificate errors in the members' logs mean that they refuse each other. */
+const refusalsMin = 2;
+
+/** Whether two members form a cluster. The third is a TLS server that records the chain with which they dial. */
+export async function probeFormation(subject: Subject, program: MemberOptions): Promise<void> {
+  const { setup, pki } = subject;
+  let dialedWith: string | undefined;
+  await using third = createServer({ ...pki.identity("member"), requestCert: true }, (socket) => {
+    dialedWith ??= chainOf(socket);
+    socket.destroy();
+  });
+  await once(third.listen(0, "127.0.0.1"), "listening");
+  const options = peerOptions(setup, pki);
+  const ports = [await findFreePort(), await findFreePort(), (third.address() as AddressInfo).port];
+  const initial = ports.map((port, index) => `m${index + 1}=${options.peerScheme}://127.0.0.1:${port}`);
+  const optionsOf = (_: string, index: number) => ({ peerPort: ports[index], flags: [`--initial-cluster=${initial}`] });
+  await using cluster = await new Cluster({ ...program, ...options, size: 2, optionsOf }).launch();
+
+  const outcome = async (): Promise<string | undefined> => {
+    const log = cluster.members.map((member) => member.log).join("");
+    const refusals = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
+    const request = { method: "POST", body: '{"key":"YQ=="}', signal: AbortSignal.timeout(2000) };
+    const put = await fetch(`${cluster.members[0]?.clientUrl}/v3/kv/put`, request).catch(() => undefined);
+    if (put?.ok) return "forms";
+    return refusals.length >= refusalsMin ? "the members refuse each other" : undefined;
+  };
+  const formed = await until(() => `a cluster or a refusal:\n${cluster.logs}`, outcome);
+  const hasChain = formed === "forms" && setup.peerTls !== "none";
+  subject.observe(
+    "cluster",
+    hasChain ? `forms, and dials with [${await until("a peer's handshake", () => dialedWith)}]` : formed,
+  );
+}

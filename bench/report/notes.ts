@@ -7,7 +7,7 @@ export const weakPoints = `## Known weak points
 - **A cold database on a network volume.** What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
-- **Bulk writes on saturated CPUs.** The store thread has a lower priority and cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:
+- **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:
   for up to 2 s with 8 kB values and three members on two cores. \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
 - **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.

@@ -18,11 +18,11 @@ image:
 
 clusterDomain: cluster.local
 
-# A member derives its memory budget from the memory limit.
+# A member derives its memory budget from the memory limit. The requests suit about 200 nodes (docs/sizing.md).
 resources:
   requests:
-    cpu: 500m
-    memory: 1Gi
+    cpu: 250m
+    memory: 512Mi
   limits:
     memory: 1Gi
 

@@ -52,7 +52,7 @@ export class RequestHeads {
 
 /** Whole milliseconds, or seconds where they would have too many digits. */
 function timeoutText(timeoutMs: number): string {
-  const ms = String(Math.max(1, Math.ceil(timeoutMs)));
-  if (ms.length <= timeoutDigitsMax) return `${ms}m`;
+  const ms = Math.max(1, Math.ceil(timeoutMs));
+  if (ms < 10 ** timeoutDigitsMax) return `${ms}m`;
   return `${Math.min(10 ** timeoutDigitsMax - 1, Math.ceil(timeoutMs / 1000))}S`;
 }

@@ -8,9 +8,9 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const patient = { timeoutMs: 60_000 };
 
 /** `closed` can connect to `open`, through a relay, but not the other way round. */
-async function oneWay(receiver: Partial<PeerReceiver> = {}) {
+async function oneWay(receiver: Partial<PeerReceiver> = {}, limits = {}) {
   const open = await startPeer(1);
-  const closed = await startPeer(2, { receiver });
+  const closed = await startPeer(2, { receiver, limits });
   const relay = await startRelay(open.port);
   const firewall = createServer((socket) => socket.resetAndDestroy());
   await new Promise<void>((resolve) => firewall.listen(0, "127.0.0.1", resolve));
@@ -75,6 +75,27 @@ describe("a member that cannot be dialed", () => {
     await until(() => asked.includes("lost"));
     relay.cut();
     expect(await lost).toMatchObject({ code: "peer/unreachable" });
+  });
+
+  it("does not count finished questions against its limit", async () => {
+    const { open, closed } = await oneWay({}, { questionsMax: 1 });
+    for (const question of "abcd")
+      expect(text(await open.network.ask(closed.id, Buffer.from(question), patient))).toBe(`1 asked ${question}`);
+  });
+
+  it("takes a snapshot while it has the most questions that it allows", async () => {
+    const { snapshot, send, isWhole } = snapshotOf();
+    const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<Uint8Array>()];
+    const answer = (): Promise<Uint8Array> => {
+      asked.resolve();
+      return response.promise;
+    };
+    const { open, closed } = await oneWay({ snapshot, answer }, { questionsMax: 1 });
+    const question = open.network.ask(closed.id, Buffer.from("a"), patient);
+    await asked.promise;
+    expect([await send(open, closed), isWhole()]).toEqual([true, true]);
+    response.resolve(Buffer.from("b"));
+    expect(text(await question)).toBe("b");
   });
 
   it("gets messages of several megabytes, in order", async () => {

@@ -173,7 +173,7 @@ it("enforces a timeout, and lets running calls finish at close", async () => {
   await expect(client.unary(method, "first", { timeoutMs: 20 })).rejects.toMatchObject({
     status: Code.DeadlineExceeded,
   });
-  const running = client.unary(method, "second");
+  const running = client.unary(method, "second", { timeoutMs: Number.POSITIVE_INFINITY });
   await started.promise;
   const closing = server.close({ graceMs: 600_000 });
   setImmediate(() => release.resolve("done"));

@@ -1,6 +1,7 @@
 // Corruption and bugs over which a member must not leave.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
+import { changeBuckets, inspectDatabase } from "@quorate/mvcc";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";
@@ -302,13 +303,34 @@ describe("a lost write", () => {
     await harness.cluster.until(() => existsSync(`${databaseOf(harness, m1)}.suspect`));
   });
 
+  /** The same for the role "auditor" at m3, with a valid digest, as after a loss under a release that kept none. */
+  async function loseRoleWrite(harness: ClusterHarness, change: () => Promise<unknown>) {
+    const path = databaseOf(harness, m3);
+    await harness.level();
+    const value = harness.member(m3).state.mvcc.bucket("authRoles").get("auditor");
+    await change();
+    await harness.level();
+    await stop(harness, m3);
+    expect(inspectDatabase(path).bucket("authRoles").get("auditor")).not.toHaveLength(value?.length ?? 0);
+    changeBuckets(path, [{ bucket: "authRoles", key: "auditor", value }]);
+    await harness.start(m3);
+  }
+
+  it("of a side table keeps a single member from starting with a revoked permission", async () => {
+    const { harness } = await startFilled({}, 1);
+    await harness.must(m1, "Auth/RoleAdd", { name: "auditor" });
+    await harness.must(m1, "Auth/RoleGrantPermission", { name: "auditor", perm: { key: "secret" } });
+    const revoke = () => harness.must(m1, "Auth/RoleRevokePermission", { role: "auditor", key: "secret" });
+    await expect(loseWrite(harness, m1, (page) => page.includes("auditor"), revoke)).rejects.toThrow("was lost");
+  });
+
   it("of a side table is found by comparison with the others, and repaired", async () => {
     const { harness } = await startFilled();
     await harness.must(m1, "Auth/RoleAdd", { name: "auditor" });
     const grant = { name: "auditor", perm: { permType: 0, key: "secret" } };
     await harness.must(m1, "Auth/RoleGrantPermission", grant);
     const revoke = () => harness.must(m1, "Auth/RoleRevokePermission", { role: "auditor", key: "secret" });
-    await loseWrite(harness, m3, (page) => page.includes("auditor"), revoke);
+    await loseRoleWrite(harness, revoke);
     expect(await harness.must(m3, "Auth/RoleGet", { role: "auditor" })).toHaveProperty("perm.0");
     await scrub(harness, m1);
     expect(conditionOf(harness, m1)).toMatchObject({ scrubError: "", corruption: "" });
@@ -322,7 +344,7 @@ describe("a lost write", () => {
     const { harness } = await startFilled({ integrity: { ...integrity, isAutoRepairOn: false } });
     await harness.must(m1, "Auth/RoleAdd", { name: "auditor" });
     const grant = () => harness.must(m1, "Auth/RoleGrantPermission", { name: "auditor", perm: { key: "secret" } });
-    await loseWrite(harness, m3, (page) => page.includes("auditor"), grant);
+    await loseRoleWrite(harness, grant);
     await scrub(harness, m3);
     await stop(harness, m3);
     await harness.cluster.finished(harness.cluster.start(m3));

@@ -4,6 +4,7 @@ import { RealClock, RealRandom } from "@quorate/common";
 import { otherPrograms } from "./config/usage.js";
 import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./process/daemon.js";
+import { endAtOnce } from "./process/end-at-once.js";
 import { endWithParent } from "./process/end-with-parent.js";
 import { nameProcess } from "./process/process-name.js";
 import { realProcess, realProcessView, realWait } from "./process/real-process.js";
@@ -17,6 +18,8 @@ const ports = {
 };
 
 nameProcess();
+// As etcd. The default action would write the keys into a core file, and does not apply to PID 1.
+process.on("SIGQUIT", () => endAtOnce(2));
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
 /** Whether a member serves now. Settled as well when it cannot start, and when something else was asked for. */

@@ -117,6 +117,7 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
   world.onUncaught((error) =>
     running?.fail === undefined ? crash(world, { logger, config }, error) : running.fail(error),
   );
+  const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
   const unsupported = (config.tls ?? config.peerTls) && (await checkCertificates(config, { logger }));
   if (unsupported !== undefined) return fail(world, logger, unsupported);
   const directory = identifyDataDirectory(config.dataDir);
@@ -144,7 +145,6 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
       world.signals.afterPending(() => (isOver() ? undefined : restart()));
     },
   };
-  const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
   const member = await start(context).catch((error: unknown) => failureOfStart(error, config));
   restoreSignals();
   if ("kind" in member) {

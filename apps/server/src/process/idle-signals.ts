@@ -8,3 +8,5 @@ const idleSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGIO", "SIG
 
 // It happens on loading: the rest of the program takes its time, and a signal does not wait for it.
 for (const signal of idleSignals) process.on(signal, () => {});
+// Node undoes `nohup`, and a start may wait for long before the member has its own handler.
+if (process.env.QUORATE_OUTLIVES_TERMINAL === "true") process.on("SIGHUP", () => {});

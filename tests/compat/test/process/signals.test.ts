@@ -59,7 +59,7 @@ describe("a signal that ends the member", () => {
   it("ends it at once when it is SIGQUIT", async () => {
     await using member = await MemberProcess.launch();
     send(member, "SIGQUIT");
-    expect(await member.exit).toEqual({ code: undefined, signal: "SIGQUIT" });
+    expect(await member.exit).toEqual({ code: 2, signal: undefined });
     expect(member.log).not.toContain("closed etcd server");
   });
 

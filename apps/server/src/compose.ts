@@ -10,10 +10,9 @@ import { createPeerNetwork, type GrpcPeerNetwork, peerLimitsFor } from "@quorate
 import { RealDisk } from "@quorate/wal";
 import { serverVersion } from "./config/usage.js";
 import type { loadMixedNetwork, MixedNetwork } from "./etcd-peers/mixed-network.js";
-import { addMember, emptyDirectories, replaceMember } from "./failure/advice.js";
-import { bootstrapFailed, FailedStart, fatal, panic, type StartFailure, withAdvice } from "./failure/start-failure.js";
+import { addMember, emptyDirectories, replaceOrRestore } from "./failure/advice.js";
+import { FailedStart, fatal, panic, type StartFailure, withAdvice } from "./failure/start-failure.js";
 import { codeOf, reasonOf } from "./failure/system-error.js";
-import { differentDataAdvice } from "./features/maintenance/origin-check.js";
 import type { Readiness } from "./front/health-service.js";
 import { etcdRefusalLog } from "./http/etcd-refusal.js";
 import { viewMember } from "./http/show-member.js";
@@ -47,6 +46,7 @@ import type { Prepared } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
 import { watchForEtcd } from "./start/cluster/watch-for-etcd.js";
 import type { PeerRepair } from "./start/peer-repair.js";
+import { failureOfStart } from "./start/explain-refusal.js";
 import { runStart } from "./start/run.js";
 import type { RepairEnd } from "./start/host.js";
 
@@ -117,7 +117,11 @@ class ServingMember implements RunningMember {
     this.#context = context;
     this.#ports = ports;
     const { config, logger } = context;
-    this.#listeners = new MemberListeners(context, ports, { member: () => this.#member, etcdPages: () => this.#mixed });
+    this.#listeners = new MemberListeners(context, ports, {
+      member: () => this.#member,
+      etcdPages: () => this.#mixed,
+      history: () => this.#host.history?.(),
+    });
     this.#directories = directoriesOf(config.dataDir, config.walDir);
     this.#files = new MemberFiles(this.#directories);
     this.#room = new DiskRoom([this.#directories.member, this.#directories.log], { clock: ports.clock, logger });
@@ -175,7 +179,12 @@ class ServingMember implements RunningMember {
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
     life.identified(member, this.#prepared?.isInitialised === true);
     life.listening(member.id);
-    void member.removed.then(() => this.#removed());
+    member.removed
+      .then(
+        () => this.#removed(),
+        (error: Error) => this.#refuseToServe(error),
+      )
+      .catch(this.#context.crash);
     // A learner would refuse most requests, so a joining member serves once it votes.
     member.joined
       .then(
@@ -275,10 +284,10 @@ class ServingMember implements RunningMember {
     collectMemory(metrics, { budget: config.memory, member, guard: this.#guard, transport });
   }
 
-  async #refuseToServe({ message }: Error): Promise<void> {
+  async #refuseToServe(error: Error): Promise<void> {
     if (this.#isEnding) return;
     await this.close();
-    this.#tellEnded(withAdvice(bootstrapFailed(message), differentDataAdvice));
+    this.#tellEnded(failureOfStart(error, this.#context.config));
   }
 
   /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */
@@ -349,7 +358,7 @@ class ServingMember implements RunningMember {
       "different-member-ids": from.map((id) => id.toString(16)),
     });
     const compare = 'Compare the running members with "quoratectl endpoint hashkv"';
-    return withAdvice(failure, `${compare}. If they agree, ${replaceMember(this.#context.config)}.`);
+    return withAdvice(failure, `${compare}. ${replaceOrRestore(this.#context.config, "they agree")}`);
   }
 
   #networkOptions(self: Readonly<{ member: MemberId; cluster: ClusterId }>) {

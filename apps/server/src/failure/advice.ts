@@ -25,18 +25,23 @@ export function replaceMember(member: AdvisedMember): string {
   return `replace member ${member.name}: ${remove}, ${emptyDirectories(member)}, ${addMember(member)}`;
 }
 
-/** Both ways out of lost data. @param condition when they apply, if something else is to be tried first. */
+/** The ways out of lost data. @param condition when they apply, if something else is to be tried first. */
 export function replaceOrRestore(member: AdvisedMember, condition?: string): string {
-  return `${replaceWithQuorum(member, condition)} Without such a quorum, restore the latest snapshot into a new data directory with "quorateutl snapshot restore".`;
+  return `${replaceOrForce(member, condition)} If no member has intact data, restore the latest snapshot into a new data directory with "quorateutl snapshot restore".`;
 }
 
 /** The same for a database that is sound while its log is not. */
 export function replaceOrSalvage(member: AdvisedMember, database: string, condition?: string): string {
-  return `${replaceWithQuorum(member, condition)} Without such a quorum, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir; the latest writes may be missing from it.`;
+  return `${replaceOrForce(member, condition)} If no member has intact data, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir; the latest writes may be missing from it.`;
 }
 
-function replaceWithQuorum(member: AdvisedMember, condition: string | undefined): string {
-  return `If ${condition === undefined ? "" : `${condition} and `}the other members have a quorum, ${replaceMember(member)}.`;
+export function findLostData(member: AdvisedMember): string {
+  return `The cluster has seen this member run, but ${member.dataDir} holds no data. Check --data-dir, and that its volume is mounted. ${replaceOrRestore(member, "the data is lost")}`;
+}
+
+function replaceOrForce(member: AdvisedMember, condition: string | undefined): string {
+  const replace = `If ${condition === undefined ? "" : `${condition} and `}the other members have a quorum, ${replaceMember(member)}.`;
+  return `${replace} If they cannot regain one, stop them, and start the one with the newest data once with --force-new-cluster; then, for this member, ${emptyDirectories(member)}, ${addMember(member)}.`;
 }
 
 /** What to do about a path on which a system call failed. @param reason the error's text, with its code or in Go's words. */

@@ -64,3 +64,13 @@ export function panic(message: string, fields?: LogLine["fields"], before: reado
   const line: LogLine = fields === undefined ? { level: "panic", message } : { level: "panic", message, fields };
   return { kind: "failure", exitCode: exitCodes.panic, stderr: `panic: ${message}\n`, lines: [...before, line] };
 }
+
+/** Why a member can never be part of a quorum with its data. */
+export class DifferentData extends Error {
+  readonly advice: string;
+
+  constructor(message: string, advice: string) {
+    super(message);
+    this.advice = advice;
+  }
+}

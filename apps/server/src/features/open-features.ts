@@ -9,12 +9,15 @@ import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
+import type { PeerHistory } from "./maintenance/origin-claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { Period } from "./usage/load-period.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
+  /** What this member tells a peer that doubts its own log. */
+  history(): PeerHistory;
   /** Compares the data of this member with that of the others. */
   corruptionCheck: CorruptionCheck;
   /** Keeps the log safe for etcd members. */
@@ -42,7 +45,10 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const maintenance = openMaintenance(kernel, given.origin);
   const migration = new Migration(kernel, given.openMigration);
   const usage = openUsage(kernel);
-  const diagnosis = openDiagnosis(kernel, usage.findings);
+  const diagnosis = openDiagnosis(kernel, async (members) => [
+    ...maintenance.findings(),
+    ...(await usage.findings(members)),
+  ]);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
   const integrity = openIntegrity(kernel, given);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage };
@@ -50,6 +56,14 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const { changes, traces } = diagnosis;
   return {
     features: { all: Object.values(opened), origins, logGuard: migration, changes },
-    access: { corruptionCheck, migration, traces, backup: backup.backup, integrity, addLoad: usage.addLoad },
+    access: {
+      history: () => origins.history(),
+      corruptionCheck,
+      migration,
+      traces,
+      backup: backup.backup,
+      integrity,
+      addLoad: usage.addLoad,
+    },
   };
 }

@@ -84,22 +84,23 @@ function checkLearners(others: readonly MemberRecord[], learnersMax: number): vo
   );
 }
 
-/** Whether the cluster lists another member at a peer URL that leads to this process. False if nobody can tell. */
+/** Whether the cluster lists another member at a peer URL that leads to this process. */
 export async function hasSuccessor(
   { urls, peerUrls, id }: Addresses & Readonly<{ id: MemberId | undefined }>,
   ports: JoinPorts,
-): Promise<boolean> {
+): Promise<"yes" | "no" | "unknown"> {
   for (let round = 1; round <= successorRounds.count; round++) {
     for (const url of urls) {
       const members = await listAt(url, ports);
       if (members === undefined) continue;
       const listed = members.flatMap((member) => (member.id === id ? [] : member.peerURLs));
       const occupants = await Promise.all(peerUrls.filter((own) => listed.includes(own)).map(ports.occupantOf));
-      return occupants.includes("this-process");
+      if (occupants.includes("this-process")) return "yes";
+      if (!occupants.includes("nobody")) return "no";
     }
     await pause(ports.clock, successorRounds.pauseMs, undefined);
   }
-  return false;
+  return "unknown";
 }
 
 async function listAt(url: string, ports: JoinPorts): Promise<readonly MemberRecord[] | undefined> {

@@ -42,6 +42,8 @@ export async function loadOrigin(
     await files.ensure("logOrigin", encodeOrigin(found)).catch(warn);
     return { found, save, logLost: (reason) => fatal(new RecoverError({ code: "recover/log-lost", reason })) };
   };
+  // A new log belongs to no generation yet.
+  if (log.entries.length === 0 && (mark?.term ?? 0) <= 1) await files.ensure("generation", undefined);
   const hasDatabase = existsSync(database);
   // A record without log and database is left over from deleted data.
   if (log.state === undefined && mark === undefined && !hasDatabase) return settle(undefined);
@@ -60,7 +62,7 @@ export function findOrigin(files: MemberFiles): DataOrigin | undefined {
   );
 }
 
-function restoredFingerprint(path: string, mark: LogMark): Fingerprint | undefined {
+export function restoredFingerprint(path: string, mark: LogMark): Fingerprint | undefined {
   let database: OwnDatabase | undefined;
   try {
     database = new OwnDatabase(path);

@@ -15,6 +15,7 @@ import { serverVersion } from "../config/usage.js";
 import { repairPath } from "../failure/advice.js";
 import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { reasonOf } from "../failure/system-error.js";
+import { historyPath, type PeerHistory } from "../features/maintenance/origin-claim.js";
 import { strayCallPage } from "../gateway/gateway.js";
 import type { ProcessView } from "../http/debug-pages.js";
 import { etcdRefusalLog } from "../http/etcd-refusal.js";
@@ -40,7 +41,11 @@ import { serveRepair } from "./serve-repair.js";
 export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessView }>;
 
 /** What the peer port serves, once the member is open. */
-type Served = Readonly<{ member(): Member | undefined; etcdPages(): EtcdPages | undefined }>;
+type Served = Readonly<{
+  member(): Member | undefined;
+  etcdPages(): EtcdPages | undefined;
+  history(): PeerHistory | undefined;
+}>;
 
 /** The peer, client and metrics ports of a member. They open before its directory does. */
 export class MemberListeners {
@@ -135,10 +140,14 @@ export class MemberListeners {
     this.certificates.list(); // It must know the files that the listeners load, in case they become unusable.
     const { member, etcdPages } = this.#served;
     const health = this.#healthPorts();
-    const peerHandler = createPeerHandler({ ...health, instance: this.instance }, member, {
+    const peerPages = createPeerHandler({ ...health, instance: this.instance }, member, {
       pages: () => (config.migrateFromEtcd && member() === undefined ? "starting" : etcdPages()),
       refused: etcdRefusalLog(ports),
     });
+    const peerHandler: HttpHandler = (request, info, body) => {
+      const history = info.method === "GET" && request.url.endsWith(historyPath) ? this.#served.history() : undefined;
+      return history === undefined ? peerPages(request, info, body) : new Response(JSON.stringify(history));
+    };
     const metricsHandler = createMetricsHandler(health);
     const failure =
       (await openListeners(

@@ -1,6 +1,7 @@
 import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
 import type { PeerTls } from "@quorate/transport";
 import { bootstrapFailed, FailedStart, withAdvice } from "../failure/start-failure.js";
+import { decodeHistory, historyPath, type PeerHistory } from "../features/maintenance/origin-claim.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import type { Identified, StartHost } from "../start/host.js";
@@ -26,11 +27,15 @@ type Parts = Pick<StartHost, "lock" | "repair"> &
 export class DaemonHost implements StartHost {
   readonly etcd: NonNullable<StartHost["etcd"]>;
   readonly join: StartHost["join"];
+  readonly histories: StartHost["histories"];
+  readonly clusterState: StartHost["clusterState"];
   readonly lock: StartHost["lock"];
   readonly repair: StartHost["repair"];
   readonly confirmForce: ConfirmForce;
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
   peerServerName: string | undefined;
+  /** What the peer port answers at `historyPath`. */
+  history: (() => PeerHistory) | undefined;
   readonly #context: StartContext;
   #tls: PeerTls | undefined;
 
@@ -39,6 +44,13 @@ export class DaemonHost implements StartHost {
     const { join, advertisedPeerUrls } = config.bootstrap;
     const ask = this.#askAs(undefined);
     this.#context = context;
+    this.clusterState = config.bootstrap.isNewCluster ? "new" : "existing";
+    this.histories = {
+      ask: async (url) => decodeHistory((await ask(url + historyPath)).body),
+      offer: (history) => {
+        this.history = history;
+      },
+    };
     this.lock = lock;
     this.repair = repair;
     this.confirmForce = guardRepeatedForce(files, { logger, ask });

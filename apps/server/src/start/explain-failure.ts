@@ -78,6 +78,8 @@ const importEtcd = (data: string): string =>
   `If ${data} is the data directory of an etcd, start with its --wal-dir and --migrate-from-etcd, or convert it with "quorateutl import ${data} --data-dir NEW" and start with --data-dir NEW.`;
 /** etcd's text for the same state, which runbooks and log searches look for. */
 const etcdMissingSnapshot = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
+const outdated = (config: AdvisedMember): string =>
+  `If all members are being rolled back or emptied, finish that and start them all. ${replaceOrRestore(config, "the cluster is to keep its data")}`;
 const sameBackup = "Check that --data-dir and --wal-dir belong to the same member and were copied at the same moment.";
 
 /** A fault that is added to one of the unions does not compile until it has an entry here. */
@@ -104,7 +106,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   }),
   "recover/log-lost": (_, { log, snapshots, config }) => ({
     cause: `member ${config.name} must not vote with the log in ${log}: its data was deleted, or replaced by an older copy`,
-    advice: `If its volume is not mounted, mount it, delete ${join(snapshots, "log-outdated")} if that is still there, and start the member again. Otherwise ${replaceMember(config)}.`,
+    advice: `If its volume is not mounted, mount it, delete ${join(snapshots, "log-outdated")} if that is still there, and start the member again. ${outdated(config)}`,
   }),
   "recover/log-of-other-database": (_, { log, database, config }) => ({
     cause: `the log in ${log} and the database ${database} have different histories`,
@@ -204,7 +206,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
 
   "raft/log-lost": ({ acknowledged, lastIndex }, { log, config }) => ({
     cause: `member ${config.name} once acknowledged entry ${acknowledged}, but its log in ${log} ends at entry ${lastIndex}: its data was deleted, or replaced by an older copy`,
-    advice: `If its volume is not mounted, mount it and start the member again. Otherwise ${replaceMember(config)}.`,
+    advice: `If its volume is not mounted, mount it and start the member again. ${outdated(config)}`,
   }),
   "raft/proposal-dropped": internal,
   "raft/conf-change-refused": internal,

@@ -1,9 +1,16 @@
 import { memberPaths } from "@quorate/datadir";
 import type { Config } from "../config/config.js";
-import { addMember, emptyDirectories } from "../failure/advice.js";
-import { bootstrapFailed, exitCodes, FailedStart, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { addMember, emptyDirectories, findLostData, replaceOrRestore } from "../failure/advice.js";
+import {
+  bootstrapFailed,
+  DifferentData,
+  exitCodes,
+  FailedStart,
+  type StartFailure,
+  withAdvice,
+} from "../failure/start-failure.js";
 import { JoinRefused } from "../join/join-ports.js";
-import { type HostRefusal, StartRefused } from "./host.js";
+import { StartRefused } from "./host.js";
 import { migrationSetting, type Refusal } from "./cluster/etcd-cluster.js";
 import { explainFailure } from "./explain-failure.js";
 
@@ -19,12 +26,13 @@ export function failureOfStart(error: unknown, config: Config): StartFailure {
 }
 
 function refusalOf(error: unknown, config: Config): Refusal {
-  if (error instanceof StartRefused) return explainRefusal(error.refusal, config);
+  if (error instanceof StartRefused) return explainRefusal(error, config);
   if (error instanceof JoinRefused) return { error: `cannot join the cluster: ${error.message}`, advice: error.advice };
+  if (error instanceof DifferentData) return { error: error.message, advice: error.advice };
   return explainFailure(error, config);
 }
 
-function explainRefusal(refusal: HostRefusal, config: Config): Refusal {
+function explainRefusal({ refusal, member }: StartRefused, config: Config): Refusal {
   const { dataDir, name } = config;
   const { database, log } = memberPaths(dataDir, config.walDir);
   switch (refusal) {
@@ -63,6 +71,19 @@ function explainRefusal(refusal: HostRefusal, config: Config): Refusal {
       return {
         error: `member ${name} has no data, and --join lists only its own client URL`,
         advice: "Set --join to the client URLs of other members. To bootstrap a new cluster, remove --join.",
+      };
+    case "already-bootstrapped":
+      return { error: `member ${member?.toString(16)} has already been bootstrapped`, advice: findLostData(config) };
+    case "restored-again":
+      return {
+        error: `member ${name} was restored from the snapshot that its cluster began with, but has run since then, and must not vote without the log that it had`,
+        advice: `To return the whole cluster to the snapshot, stop all members, restore each, and start them. ${replaceOrRestore(config, "the cluster is to keep its data")}`,
+      };
+    case "perhaps-replaced":
+      return {
+        error:
+          "the member has been removed from the cluster, and cannot find out whether this host has joined under another ID since",
+        advice: `Start member ${name} again when a quorum is reachable at --join, and this host at its own peer URL. If it is no longer needed, leave it stopped.`,
       };
     case "removed":
       return {

@@ -9,7 +9,7 @@ import {
   productVersion,
   systemCodeOf,
 } from "@quorate/common";
-import { decodeMark, type MemberFiles, migrationOf } from "@quorate/datadir";
+import { decodeMark, type MemberFiles, memberFromJson, type MemberRecord, migrationOf } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
@@ -31,7 +31,13 @@ export function inspectUnlocked(settings: Settings, etcd: Findings["etcd"], port
   const record = hasLog && etcd === "none" ? migrationOf(ports.files) : undefined;
   const isMigrating = record !== undefined && record.isFinished !== true;
   const migration = record?.stoppedBecause !== undefined ? "stopped" : isMigrating ? "running" : "none";
-  const rest = { database: "none", hasReceivedCopy: false, note: "none", isAtRepairLimit: false } as const;
+  const rest = {
+    database: "none",
+    isRestored: false,
+    hasReceivedCopy: false,
+    note: "none",
+    isAtRepairLimit: false,
+  } as const;
   return { etcd, migration, log: hasLog ? "present" : "none", ...rest };
 }
 
@@ -79,6 +85,24 @@ function databaseOf(path: string, log: Findings["log"]): Findings["database"] {
   }
 }
 
+/** No leader is elected in the first term, and only a restore names the members before they have run. */
+export function isRestored({ databasePath }: Settings, { files }: InspectPorts): boolean {
+  // This file spares a member that has run the look at its database.
+  const stored = files.has("format") ? undefined : storedMembers(databasePath);
+  return stored?.term === 1 && stored.members.some(({ name }) => name !== "");
+}
+
+/** @returns undefined if the database is missing or corrupt. */
+export function storedMembers(path: string): Readonly<{ term: number; members: readonly MemberRecord[] }> | undefined {
+  try {
+    const { applied, bucket } = inspectDatabase(path);
+    const members = [...bucket("members").values()].map((json) => memberFromJson(Buffer.from(json).toString()));
+    return { term: applied.term, members };
+  } catch {
+    return undefined;
+  }
+}
+
 function noteOf(files: MemberFiles): Findings["note"] {
   const note = readDamageNote(files);
   if (note === undefined) return "none";
@@ -117,12 +141,7 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
 export function formerCluster({ walDirectory, databasePath }: Settings, { logDisk }: InspectPorts): FormerCluster {
   const metadata = readMetadata(walDirectory, logDisk);
   if (metadata !== undefined) return { cluster: Metadata.decode(metadata).ClusterID as ClusterId };
-  try {
-    const ids = [...inspectDatabase(databasePath).bucket("members").keys()];
-    return { members: ids.map((id) => BigInt(`0x${id}`) as MemberId) };
-  } catch {
-    return {}; // Missing or corrupt.
-  }
+  return { members: storedMembers(databasePath)?.members.map(({ id }) => id) ?? [] };
 }
 
 /** Fields of SQLite's header. It takes a larger value for a file that is read-only or unsupported, not for corruption. */

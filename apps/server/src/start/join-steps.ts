@@ -6,7 +6,9 @@ import type { MemberSettings } from "../member/member-options.js";
 import { RecoverError } from "../member/recover-error.js";
 import type { Failure } from "./database-steps.js";
 import { formerCluster } from "./inspect.js";
-import type { Identified, Join } from "./host.js";
+import { type Identified, type Join, StartRefused } from "./host.js";
+import { markOutdated } from "./outdated-log.js";
+import { afterRemoval } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
 /** A member that a start has opened. */
@@ -14,7 +16,7 @@ export type StartedMember = Member &
   Readonly<{
     /** As `ready`, but a joining member must also have been promoted. It resolves early when the member stops. */
     joined: Promise<void>;
-    /** Resolves when the member has been removed from its cluster, and does not rejoin. */
+    /** Resolves when the member has been removed from its cluster, and does not rejoin. Rejects if it cannot find out whether it should. */
     removed: Promise<void>;
   }>;
 
@@ -28,7 +30,7 @@ export class JoinSteps {
   constructor(settings: MemberSettings, ports: StartPorts, join: Join | undefined) {
     this.#settings = settings;
     this.#ports = ports;
-    this.#join = join?.urls.length === 0 || settings.bootstrap.forcesNewCluster === true ? undefined : join;
+    this.#join = join?.urls.length === 0 ? undefined : join;
   }
 
   /** Gets a new ID. It waits as long as the cluster cannot give one. @param failure what is wrong with the log. */
@@ -64,6 +66,7 @@ export class JoinSteps {
     joined.catch(() => {}); // `ready` reports it too.
     // A member that is removed while it serves has not been replaced.
     const removed = member.core.cluster.removed.then(() => (wasReady ? undefined : this.rejoinIfReplaced(member)));
+    removed.catch(() => {}); // Not every caller waits for it.
     const stop = (): Promise<void> => {
       stopping.abort();
       return member.stop();
@@ -77,22 +80,28 @@ export class JoinSteps {
    */
   async rejoinIfReplaced(member?: Member): Promise<void> {
     const join = this.#join;
-    if (join === undefined) return;
+    if (join === undefined || this.#isForced) return;
     const joiner = { ...join, id: member?.id };
-    if (!(await hasSuccessor(joiner, { ...this.#ports, ...(await join.load()) }))) return;
+    const next = afterRemoval(await hasSuccessor(joiner, { ...this.#ports, ...(await join.load()) }));
+    if (next === "retire") return;
+    if (next === "fail") throw new StartRefused("perhaps-replaced", "it was removed, and may have a successor");
     const reason = "the member was removed, and the cluster lists another one at its peer URL";
     this.#abandonLog(new RecoverError({ code: "recover/log-lost", reason }));
     await new Promise(() => {}); // The process restarts or ends.
   }
 
+  get #isForced(): boolean {
+    return this.#settings.bootstrap.forcesNewCluster === true;
+  }
+
   #abandonLog(error: Error): void {
-    const { files, logger, restart, fatal } = this.#ports;
+    const { clock, files, logger, restart, fatal } = this.#ports;
     try {
-      files.writeNow("logOutdated", `${error.message}\n`);
+      markOutdated(files, error, clock.wallMs());
     } catch {
       return fatal(error); // The member ends with the error that says what to do.
     }
-    if (this.#join === undefined || restart === undefined) return fatal(error);
+    if (this.#join === undefined || this.#isForced || restart === undefined) return fatal(error);
     logger.error("the log is outdated; this member restarts to rejoin under a new ID", { error: error.message });
     restart(error, { isUrgent: true });
   }

@@ -9,7 +9,7 @@ import type { JoinAccess } from "../join/join-ports.js";
 import type { MemberPorts, MemberSettings } from "../member/member-options.js";
 import type { StartedMember } from "./join-steps.js";
 import { runStart } from "./run.js";
-import type { StartHost } from "./host.js";
+import type { Histories, StartHost } from "./host.js";
 
 /**
  * All a member needs to know, in one flat object for programs that embed one. Paths are absolute;
@@ -47,6 +47,7 @@ export type OpenPorts = MemberPorts &
     stateDisk?: Disk | undefined;
     /** Makes the network for a repair, in the place of `network`. `removed` says that the cluster has removed the member. */
     connectForRepair?: (self: Readonly<{ member: MemberId; cluster: ClusterId }>, removed: () => void) => PeerNetwork;
+    histories?: Histories | undefined;
     /** As `--join`. `connect` makes a client of one endpoint that does not repeat calls. It needs `stateDisk`. */
     join?:
       | (Omit<JoinAccess, "connect"> &
@@ -65,12 +66,21 @@ export async function openMember(options: MemberOptions, ports: OpenPorts): Prom
   const log = givenDisk === undefined || ports.stateDisk !== undefined ? walDirectory : undefined;
   const places = { member: dirname(database), snapshots: dirname(database), database, log };
   const files = new MemberFiles(places, ports.stateDisk ?? (hasStoreThread ? undefined : new RealDisk()));
-  return runStart(settingsOf(options), { ...ports, files, logDisk: givenDisk ?? new RealDisk() }, hostOf(ports));
+  return runStart(
+    settingsOf(options),
+    { ...ports, files, logDisk: givenDisk ?? new RealDisk() },
+    hostOf(options, ports),
+  );
 }
 
 /** The caller has chosen the member's identity, and keeps other processes out of its directories. */
-function hostOf({ network, connectForRepair = network && (() => network), join }: OpenPorts): StartHost {
+function hostOf(
+  { isJoining }: MemberOptions,
+  { histories, network, connectForRepair = network && (() => network), join }: OpenPorts,
+): StartHost {
   return {
+    histories,
+    clusterState: isJoining === true ? "existing" : "new",
     lock: async () => {},
     identify: async () => ({ settings: {} }),
     join: join && { ...join, load: async () => ({ ...join, connect: (url) => clientEndpoint(join.connect(url)) }) },

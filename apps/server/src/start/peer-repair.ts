@@ -18,6 +18,7 @@ import { type DamageNote, readDamageNote } from "../features/integrity/damage-no
 import { restoreAdvice } from "../features/integrity/damage-response.js";
 import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import { whyNot } from "../features/integrity/repair-protocol.js";
+import { readGeneration } from "../features/maintenance/generation.js";
 import { claimOf, decodeClaim, encodeClaim, isConflict } from "../features/maintenance/origin-claim.js";
 import { buildVersion } from "../ports/build-version.js";
 import { findOrigin } from "../member/load-origin.js";
@@ -223,7 +224,7 @@ export class PeerRepair {
 
   #receiver(): PeerReceiver {
     const { member } = this.identity;
-    const claim = claimOf(findOrigin(this.#ports.files));
+    const claim = claimOf(findOrigin(this.#ports.files), readGeneration(this.#ports.files));
     // The member list was in the database. Every member that calls can be asked on its own connection.
     const heardFrom = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
     return {
@@ -231,7 +232,8 @@ export class PeerRepair {
         claim: () => encodeClaim(claim),
         refusal: (from, text) => {
           const theirs = decodeClaim(text);
-          if (theirs !== undefined && isConflict(claim, theirs)) return "its data comes from another restore";
+          if (theirs !== undefined && isConflict(claim, theirs))
+            return "its data comes from another restore or bootstrap";
           heardFrom(from);
           return undefined;
         },

@@ -5,6 +5,8 @@ export type StartSettings = Readonly<{
   migratesFromEtcd: boolean;
   /** "itself": --join lists only this member's own URL. */
   join: "unset" | "itself" | "others";
+  /** --initial-cluster-state. */
+  clusterState: "new" | "existing";
   forcesNewCluster: boolean;
   repairsAutomatically: boolean;
   /** False for a member without a peer network. */
@@ -21,6 +23,8 @@ export type Findings = Readonly<{
   log: "none" | "present" | "outdated" | "half-moved";
   /** "unused": there is no log, and the database has applied nothing. "corrupt": its header is. */
   database: "none" | "unused" | "present" | "corrupt";
+  /** The database is as a restore has left it. A restore derives the same ID each time. */
+  isRestored: boolean;
   /** A complete snapshot or repair copy lies beside the database. */
   hasReceivedCopy: boolean;
   /**
@@ -34,6 +38,9 @@ export type Findings = Readonly<{
 /** What only reading the whole log shows. "all": it can rebuild the database. */
 export type LogContents = Readonly<{ entries: "none" | "all" | "recent"; hasPeers: boolean }>;
 
+/** What the other members say. "yes" takes one of them, "no" all of them, and silence is "unknown". */
+export type Answer = "yes" | "no" | "unknown";
+
 export type Refusal =
   | "etcd-member"
   | "etcd-converting"
@@ -42,6 +49,8 @@ export type Refusal =
   | "migration-stopped"
   | "half-moved"
   | "log-outdated"
+  | "already-bootstrapped"
+  | "restored-again"
   | "database-without-log"
   | "force-without-log"
   | "join-without-others"
@@ -53,7 +62,15 @@ export type Refusal =
 
 export type Step = Readonly<
   { reason: string } & (
-    | { kind: "convert" | "lock" | "bootstrap" | "join" | "replace" | "resume" }
+    | { kind: "convert" | "lock" }
+    /** Asks the peers whether this ID has done something that its log lacks. With `waits`, silent ones get time to start. */
+    | { kind: "ask"; waits: boolean }
+    /** An empty log under an ID that may have been used: derived from the settings, or listed by "member add". */
+    | { kind: "bootstrap" | "enter" }
+    /** An empty log under a new ID. Both wait for a quorum. */
+    | { kind: "join" | "replace" }
+    /** The ID in the log. */
+    | { kind: "resume" }
     | { kind: "install" | "check" | "read-log" | "rebuild" }
     /** With `givesUp` it ends when no peer provides a copy. Otherwise it waits for one. */
     | { kind: "repair"; givesUp: boolean }
@@ -75,17 +92,30 @@ export type Outcome =
   | "no-source";
 
 /** A step that this start has taken. A successful "open" or "force" ends the start. */
-export type Attempt = Readonly<{ step: Step; outcome: Outcome; log?: LogContents | undefined }>;
+export type Attempt = Readonly<{
+  step: Step;
+  outcome: Outcome;
+  log?: LogContents | undefined;
+  answer?: Answer | undefined;
+}>;
 
 type Situation = Readonly<{ settings: StartSettings; found: Findings; past: readonly Attempt[] }>;
 
-/** The steps that give the member a new ID and an empty log. */
-const creating: readonly Step["kind"][] = ["bootstrap", "join", "replace"];
+/** The steps that give the member an empty log. */
+const creating: readonly Step["kind"][] = ["bootstrap", "enter", "join", "replace"];
 
 /** Decides the next step of a start. */
 export function nextStep(settings: StartSettings, found: Findings, past: readonly Attempt[]): Step {
   const situation = { settings, found, past };
   return planDirectory(situation) ?? planIdentity(situation) ?? planDatabase(situation);
+}
+
+/**
+ * What a member does that learns at its start that it was removed. Only "retire" ends it with status 0.
+ * @param hasSuccessor whether the cluster counts on this host under another ID.
+ */
+export function afterRemoval(hasSuccessor: Answer): "replace" | "retire" | "fail" {
+  return hasSuccessor === "yes" ? "replace" : hasSuccessor === "no" ? "retire" : "fail";
 }
 
 /** A conversion comes before the ports open, so that clients go to other members meanwhile. */
@@ -101,7 +131,12 @@ function planDirectory({ settings, found, past }: Situation): Step | undefined {
   return undefined;
 }
 
-/** A member keeps its ID only as long as it has the log with everything that it has promised under it. */
+/**
+ * A member keeps its ID only as long as it has the log with everything that it has promised under it.
+ *
+ * A first start cannot wait for all peers, since a quorum of them must be able to begin. After "unknown" the question
+ * stays open: each peer answers it in its handshake, before any vote, and a "yes" returns here as an outdated log.
+ */
 function planIdentity({ settings, found, past }: Situation): Step | undefined {
   const { join, forcesNewCluster } = settings;
   const mayJoin = join === "others" && !forcesNewCluster;
@@ -111,14 +146,20 @@ function planIdentity({ settings, found, past }: Situation): Step | undefined {
     return mayJoin && !isNew ? { kind: "replace", reason } : refuse("failure", reason);
   }
   if (isNew) return undefined;
+  const asked = last(past, "ask");
+  const answer = asked && (asked.answer ?? "unknown");
+  const unused =
+    answer === "no" ? "no peer has seen this ID run" : "silent peers are asked about this ID when they connect";
   switch (found.log) {
     case "none": {
       const hasData = found.database === "present" || found.database === "corrupt";
       const reason = hasData ? "the database has no log" : "the member has no data";
       if (mayJoin) return { kind: hasData ? "replace" : "join", reason };
       if (hasData) return refuse("database-without-log", reason);
-      if (join === "unset") return { kind: "bootstrap", reason };
-      return refuse(forcesNewCluster ? "force-without-log" : "join-without-others", reason);
+      if (join !== "unset") return refuse(forcesNewCluster ? "force-without-log" : "join-without-others", reason);
+      if (answer === undefined) return { kind: "ask", waits: false, reason };
+      if (answer === "yes") return refuse("already-bootstrapped", "a peer has seen this ID run");
+      return { kind: settings.clusterState === "new" ? "bootstrap" : "enter", reason: unused };
     }
     case "half-moved": {
       const reason = "a replacement was interrupted";
@@ -126,12 +167,18 @@ function planIdentity({ settings, found, past }: Situation): Step | undefined {
     }
     case "outdated": {
       const reason = "the cluster has moved on without this log";
-      if (mayJoin) return { kind: "replace", reason };
-      // A forced cluster has no other member to whom anything was promised.
-      if (!forcesNewCluster) return refuse("log-outdated", reason);
-      break;
+      // A forced cluster has no other member to whom anything was promised. After "no", all have lost that history too.
+      if (forcesNewCluster || answer === "no") break;
+      if (answer === undefined) return { kind: "ask", waits: true, reason };
+      return mayJoin ? { kind: "replace", reason } : refuse("log-outdated", reason);
     }
-    case "present":
+    case "present": {
+      if (!found.isRestored || forcesNewCluster) break;
+      if (answer === undefined) return { kind: "ask", waits: false, reason: "the data was restored" };
+      if (answer !== "yes") break;
+      const reason = "a peer has seen this ID run since the restore";
+      return mayJoin ? { kind: "replace", reason } : refuse("restored-again", reason);
+    }
   }
   if (found.migration === "stopped") return refuse("migration-stopped", "the member has stopped itself");
   return last(past, "resume") === undefined ? { kind: "resume", reason: "the log says who the member is" } : undefined;

@@ -1,11 +1,12 @@
 import { assert, type LogIndex } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
-import { restoreAdvice } from "../features/integrity/damage-response.js";
+import { restartingMark, restoreAdvice } from "../features/integrity/damage-response.js";
 import { loadMigration } from "../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
+import { askPeers } from "./ask-peers.js";
 import {
   causeOf,
   checkSuspect,
@@ -16,10 +17,19 @@ import {
   removeNote,
 } from "./database-steps.js";
 import { IntegrityFile, repairWindowDays } from "../features/integrity/integrity-file.js";
-import { inspect, inspectLog, inspectUnlocked, type ReadLog } from "./inspect.js";
+import { inspect, inspectLog, inspectUnlocked, isRestored, type ReadLog } from "./inspect.js";
 import { JoinSteps, type StartedMember } from "./join-steps.js";
+import { readOutdated } from "./outdated-log.js";
 import { PeerRepair } from "./peer-repair.js";
-import { type Attempt, type Findings, nextStep, type Outcome, type StartSettings, type Step } from "./plan.js";
+import {
+  type Answer,
+  type Attempt,
+  type Findings,
+  nextStep,
+  type Outcome,
+  type StartSettings,
+  type Step,
+} from "./plan.js";
 import { type Identified, type StartHost, StartRefused } from "./host.js";
 import type { StartPorts } from "./start-ports.js";
 
@@ -42,6 +52,10 @@ class Start {
   #settings: MemberSettings;
   #failure: Failure | undefined;
   #log: ReadLog | undefined;
+  #answer: Answer | undefined;
+  /** Who a member without a log would be. */
+  #candidate: Identified | undefined;
+  #ignoresForce = false;
   #member: Member | undefined;
 
   constructor(settings: MemberSettings, ports: StartPorts, host: StartHost) {
@@ -52,30 +66,35 @@ class Start {
   }
 
   async run(): Promise<StartedMember> {
-    const settings = startSettingsOf(this.#settings, this.#host);
     while (this.#member === undefined) {
       assert(this.#past.length < stepsMax, "a start ends");
-      const step = nextStep(settings, this.#inspect(), this.#past);
+      const found = this.#inspect();
+      const step = nextStep(startSettingsOf(this.#settings, this.#host), found, this.#past);
       this.#ports.logger.info("next step of the start", { step: step.kind, reason: step.reason });
       if (step.kind === "refuse") throw this.#refusal(step);
-      const outcome = await this.#take(step).catch((error: unknown) => {
+      const outcome = await this.#take(step, found).catch((error: unknown) => {
         // Only the steps that read the log or the database can tell that one of them is at fault.
         const failure = diagnosing.includes(step.kind) ? classify(error) : undefined;
         if (failure === undefined) throw error;
         this.#failure = failure;
         return failure.outcome;
       });
-      this.#past.push({ step, outcome, log: this.#log });
+      this.#past.push({ step, outcome, log: this.#log, answer: this.#answer });
     }
+    this.#host.histories?.offer(this.#member.core.history);
     return this.#joining.accompany(this.#member);
   }
 
   #inspect(): Findings {
-    if (this.#past.some(({ step }) => step.kind === "lock")) return inspect(this.#settings, this.#ports);
-    return inspectUnlocked(this.#settings, this.#host.etcd?.find() ?? "none", this.#ports);
+    const [settings, ports] = [this.#settings, this.#ports];
+    const hasTaken = (kind: Step["kind"]): boolean => this.#past.some(({ step }) => step.kind === kind);
+    if (!hasTaken("lock")) return inspectUnlocked(settings, this.#host.etcd?.find() ?? "none", ports);
+    const found = inspect(settings, ports);
+    const mayAsk = this.#host.histories !== undefined && found.database === "present" && !hasTaken("resume");
+    return { ...found, isRestored: mayAsk && isRestored(settings, ports) };
   }
 
-  async #take(step: Exclude<Step, { kind: "refuse" }>): Promise<Outcome> {
+  async #take(step: Exclude<Step, { kind: "refuse" }>, found: Findings): Promise<Outcome> {
     const [settings, ports, host] = [this.#settings, this.#ports, this.#host];
     switch (step.kind) {
       case "convert":
@@ -83,11 +102,18 @@ class Start {
         return "done";
       case "lock":
         await host.lock();
+        await this.#dropForceAfterRestart();
+        return "done";
+      case "ask":
+        if (found.log === "none") this.#candidate = await host.identify({ hasLog: false });
+        this.#answer = found.log === "none" ? this.#candidate?.hasRun : await askPeers(settings, ports, host, step);
         return "done";
       case "bootstrap":
+      case "enter":
+        assert(this.#candidate !== undefined, "the peers are asked before an ID is taken");
         // A learner that an operator adds now is not to promote itself later.
         await ports.files.ensure("joining", undefined);
-        return this.#beginAs(await host.identify({ hasLog: false }));
+        return this.#beginAs(this.#candidate);
       case "join":
       case "replace":
         return this.#beginAs(
@@ -119,6 +145,17 @@ class Start {
       case "force":
         return this.#open(step);
     }
+  }
+
+  /** A process that restarts itself for a repair still has the --force-new-cluster that it has already carried out. */
+  async #dropForceAfterRestart(): Promise<void> {
+    const { files, logger } = this.#ports;
+    const { bootstrap } = this.#settings;
+    if (bootstrap.forcesNewCluster !== true || files.read("forced") !== restartingMark) return;
+    await files.write("forced", "");
+    logger.info("ignoring --force-new-cluster: the member has restarted itself");
+    this.#ignoresForce = true;
+    this.#settings = { ...this.#settings, bootstrap: { ...bootstrap, forcesNewCluster: false } };
   }
 
   /** The files are written before the log is created, since a member with a log does not ask again. */
@@ -156,9 +193,8 @@ class Start {
     const isChecked = this.#past.some(({ step: { kind } }) => kind === "check");
     const isRenewed = this.#past.some(({ step: { kind }, outcome }) => renewing.includes(kind) && outcome === "done");
     await removeNote({ ...step, keepsDatabase: step.kind === "open" && isChecked && !isRenewed }, this.#ports);
-    if (step.kind === "open") await files.ensure("forced", undefined);
-    // A forced cluster has no other member to whom the log has promised anything.
-    else await files.ensure("logOutdated", undefined);
+    if (step.kind === "open" && !this.#ignoresForce) await files.ensure("forced", undefined);
+    await files.ensure("logOutdated", undefined);
     const ports = { ...this.#ports, fatal: (error: Error) => this.#joining.fatal(error) };
     this.#member = await startMember(this.#settings, ports, step);
     return "done";
@@ -176,7 +212,7 @@ class Start {
       case "log-outdated":
         return new RecoverError({
           code: "recover/log-lost",
-          reason: ports.files.read("logOutdated")?.trim() || reason,
+          reason: readOutdated(ports.files)?.reason || reason,
         });
       case "database-without-log": {
         const applied = inspectDatabase(path).applied.index; // It throws for a file that is no usable database.
@@ -198,18 +234,22 @@ class Start {
           reason: causeOf(this.#failure, ports),
         });
       default:
-        return new StartRefused(refusal, reason);
+        return new StartRefused(refusal, reason, this.#candidate?.settings.identity?.member);
     }
   }
 }
 
 const renewing: readonly Step["kind"][] = ["install", "rebuild", "repair", "replace"];
-const diagnosing: readonly Step["kind"][] = ["install", "check", "read-log", "open", "force"];
+const diagnosing: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
 
-function startSettingsOf({ bootstrap, integrity }: MemberSettings, { etcd, join, repair }: StartHost): StartSettings {
+function startSettingsOf(
+  { bootstrap, integrity }: MemberSettings,
+  { etcd, join, repair, clusterState }: StartHost,
+): StartSettings {
   return {
     migratesFromEtcd: etcd?.isAllowed ?? true,
     join: join === undefined ? "unset" : join.urls.length === 0 ? "itself" : "others",
+    clusterState,
     forcesNewCluster: bootstrap.forcesNewCluster === true,
     repairsAutomatically: integrity?.isAutoRepairOn === true,
     canReachPeers: repair !== undefined,

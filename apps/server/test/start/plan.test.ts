@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
 import {
+  afterRemoval,
+  type Answer,
   type Attempt,
   type Findings,
   type LogContents,
@@ -21,6 +23,7 @@ const either = [false, true];
 const allSettings = combinations<StartSettings>({
   migratesFromEtcd: either,
   join: ["unset", "itself", "others"],
+  clusterState: ["new", "existing"],
   forcesNewCluster: either,
   repairsAutomatically: either,
   canReachPeers: either,
@@ -30,14 +33,20 @@ const allFindings = combinations<Findings>({
   migration: ["none", "running", "stopped"],
   log: ["none", "present", "outdated", "half-moved"],
   database: ["none", "unused", "present", "corrupt"],
+  isRestored: either,
   hasReceivedCopy: either,
   note: ["none", "suspect", "restart-alone", "restart", "request"],
   isAtRepairLimit: either,
-});
+}).filter(({ isRestored, etcd, database }) => !isRestored || (etcd === "none" && database === "present"));
 const allLogs = combinations<LogContents>({ entries: ["none", "all", "recent"], hasPeers: either });
 
 /** How a step can end, and what it changes in the directory. */
-type Effect = Readonly<{ outcome: Outcome; changes?: Partial<Findings> | undefined; log?: LogContents }>;
+type Effect = Readonly<{
+  outcome: Outcome;
+  changes?: Partial<Findings> | undefined;
+  log?: LogContents;
+  answer?: Answer;
+}>;
 
 const done = (changes?: Partial<Findings>): Effect => ({ outcome: "done", changes });
 
@@ -46,6 +55,9 @@ function effectsOf(step: Step): readonly Effect[] {
   switch (step.kind) {
     case "convert":
       return [done({ etcd: "none", migration: "running", log: "present", database: "present" }), done()];
+    case "ask":
+      return [...(["no", "yes", "unknown"] as const).map((answer) => ({ ...done(), answer })), { outcome: "log-lost" }];
+    case "enter":
     case "lock":
     case "resume":
     case "bootstrap":
@@ -86,7 +98,8 @@ type Point = Readonly<{ settings: StartSettings; found: Findings; past: readonly
 
 const isOneOf = ({ kind }: Step, ...kinds: readonly Step["kind"][]): boolean => kinds.includes(kind);
 const opens = (step: Step): boolean => isOneOf(step, "open", "force");
-const creates = (step: Step): boolean => isOneOf(step, "bootstrap", "join", "replace");
+const creates = (step: Step): boolean => isOneOf(step, "bootstrap", "enter", "join", "replace");
+const answerOf = (past: readonly Attempt[]) => past.find(({ step }) => step.kind === "ask")?.answer;
 const renews = ({ step, outcome }: Attempt): boolean => outcome === "done" && isOneOf(step, "rebuild", "repair");
 const logOf = (past: readonly Attempt[]) => past.findLast(({ log }) => log !== undefined)?.log;
 
@@ -107,14 +120,25 @@ const invariants: Readonly<Record<string, (point: Point) => boolean>> = {
   "never votes without its log": ({ found, past, step }) => {
     if (!opens(step)) return true;
     if (since(past, (attempt) => creates(attempt.step)).some(({ outcome }) => outcome === "log-lost")) return false;
-    if (past.some((attempt) => creates(attempt.step))) return true;
-    return found.log === "present" || (found.log === "outdated" && step.kind === "force");
+    if (past.some((attempt) => isOneOf(attempt.step, "join", "replace"))) return true;
+    // The settings and a restore give the same ID each time, so only the peers know whether it has had another log.
+    const mayBeUsed = answerOf(past) === undefined || answerOf(past) === "yes";
+    if (past.some((attempt) => creates(attempt.step))) return !mayBeUsed;
+    if (found.log === "outdated") return step.kind === "force" || answerOf(past) === "no";
+    return found.log === "present" && (step.kind === "force" || !found.isRestored || !mayBeUsed);
+  },
+  "takes a listed ID only with --initial-cluster-state=existing": ({ settings, step }) => {
+    return !isOneOf(step, "bootstrap", "enter") || (step.kind === "enter") === (settings.clusterState === "existing");
   },
   "opens a member to which it has given an ID": ({ past, step }) =>
     opens(step) || past.length === 0 || !creates((past.at(-1) as Attempt).step),
   "keeps its ID while its log is intact": ({ found, past, step }) =>
-    step.kind !== "replace" || found.log !== "present" || past.at(-1)?.outcome === "log-lost",
-  "never bootstraps with --join": ({ settings, step }) => step.kind !== "bootstrap" || settings.join === "unset",
+    step.kind !== "replace" ||
+    found.log !== "present" ||
+    answerOf(past) === "yes" ||
+    past.at(-1)?.outcome === "log-lost",
+  "never bootstraps with --join": ({ settings, step }) =>
+    !isOneOf(step, "bootstrap", "enter") || settings.join === "unset",
   "asks no peer when it forces a cluster": ({ settings, step }) =>
     !settings.forcesNewCluster || !isOneOf(step, "join", "replace", "repair", "open"),
   "forces a cluster only on request": ({ settings, step }) => step.kind !== "force" || settings.forcesNewCluster,
@@ -138,31 +162,66 @@ const invariants: Readonly<Record<string, (point: Point) => boolean>> = {
     step.kind !== "refuse" || step.refusal !== "failure" || past.some(({ outcome }) => outcome !== "done"),
 };
 
-it("keeps its invariants for all settings, findings and outcomes of steps", () => {
+/** @returns the steps and refusals that were reached. @throws the first invariant that is broken. */
+function checkPlan(plan: typeof nextStep): ReadonlySet<string> {
   const rules = Object.entries(invariants);
   const [reached, converted] = [new Set<string>(), new Set<string>()];
   const explore = (settings: StartSettings, found: Findings, past: readonly Attempt[]): void => {
-    const point = { settings, found, past, step: nextStep(settings, found, past) };
+    const point = { settings, found, past, step: plan(settings, found, past) };
     const { step } = point;
     for (const [name, holds] of rules) if (!holds(point)) throw new Error(`${name}: ${JSON.stringify(point)}`);
     reached.add(step.kind === "refuse" ? step.refusal : step.kind);
-    for (const { outcome, changes, log } of effectsOf(step)) {
+    for (const { outcome, changes, log, answer } of effectsOf(step)) {
       const next = changes === undefined ? found : { ...found, ...changes };
       // Most conversions lead to the same few directories.
       const key = step.kind === "convert" && next.etcd === "none" ? JSON.stringify([settings, next]) : undefined;
       if (key !== undefined && converted.has(key)) continue;
       if (key !== undefined) converted.add(key);
-      explore(settings, next, [...past, { step, outcome, log }]);
+      explore(settings, next, [...past, { step, outcome, log, answer }]);
     }
   };
-  for (const settings of allSettings) for (const found of allFindings) explore(settings, found, []);
-  expect(reached.size).toBe(13 + 14); // Every step and every refusal.
+  for (const settings of allSettings) {
+    for (const found of allFindings) {
+      if (settings.clusterState === "new" || found.log === "none") explore(settings, found, []);
+    }
+  }
+  return reached;
+}
+
+it("keeps its invariants for all settings, findings and outcomes of steps", () => {
+  expect(checkPlan(nextStep).size).toBe(15 + 16); // Every step and every refusal.
+});
+
+const takingForNo =
+  (wrong: Answer, log: Findings["log"]): typeof nextStep =>
+  (settings, found, past) =>
+    nextStep(
+      settings,
+      found,
+      past.map((one) => (one.answer === wrong && found.log === log ? { ...one, answer: "no" } : one)),
+    );
+
+it.each<[string, typeof nextStep]>([
+  ["bootstraps an ID that has run", takingForNo("yes", "none")],
+  ["resumes a restored ID that has run", takingForNo("yes", "present")],
+  ["takes unknown for no", takingForNo("unknown", "outdated")],
+  [
+    "does not ask after a restore",
+    (settings, found, past) => nextStep(settings, { ...found, isRestored: false }, past),
+  ],
+])("breaks an invariant if it %s", (_, plan) => {
+  expect(() => checkPlan(plan)).toThrow("never votes without its log");
+});
+
+it("retires a removed member only if it certainly has no successor", () => {
+  expect((["yes", "no", "unknown"] as const).map(afterRemoval)).toEqual(["replace", "retire", "fail"]);
 });
 
 type Row = Readonly<{
   settings?: Partial<StartSettings>;
   found?: Partial<Findings>;
   log?: Partial<LogContents>;
+  answer?: Answer;
   /** The first step of each of these kinds ends so. All others succeed. */
   fails?: Partial<Record<Step["kind"], Outcome>>;
 }>;
@@ -170,9 +229,9 @@ type Row = Readonly<{
 /** The steps of a member of three with a short log, after "lock" and without "resume". */
 function stepsOf(row: Row): string {
   const usual = { migratesFromEtcd: false, forcesNewCluster: false, repairsAutomatically: true, canReachPeers: true };
-  const settings: StartSettings = { ...usual, join: "unset", ...row.settings };
+  const settings: StartSettings = { ...usual, clusterState: "new", join: "unset", ...row.settings };
   const intact = { etcd: "none", migration: "none", log: "present", database: "present", note: "none" } as const;
-  let found: Findings = { ...intact, hasReceivedCopy: false, isAtRepairLimit: false, ...row.found };
+  let found: Findings = { ...intact, isRestored: false, hasReceivedCopy: false, isAtRepairLimit: false, ...row.found };
   const log: LogContents = { entries: "recent", hasPeers: true, ...row.log };
   const past: Attempt[] = [];
   const names: string[] = [];
@@ -183,7 +242,7 @@ function stepsOf(row: Row): string {
     const outcome = (isFirst && row.fails?.[step.kind]) || "done";
     if (step.kind === "refuse" || (opens(step) && outcome === "done")) return names.join(", ");
     if (outcome === "done") found = { ...found, ...effectsOf(step)[0]?.changes };
-    past.push({ step, outcome, log });
+    past.push({ step, outcome, log, answer: row.answer });
   }
 }
 
@@ -193,7 +252,17 @@ const empty = { log: "none", database: "none" } as const;
 describe("a member", () => {
   it.each<[string, Row, string]>([
     ["is healthy", {}, "open"],
-    ["is new", { found: empty }, "bootstrap, open"],
+    ["is new", { found: empty }, "ask, bootstrap, open"],
+    ["was added", { found: empty, settings: { clusterState: "existing" }, answer: "no" }, "ask, enter, open"],
+    ["was emptied", { found: empty, answer: "yes" }, "ask, refuse already-bootstrapped"],
+    ["was restored", { found: { isRestored: true } }, "ask, open"],
+    ["was restored again", { found: { isRestored: true }, answer: "yes" }, "ask, refuse restored-again"],
+    [
+      "was restored again, and has --join",
+      { ...joins, found: { isRestored: true }, answer: "yes" },
+      "ask, replace, open",
+    ],
+    ["was rolled back before all others were", { found: { log: "outdated" }, answer: "no" }, "ask, open"],
     ["has lost its database", { found: { database: "none" } }, "read-log, repair, install, open"],
     [
       "has lost its database, and has a whole log",
@@ -202,7 +271,7 @@ describe("a member", () => {
     ],
     ["has lost its log", { found: { log: "none" } }, "refuse database-without-log"],
     ["has a corrupt log, and --join", { ...joins, fails: { open: "log-lost" } }, "open, replace, open"],
-    ["was found to have voted with another log", { found: { log: "outdated" } }, "refuse log-outdated"],
+    ["was found to have voted with another log", { found: { log: "outdated" } }, "ask, refuse log-outdated"],
     [
       "was asked to repair itself, and has a whole log",
       { found: { note: "request" }, log: { entries: "all" } },
@@ -225,7 +294,11 @@ describe("a member", () => {
     ],
     // `tests/sim/test/{starts,joins}.test.ts` and `processes.test.ts` show what the steps of the following rows do.
     ["has --join and an unmounted volume", { ...joins, found: empty }, "join, open"],
-    ["has its volume back after it has replaced itself", { ...joins, found: { log: "outdated" } }, "replace, open"],
+    [
+      "has its volume back after it has replaced itself",
+      { ...joins, found: { log: "outdated" } },
+      "ask, replace, open",
+    ],
     ["has lost its log while the cluster has a learner", { ...joins, found: { log: "none" } }, "replace, open"],
     ["replaces the only member with --max-data-format=1", { ...joins, found: empty }, "join, open"],
     [

@@ -42,6 +42,8 @@ export const stateFiles = {
   integrity: { place: "database", name: ".integrity", describes: "disk" },
   /** The log may outlive the database's volume, so it has a copy of `origin`. */
   logOrigin: { place: "log", name: "owner.origin", describes: "member" },
+  /** Tells apart clusters that were bootstrapped with the same settings. */
+  generation: { place: "log", name: "owner.generation", describes: "member" },
   /** The data format in which the log rebuilds the database. */
   format: { place: "log", name: "owner.format", describes: "member" },
 } as const satisfies Record<string, StateFileRow>;

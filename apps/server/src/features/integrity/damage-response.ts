@@ -1,4 +1,4 @@
-import { type MemberId, productVersion, type Timer } from "@quorate/common";
+import { productVersion, type Timer } from "@quorate/common";
 import { isDamage, isInconsistent, isMountPoint, isProbableBug, MvccError } from "@quorate/mvcc";
 import { AlarmType, type IntegrityCondition } from "@quorate/proto";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
@@ -7,7 +7,7 @@ import { ClientDiversion, type DivertClients } from "./client-diversion.js";
 import { readDamageNote, writeDamageNote } from "./damage-note.js";
 import type { IntegrityFile } from "./integrity-file.js";
 import { outvoted } from "./peer-comparison.js";
-import { dependsOnVote, findSources, isSoleVoter } from "./repair-survey.js";
+import { type Departure, findSources, isNeeded, isSoleVoter } from "./repair-survey.js";
 import { checkWal } from "./wal-scrub.js";
 
 type Kernel = KernelView<"state" | "progress" | "leadership" | "others" | "walDirectory" | "disk" | "files" | "pacing">;
@@ -20,6 +20,9 @@ export type DamagePorts = Readonly<{ restart: Restart | undefined; divertClients
 
 export const restoreAdvice =
   'If no other member has intact data, restore a backup with "quorateutl snapshot restore" or "quorateutl backup restore".';
+
+/** In the file `forced`: the next start is the member's own restart, and must not force another new cluster. */
+export const restartingMark = "restarting\n";
 
 const bugAdvice =
   "Report it with the member's log. Overwriting or deleting the key and then compacting removes the record. " +
@@ -51,7 +54,7 @@ export class DamageResponse {
   #restartCause: Error | undefined;
   #failure: Error | undefined;
   /** The others are told that this member is leaving, while it makes sure that none of them does. */
-  #isAnnouncing = false;
+  #announcements = 0;
   #isConsidering = false;
   #retry: Timer | undefined;
   #loggedObstacle: string | undefined;
@@ -91,7 +94,7 @@ export class DamageResponse {
       corruption: this.#corruption === undefined ? "" : reasonOfDamage(this.#corruption),
       probableBug: this.#bug ?? "",
       halted: this.#kernel.progress.halt !== undefined,
-      repairState: this.#restartCause !== undefined || this.#isAnnouncing ? "restarting" : "",
+      repairState: this.#restartCause !== undefined || this.#announcements > 0 ? "restarting" : "",
     };
   }
 
@@ -160,24 +163,35 @@ export class DamageResponse {
     if (obstacle !== undefined) throw new Error(obstacle);
     const { sources, refusals } = await findSources(this.#kernel);
     if (sources.length === 0) throw new Error(`no other member can provide a copy (${refusals})`);
+    const mayLeave = await this.#mayLeave(this.#acceptsOutage() ? "outage-accepted" : "keeps-quorum");
     if (this.#restartCause !== undefined) return;
-    if (this.#wouldCostQuorum(sources))
-      throw new Error(`its data is not known to be corrupt, and the quorum depends on it (${refusals})`);
+    if (!mayLeave) {
+      const state = this.isCorrupt ? "" : "its data is not known to be corrupt, and ";
+      const why =
+        sources.length < this.#kernel.others.ids.length ? refusals : "another member is leaving; repair one at a time";
+      throw new Error(`${state}the quorum depends on it (${why})`);
+    }
     const cause = new Error("an operator has requested the repair");
     if (!(await this.#leaveNote(cause, { isRequested: true }))) throw new Error("its data directory cannot be written");
     // The response has to leave first.
     this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
   }
 
+  /** The gate of every voluntary departure. The caller must leave its note before it awaits anything else. */
+  async #mayLeave(departure: Departure): Promise<boolean> {
+    this.#announcements++;
+    const isKept = await isNeeded(this.#kernel, departure);
+    this.#announcements--;
+    return !isKept;
+  }
+
   /** An operator may accept the loss of the quorum for a corrupt member, and two members have no choice. */
-  #wouldCostQuorum(healthy: readonly MemberId[]): boolean {
+  #acceptsOutage(): boolean {
     const { state, options } = this.#kernel;
     const isCorrupt =
       this.isCorrupt ||
       state.alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === state.member || memberID === 0n);
-    const voters = state.membership.voters().map(({ id }) => id);
-    if (isCorrupt || !options.bootstrap.strictReconfigCheck || voters.length <= 2) return false;
-    return voters.includes(state.member) && voters.filter((id) => healthy.includes(id)).length <= voters.length / 2;
+    return isCorrupt || !options.bootstrap.strictReconfigCheck || state.membership.voters().length <= 2;
   }
 
   /** True when the database is fresh from a repair, and fails at the same record or differs in the same way. */
@@ -248,17 +262,15 @@ export class DamageResponse {
     // The only voter is the whole cluster. It returns for certain only if it needs nobody else.
     const isAlone = isSoleVoter(this.#kernel);
     if (isAlone && this.#file.isAtRepairLimit(this.#kernel.options)) return "it has been repaired too often";
-    if (!(isAlone && (await this.#hasWholeLog()))) {
-      if (await dependsOnVote(this.#kernel))
+    const needsNobody = isAlone && (await this.#hasWholeLog());
+    if (!needsNobody) {
+      if (await isNeeded(this.#kernel, "keeps-quorum"))
         return isAlone ? "it is the only voter, and its WAL is too short" : quorumDepends;
       const { sources, refusals } = await findSources(this.#kernel);
       const hasSource = sources.length > 0 || (await this.#hasWholeLog());
       if (!hasSource) return `no other member can provide a copy (${refusals})`;
-      this.#isAnnouncing = true;
-      const isContended = await dependsOnVote(this.#kernel);
-      this.#isAnnouncing = false;
-      if (isContended) return undefined;
     }
+    if (!(await this.#mayLeave(needsNobody ? "outage-accepted" : "keeps-quorum"))) return undefined;
     const cause = this.#corruption;
     if (cause === undefined || this.#restartCause !== undefined || this.#stopping.signal.aborted) return undefined;
     return (await this.#leave(cause)) ? undefined : "a file in its data directory cannot be written";
@@ -278,12 +290,11 @@ export class DamageResponse {
   }
 
   #obstacle(): string | undefined {
-    const { state, options } = this.#kernel;
+    const { state } = this.#kernel;
     if (this.#restart === undefined) return "it cannot restart itself on this system";
     if (state.compatibility.isMigrating) return "its migration from etcd is not finished";
     if (this.#isFileMounted) return "its database file is a mount point, which a copy cannot replace";
-    // A restart could force another new cluster.
-    return options.bootstrap.forcesNewCluster === true ? "it runs with --force-new-cluster" : undefined;
+    return undefined;
   }
 
   #automaticObstacle(): string | undefined {
@@ -300,15 +311,24 @@ export class DamageResponse {
   }
 
   async #leaveNote(cause: Error, { isRequested }: { isRequested: boolean }): Promise<boolean> {
-    const { state, files } = this.#kernel;
+    const { state, files, options } = this.#kernel;
     const others = state.membership.known().filter(({ id }) => id !== state.member);
     const peers = others.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs }));
     this.#restartCause = cause;
-    const isWritten = await writeDamageNote(files, {
-      reason: reasonOfDamage(cause),
-      peers,
-      isRequested,
-    });
+    const isForced = options.bootstrap.forcesNewCluster === true || files.has("forced");
+    const isSafe =
+      !isForced ||
+      (await files.write("forced", restartingMark).then(
+        () => true,
+        () => false,
+      ));
+    const isWritten =
+      isSafe &&
+      (await writeDamageNote(files, {
+        reason: reasonOfDamage(cause),
+        peers,
+        isRequested,
+      }));
     if (isWritten) return true;
     this.#restartCause = undefined;
     if (this.#failure !== undefined) this.#kernel.ports.fatal(this.#failure);

@@ -23,17 +23,22 @@ export function isSoleVoter({ state }: Kernel): boolean {
   return state.membership.voters().every(({ id }) => id === state.member);
 }
 
+/** What a member may cost the cluster by leaving. */
+export type Departure = "keeps-quorum" | "outage-accepted";
+
 /**
- * True when the cluster would serve less without this member's vote. A member that is about to leave for a repair
- * counts as absent, so of two that announce it and then ask, at least one sees the other.
+ * True when the cluster cannot spare this member. A member that is about to leave for a repair counts as absent, so
+ * of two that announce it and then ask, at least one sees the other.
  */
-export async function dependsOnVote(kernel: Kernel): Promise<boolean> {
+export async function isNeeded(kernel: Kernel, departure: Departure): Promise<boolean> {
   const { state, progress } = kernel;
   const voters = state.membership.voters().map(({ id }) => id);
   // Only a repair lets a full member store entries again, which a quorum that needs it is waiting for.
   if (!voters.includes(state.member) || progress.isHaltedAndFull) return false;
   const present = await presentVoters(kernel);
   if (present.length > voters.length / 2) return false;
+  // Somebody must stay to provide the copy.
+  if (departure === "outage-accepted") return present.length === 0 && voters.length > 1;
   // A quorum in which nobody applies entries serves nobody.
   return progress.halt === undefined || present.some(isApplying);
 }

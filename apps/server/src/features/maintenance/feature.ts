@@ -30,7 +30,8 @@ type Kernel = KernelView<
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,
-): Feature<keyof typeof maintenanceRpcs> & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
+): Feature<keyof typeof maintenanceRpcs> &
+  Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck; findings: FormatAgreement["findings"] }> {
   const { options, ports } = kernel;
   const origins = new OriginCheck({ ...kernel, origin }, options, ports);
   const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
@@ -41,6 +42,7 @@ export function openMaintenance(
   return {
     origins,
     corruptionCheck,
+    findings: () => formats.findings(),
     routes: routesOf(maintenanceRpcs, {
       status: ({ serial }) => jobs.status(serial),
       hash: ({ serial, trace }) => jobs.hash(serial, ifSampled(trace)),

@@ -1,6 +1,8 @@
 import type { Clock, Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
+import { type Finding, Finding_Severity as Severity } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
+import { finding } from "../../core/condition/finding.js";
 import type { StoreOptions } from "../../core/contract/core-options.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
@@ -8,6 +10,7 @@ import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-question
 const askEveryMs = 2000;
 /** How long a member that was removed before it accepted format 2 is expected to be replaced. */
 const replacementMs = 3_600_000;
+const replacementName = "the replacement of a removed member";
 const nothing = new Uint8Array(0);
 
 type Parts = Readonly<{ state: MemberState; files: MemberFiles; questions: PeerQuestions; others: OtherMembers }>;
@@ -26,7 +29,7 @@ export class FormatAgreement {
   #askAtMs = 0;
   #waitedFor = "";
   #isRecorded: boolean;
-  /** How many other members there were at most while some had not agreed, and when that was last so. */
+  /** How many other members had run while one of them had not agreed, and when that was last so. */
   #expected = { others: 0, atMs: 0 };
   #isStopped = false;
 
@@ -59,6 +62,15 @@ export class FormatAgreement {
       });
   }
 
+  /** A member that is down or has an older release is reported elsewhere. Nothing else shows this wait. */
+  findings(): Finding[] {
+    if (this.#parts.state.mvcc.format === 2 || this.#waitedFor !== replacementName) return [];
+    const sentence =
+      "The cluster keeps data format 1, without checksums and compression, because a member that had not accepted format 2 was removed and may be replaced.";
+    const advice = "Add the replacement. If there will be none, restart one member, or wait an hour from the removal.";
+    return [finding({ severity: Severity.NOTE, kind: "old-data-format", sentence, advice, about: [] })];
+  }
+
   stop(): void {
     this.#isStopped = true;
   }
@@ -73,8 +85,8 @@ export class FormatAgreement {
   }
 
   /** Between the removal of a member and the addition of its replacement, nobody objects. The upgrade cannot be undone. */
-  #awaitsReplacement(hasMissing: boolean): boolean {
-    const [others, atMs] = [this.#parts.others.ids.length, this.#ports.clock.monotonicMs()];
+  #awaitsReplacement(others: number, hasMissing: boolean): boolean {
+    const atMs = this.#ports.clock.monotonicMs();
     const isShort = others < this.#expected.others && atMs < this.#expected.atMs + replacementMs;
     if (!isShort) this.#expected = { others: hasMissing ? others : 0, atMs };
     return isShort;
@@ -89,7 +101,10 @@ export class FormatAgreement {
     const missing = others.ids.filter((id) => !agreed.has(id));
     // A member that has format 2 has heard from all, including those that are away now.
     if (answers.some(({ answer }) => answer.current >= 2)) return state.mvcc.upgradeFormat();
-    const replacement = this.#awaitsReplacement(missing.length > 0) ? ["the replacement of a removed member"] : [];
+    // A member that has never run has no format that its replacement could need.
+    const started = others.ids.filter((id) => (state.membership.get(id)?.clientURLs.length ?? 0) > 0);
+    const hasMissing = started.some((id) => missing.includes(id));
+    const replacement = this.#awaitsReplacement(started.length, hasMissing) ? [replacementName] : [];
     const members = [...missing.map(others.nameOf), ...replacement].join();
     if (members === "") return state.mvcc.upgradeFormat();
     if (members !== this.#waitedFor) {

@@ -1,20 +1,25 @@
 import type { Clock, Logger, LogIndex, MemberId, OriginJudge, Timer } from "@quorate/common";
-import type { DataOrigin } from "@quorate/datadir";
+import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Progress } from "../../core/contract/progress.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
+import { DifferentData } from "../../failure/start-failure.js";
 import { compareData } from "./compare-data.js";
+import { Generation } from "./generation.js";
 import {
   claimOf,
   decodeClaim,
   describeClaim,
   encodeClaim,
   generationOf,
+  hasLostLog,
   isConflict,
   type OriginClaim,
+  type PeerHistory,
+  predates,
 } from "./origin-claim.js";
 
 /** The origin of this member's data as the start found it, and how it is stored. */
@@ -29,6 +34,7 @@ export type OriginRecord = Readonly<{
 type OriginParts = Readonly<{
   state: MemberState;
   log: MemoryLog;
+  files: MemberFiles;
   progress: Progress;
   proposals: Proposals;
   others: OtherMembers;
@@ -40,10 +46,17 @@ type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error
 const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
 
 /** What an operator does about members with different data. */
-export const differentDataAdvice =
+const differentDataAdvice =
   "Stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
   "directory. If a quorum already serves the right data, remove the member that differs instead, and add it again " +
   "with an empty data directory.";
+
+const secondClusterAdvice =
+  "No data was changed. Decide which side has the right data; the side that was bootstrapped again has only what was " +
+  "written since. Stop all members, and start one of the right side once with --force-new-cluster. Then move the data " +
+  "directories of all others away, and start them with --join.";
+
+const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id }) => id.toString(16));
 
 /**
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
@@ -71,6 +84,8 @@ export class OriginCheck implements OriginJudge {
   readonly #selfChecking = new Set<MemberId>();
   /** Differing members for which no alarm has been committed yet. */
   readonly #unalarmed = new Set<MemberId>();
+  readonly #bootstrap: Generation;
+  readonly #opened: Readonly<{ index: number; atMs: number }>;
   #origin: DataOrigin | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -79,27 +94,36 @@ export class OriginCheck implements OriginJudge {
     this.#parts = parts;
     this.#name = options.name;
     this.#ports = ports;
+    this.#bootstrap = new Generation(parts, ports.logger);
+    this.#opened = { index: parts.log.lastIndex, atMs: ports.clock.monotonicMs() };
     // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
     this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
   }
 
   claim(): string {
-    const started = this.#parts.state.membership.list().filter(({ clientURLs }) => clientURLs.length > 0);
-    return encodeClaim({ ...this.#own(), started: started.map(({ id }) => id.toString(16)) });
+    return encodeClaim(this.#own());
+  }
+
+  history(): PeerHistory {
+    const { state, log } = this.#parts;
+    return {
+      cluster: state.cluster.toString(16),
+      claim: this.#own(),
+      members: idsOf(state.membership.list()),
+      removed: [...state.mvcc.bucket("members_removed").keys()],
+      lastIndex: log.lastIndex,
+      openedIndex: this.#opened.index,
+      uptimeMs: this.#ports.clock.monotonicMs() - this.#opened.atMs,
+    };
   }
 
   refusal(from: MemberId, text: string | undefined): string | undefined {
     const [own, theirs] = [this.#own(), decodeClaim(text)];
-    if (theirs !== undefined && isConflict(own, theirs)) {
-      const other = `member ${this.#nameOf(from)} ${describeClaim(theirs)}`;
-      this.#differs(from, other);
-      return `${this.#explain([other])}. ${differentDataAdvice}`;
-    }
-    if (theirs?.started?.includes(this.#parts.state.member.toString(16)) === true && this.#hasNeverFollowed()) {
-      const reason = `member ${this.#nameOf(from)} has seen this member run, but its log is new`;
-      this.#parts.origin.logLost(reason);
-      return `${this.#name} has lost its log`;
-    }
+    const objection = theirs && this.#objection(from, own, theirs);
+    if (objection !== undefined) return objection;
+    const isKnown = theirs?.started?.includes(this.#parts.state.member.toString(16)) === true;
+    const hasRun = own.started?.includes(this.#parts.state.member.toString(16)) === true;
+    if (theirs?.kind === "log" && (isKnown || !hasRun)) this.#bootstrap.heard(theirs.generation);
     if (own.kind === "empty") this.#inherit(theirs);
     else if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
       void this.#record({ ...this.#origin, isMixed: true });
@@ -117,6 +141,7 @@ export class OriginCheck implements OriginJudge {
    */
   passedAfter(caughtUp: Promise<void>): Promise<void> {
     const begin = async (): Promise<void> => {
+      if (this.#origin === undefined) this.#bootstrap.settle();
       if (this.#origin === undefined || this.#origin.unverified !== undefined) this.#outcome.resolve();
       if (this.#origin !== undefined) await this.#compareRound();
     };
@@ -129,19 +154,39 @@ export class OriginCheck implements OriginJudge {
     this.#timer?.cancel();
   }
 
-  #own(): OriginClaim {
-    const { state, log } = this.#parts;
-    const isEmpty = this.#origin === undefined && state.mvcc.applied.index === 0 && log.at(1 as LogIndex) === undefined;
-    return isEmpty ? { kind: "empty" } : claimOf(this.#origin);
+  /** Both sides judge alike, because messages travel in both directions of a connection that either has opened. */
+  #objection(from: MemberId, own: OriginClaim, theirs: OriginClaim): string | undefined {
+    const { member } = this.#parts.state;
+    if (isConflict(own, theirs) || predates(member, own, theirs) || predates(from, theirs, own)) {
+      const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
+      const how = isSecond
+        ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
+        : describeClaim(theirs);
+      const [other, advice] = [
+        `member ${this.#nameOf(from)} ${how}`,
+        isSecond ? secondClusterAdvice : differentDataAdvice,
+      ];
+      this.#differs(from, other, advice);
+      return `${this.#explain([other])}. ${advice}`;
+    }
+    if (hasLostLog(from, theirs, own)) return `member ${this.#nameOf(from)} has run before, but its log is new`;
+    if (!hasLostLog(member, own, theirs)) return undefined;
+    this.#parts.origin.logLost(`member ${this.#nameOf(from)} has seen this member run, but its log is new`);
+    return `${this.#name} has lost its log`;
   }
 
-  /**
-   * No leader is elected in the first term. A member publishes its URLs only when its log has an entry of a leader,
-   * so a peer that knows them proves that this log is not the one with which the member has voted and acknowledged.
-   */
-  #hasNeverFollowed(): boolean {
-    const { log, state } = this.#parts;
-    return state.mvcc.applied.term <= 1 && (log.term(log.lastIndex) ?? 0) <= 1 && this.#origin === undefined;
+  #own(): OriginClaim {
+    const { state, log } = this.#parts;
+    const { applied } = state.mvcc;
+    // No leader is elected in the first term.
+    const isFresh = applied.term <= 1 && (log.term(log.lastIndex) ?? 0) <= 1;
+    const members = state.membership.list();
+    const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
+    const hasReplayed = applied.index >= this.#opened.index && started.includes(state.member.toString(16));
+    const unstarted = hasReplayed ? idsOf(members).filter((id) => !started.includes(id)) : undefined;
+    const isEmpty = this.#origin === undefined && applied.index === 0 && log.at(1 as LogIndex) === undefined;
+    const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();
+    return { ...(isEmpty ? { kind: "empty" } : claimOf(this.#origin, generation)), isFresh, started, unstarted };
   }
 
   /** A joining member gets its data from the members that call it, and with it their origin. */
@@ -207,7 +252,7 @@ export class OriginCheck implements OriginJudge {
   }
 
   /** Fails the start when too few voters are left for a quorum. A member that serves goes on. */
-  #differs(peer: MemberId, how: string): void {
+  #differs(peer: MemberId, how: string, advice = differentDataAdvice): void {
     const voters = this.#voters();
     if (!this.#parts.state.membership.known().some(({ id }) => id === peer)) return;
     this.#equal.delete(peer);
@@ -215,7 +260,7 @@ export class OriginCheck implements OriginJudge {
     this.#differedAtMs.set(peer, this.#ports.clock.monotonicMs());
     const possible = voters.filter((id) => !this.#differing.has(id));
     if (possible.length <= voters.length / 2) {
-      this.#outcome.reject(new Error(this.#explain([...this.#differing.values()])));
+      this.#outcome.reject(new DifferentData(this.#explain([...this.#differing.values()]), advice));
     }
   }
 

@@ -8,22 +8,53 @@ export type OriginClaim = Readonly<{
   /** "empty": a joining member without data. "log": no restore or import is on record. */
   kind: "empty" | "log" | "imported" | "restored";
   snapshot?: Fingerprint | undefined;
-  /** See `DataOrigin` for this and the next. */
+  /** Tells apart clusters with the same IDs: see `generationOf`. */
   generation?: string | undefined;
+  /** See `DataOrigin`. */
   isMixed?: boolean | undefined;
   /** It has not served clients since the restore or import, and compares its data before it does. */
   isNew?: boolean | undefined;
   /** The hexadecimal IDs of the members that it has seen run. Absent up to version 0.2.1. */
   started?: readonly string[] | undefined;
+  /** The members that it lists and has not seen run. Absent while it replays its log. */
+  unstarted?: readonly string[] | undefined;
+  /** Its log has no entry of a leader. Absent up to version 0.3.0. */
+  isFresh?: boolean | undefined;
 }>;
+
+/** What a member tells a starting peer that doubts its own log. IDs are hexadecimal, and absent before it is open. */
+export type PeerHistory = Readonly<{
+  cluster: string;
+  claim: OriginClaim;
+  members?: readonly string[] | undefined;
+  removed?: readonly string[] | undefined;
+  /** Where its log ends, and where it ended when it was opened, `uptimeMs` ago. */
+  lastIndex: number;
+  openedIndex: number;
+  uptimeMs: number;
+}>;
+
+/** The route of the peer port that answers with a `PeerHistory`. */
+export const historyPath = "/quorate-history";
 
 const kinds: readonly unknown[] = ["empty", "log", "imported", "restored"];
 
 const isHex = (value: unknown): value is string => typeof value === "string" && /^[0-9a-f]{1,64}$/.test(value);
 
-/** The claim of a member that has data. */
-export function claimOf(origin: DataOrigin | undefined): OriginClaim {
-  if (origin === undefined) return { kind: "log" };
+const idsOf = (value: unknown): string[] | undefined => (Array.isArray(value) ? value.filter(isHex) : undefined);
+
+/** @throws for anything but a history. */
+export function decodeHistory(text: string): PeerHistory {
+  const read = JSON.parse(text) as PeerHistory;
+  const claim = decodeClaim(JSON.stringify(read.claim));
+  const hasNumbers = [read.lastIndex, read.openedIndex, read.uptimeMs].every(Number.isFinite);
+  if (claim === undefined || !isHex(read.cluster) || !hasNumbers) throw new Error("malformed history");
+  return { ...read, claim, members: idsOf(read.members), removed: idsOf(read.removed) };
+}
+
+/** The claim of a member that has data. @param bootstrapped the generation of a cluster that began empty. */
+export function claimOf(origin: DataOrigin | undefined, bootstrapped?: string): OriginClaim {
+  if (origin === undefined) return { kind: "log", generation: bootstrapped };
   const { snapshot, generation, isMixed, unverified } = origin;
   return { kind: snapshot ? "restored" : "imported", snapshot, generation, isMixed, isNew: unverified === undefined };
 }
@@ -39,13 +70,18 @@ export function decodeClaim(text: string | undefined): OriginClaim | undefined {
     return undefined; // its data is compared by hash instead
   }
   if (read === null || !kinds.includes(read.kind)) return undefined;
-  const started = Array.isArray(read.started) ? read.started.filter(isHex) : undefined;
-  const flags = { isMixed: read.isMixed === true, isNew: read.isNew === true, started };
+  const flags = {
+    generation: isHex(read.generation) ? read.generation : undefined,
+    isMixed: read.isMixed === true,
+    isNew: read.isNew === true,
+    isFresh: typeof read.isFresh === "boolean" ? read.isFresh : undefined,
+    started: idsOf(read.started),
+    unstarted: idsOf(read.unstarted),
+  };
   if (read.kind !== "restored") return { kind: read.kind, ...flags };
   const { digest, revision } = read.snapshot ?? {};
   if (!isHex(digest) || typeof revision !== "number") return undefined;
-  const generation = isHex(read.generation) ? read.generation : undefined;
-  return { kind: read.kind, snapshot: { digest, revision }, generation, ...flags };
+  return { kind: read.kind, snapshot: { digest, revision }, ...flags };
 }
 
 /** True when two members began with different data, so that one log cannot make them equal. */
@@ -55,6 +91,21 @@ export function isConflict(a: OriginClaim, b: OriginClaim): boolean {
   if (a.snapshot !== undefined && b.snapshot !== undefined) return a.snapshot.digest !== b.snapshot.digest;
   // In a mixed cluster a member may have the same snapshot without a record of it.
   return [a, b].some(({ kind, isMixed }) => kind === "restored" && isMixed !== true);
+}
+
+/**
+ * A member publishes its URLs only when its log has an entry of a leader. So a peer that knows them proves that a
+ * fresh log is not the one with which the member has voted and acknowledged.
+ */
+export function hasLostLog(member: bigint, its: OriginClaim, peer: OriginClaim): boolean {
+  return its.isFresh === true && peer.started?.includes(member.toString(16)) === true;
+}
+
+/** The member has run in a cluster from before generations were recorded, and the peer's cluster still waits for its first start. */
+export function predates(member: bigint, its: OriginClaim, peer: OriginClaim): boolean {
+  const id = member.toString(16);
+  const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
+  return isOld && peer.kind === "log" && peer.generation !== undefined && peer.unstarted?.includes(id) === true;
 }
 
 /** Completes a sentence that begins with the name of the member. */
@@ -67,7 +118,7 @@ export function describeClaim({ kind, snapshot, generation }: OriginClaim): stri
 }
 
 /**
- * Identifies one restore of a snapshot by the first request that its cluster committed, whose id
+ * Identifies one bootstrap, or one restore of a snapshot, by the first request that its cluster committed, whose id
  * contains the start time of a member.
  * @returns undefined when the log no longer has that entry.
  */

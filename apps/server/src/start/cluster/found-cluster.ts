@@ -28,7 +28,7 @@ import {
   type RemoteCluster,
   retryTimeouts,
 } from "./remote-cluster.js";
-import { addMember, replaceMember } from "../../failure/advice.js";
+import { addMember, findLostData } from "../../failure/advice.js";
 import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 
 /** What finding a cluster needs of the world. */
@@ -42,6 +42,8 @@ export type Founding = Readonly<{
   kind: "founding";
   identity: Identity;
   isJoining: boolean;
+  /** Whether a peer has seen a member with this ID run. The plan of the start decides what follows. */
+  hasRun: "yes" | "no" | "unknown";
   /** The members as far as they are known before the log tells: where the others can be reached. */
   known: readonly MemberRecord[];
   /** Present when the cluster that it joins is etcd's, or is being migrated. */
@@ -72,18 +74,17 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
   if (wrong !== undefined) return refuse(wrong, listMembers(config));
   const identity = identityOf(cluster, token, config.name);
   if (identity === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config));
-  // Who cannot be asked has not been founded either: nothing is said of it.
-  const remote = await fetchCluster(remoteUrls(cluster, config.name), ports.ask, []);
+  const remotes = await askOthers(cluster, config.name, ports.ask, []);
+  const remote = remotes.find((one) => one !== undefined);
   const answering = remote === undefined ? [] : [{ id: identity.member, peerURLs: [remote.url] }];
   const verdict = await judgeCluster(config, await fetchVersions(answering, ports.ask, []), ports.ask);
   if (verdict !== undefined && "error" in verdict) return refuse(verdict.error, verdict.advice);
   const self = remote?.members.find(({ id }) => id === identity.member);
-  if (self !== undefined && self.clientURLs.length > 0) {
-    return refuse(`member ${identity.member.toString(16)} has already been bootstrapped`, findLostData(config));
-  }
+  const hasRun = hasRunBy(remotes, identity.member);
   const lines: LogLine[] = [];
   const isListedAsFounded = self !== undefined && remote?.cluster === identity.cluster;
-  const listedAs = isListedAsFounded ? undefined : await findInRunning(remote, listed, ports.resolve);
+  const listedAs =
+    isListedAsFounded || hasRun === "yes" ? undefined : await findInRunning(remote, listed, ports.resolve);
   if (listedAs?.name === "") {
     const error = `member ${listedAs.id.toString(16)} was added to a running cluster, but --initial-cluster-state is "new"`;
     return refuse(error, `Start member ${config.name} with --initial-cluster-state=existing.`);
@@ -91,18 +92,19 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
   // Not refused: the other members may be about to be bootstrapped again, too.
   if (listedAs !== undefined) lines.push(lostDataLine("a running cluster lists this member under another ID", config));
   const known = identity.members.map(({ id, peerUrls }) => recordOf(id, peerUrls));
-  return { kind: "founding", identity, isJoining: false, known, lines };
+  return { kind: "founding", identity, isJoining: false, hasRun, known, lines };
 }
 
 async function join(config: Config, cluster: InitialCluster, ports: FoundPorts): Promise<Founding | StartFailure> {
   const shared = sharedUrl(cluster);
   if (shared !== undefined) return refuse(shared, listMembers(config));
   const lines: LogLine[] = [];
-  const remote = await retryTimeouts(
+  const remotes = await retryTimeouts(
     ports.ask,
-    (ask) => fetchCluster(remoteUrls(cluster, config.name), ask, lines),
-    (found) => found !== undefined,
+    (ask) => askOthers(cluster, config.name, ask, lines),
+    (told) => told.some((one) => one !== undefined),
   );
+  const remote = remotes.find((one) => one !== undefined);
   if (remote === undefined) {
     const reason = "could not retrieve cluster information from the given URLs";
     const advice = `Check that another member in --initial-cluster is running, and that member ${config.name} reaches its peer URL with its peer TLS settings. To bootstrap a new cluster, use --initial-cluster-state=new.`;
@@ -132,11 +134,8 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
     const advice = `Start member ${config.name} with the --max-learners of the other members, or promote or remove a learner.`;
     return refuse("membership: too many learner members in cluster", advice, lines);
   }
-  // It would vote without the entries that it has acknowledged. A restore lists members with names, but without client URLs.
-  if (remote.members.some(({ id, clientURLs }) => id === member && clientURLs.length > 0)) {
-    return refuse(`member ${member.toString(16)} has already been bootstrapped`, findLostData(config), lines);
-  }
-  if (remote.members.some(({ id, name }) => id === member && name !== "")) {
+  const hasRun = hasRunBy(remotes, member);
+  if (hasRun !== "yes" && remote.members.some(({ id, name }) => id === member && name !== "")) {
     lines.push(lostDataLine("this member has run before, but its data directory is empty", config));
   }
   const identity: Identity = { member, cluster: remote.cluster, members: [] };
@@ -144,6 +143,7 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
     kind: "founding",
     identity,
     isJoining: true,
+    hasRun,
     known: remote.members,
     migration,
     hasFormat2: hasFormat2(versions),
@@ -212,16 +212,23 @@ function listMembers({ name, bootstrap }: Config): string {
   return `Set --initial-cluster to name=URL pairs, separated by commas, in which no URL appears twice. By --name and --initial-advertise-peer-urls, this member's part is ${own}.`;
 }
 
-function findLostData(config: Config): string {
-  return `The cluster has seen this member run, but ${config.dataDir} holds no data. Check --data-dir, and that its volume is mounted. If the data is lost, ${replaceMember(config)}.`;
-}
-
 function lostDataLine(message: string, config: Config): LogLine {
   return { level: "warn", message, fields: { advice: findLostData(config) } };
 }
 
-function remoteUrls(cluster: InitialCluster, local: string): readonly string[] {
-  return [...cluster].flatMap(([name, urls]) => (name === local ? [] : urls.map(textOf))).sort();
+type Remotes = readonly (RemoteCluster | undefined)[];
+
+/** Asks all other members, because the first that answers may lag behind, or may have lost its data too. */
+function askOthers(cluster: InitialCluster, local: string, ask: AskUrl, lines: LogLine[]): Promise<Remotes> {
+  const others = [...cluster].flatMap(([name, urls]) => (name === local ? [] : [urls.map(textOf).sort()]));
+  return Promise.all(others.sort().map((urls) => fetchCluster(urls, ask, lines)));
+}
+
+/** A restore lists members with names, but only one that has run has client URLs. */
+function hasRunBy(remotes: Remotes, member: MemberId): Founding["hasRun"] {
+  const listed = remotes.flatMap((remote) => remote?.members ?? []);
+  if (listed.some(({ id, clientURLs }) => id === member && clientURLs.length > 0)) return "yes";
+  return remotes.includes(undefined) ? "unknown" : "no";
 }
 
 function recordOf(id: MemberId, peerURLs: readonly string[]): MemberRecord {

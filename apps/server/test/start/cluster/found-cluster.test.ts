@@ -95,18 +95,21 @@ describe("foundCluster", () => {
     expect(new Set(a?.members.map(({ id }) => id))).toEqual(new Set([a?.member, b?.member, c?.member]));
   });
 
-  it("does not found a member again that its peers know to have run", async () => {
+  it("reports whether its peers know a member to have run", async () => {
     const cluster = "--initial-cluster=default=http://127.0.0.1:2380,b=http://127.0.0.1:2";
     const self = (clientURLs: readonly string[]) =>
       `[{"id":10276657743932975437,"peerURLs":["http://127.0.0.1:2380"],"name":"","clientURLs":${JSON.stringify(clientURLs)}}]`;
     const identity = (await found([cluster, advertise])) as Identity;
     const known = (urls: readonly string[]) => self(urls).replace("10276657743932975437", String(identity.member));
     const peers = { "http://127.0.0.1:2/members": known(["http://127.0.0.1:2379"]) };
-    expect(await found([cluster, advertise], {}, { peers })).toContain(
-      `bootstrap failed: member ${identity.member.toString(16)} has already been bootstrapped`,
-    );
+    expect(await founding([cluster, advertise], { peers })).toMatchObject({ hasRun: "yes" });
+    expect(await founding([cluster, advertise])).toMatchObject({ hasRun: "unknown" });
     const unstarted = { "http://127.0.0.1:2/members": known([]) };
-    expect(await found([cluster, advertise], {}, { peers: unstarted })).toMatchObject({ member: identity.member });
+    expect(await founding([cluster, advertise], { peers: unstarted })).toMatchObject({ identity, hasRun: "no" });
+    const three = [`${cluster},c=http://127.0.0.1:3`, advertise];
+    expect(await founding(three, { peers: unstarted })).toMatchObject({ hasRun: "unknown" });
+    const onlyLast = { ...unstarted, "http://127.0.0.1:3/members": known(["http://127.0.0.1:2379"]) };
+    expect(await founding(three, { peers: onlyLast })).toMatchObject({ hasRun: "yes" });
   });
 
   it("refuses one URL for two members", async () => {
@@ -150,16 +153,12 @@ describe("foundCluster, joining", () => {
     });
   });
 
-  it("refuses the ID of a member that has published its client URLs", async () => {
+  it("reports that a member with client URLs has run", async () => {
     const published = b.replace('"name":"","clientURLs":[]', '"name":"b","clientURLs":["http://127.0.0.1:2381"]');
     const result = await founding(argv, {
       peers: { [`${url}/members`]: `[${published},${a}]`, [`${url}/version`]: version },
     });
-    expect(result.kind).toBe("failure");
-    expect(result.lines.at(-1)?.fields).toEqual({
-      error: "member 20000000000001 has already been bootstrapped",
-      advice: expect.stringContaining("replace member b"),
-    });
+    expect(result).toMatchObject({ hasRun: "yes" });
   });
 
   it.each(["new", "existing"])("warns a member that has run before and has no data, in state %s", async (state) => {

@@ -1,0 +1,26 @@
+// The file `log-outdated`: the error that ended a run, and below it the time.
+import type { MemberFiles } from "@quorate/datadir";
+
+export type OutdatedLog = Readonly<{
+  reason: string;
+  /** The entry that a leader knew this member to have acknowledged, if that was the evidence. */
+  acknowledged: number | undefined;
+  /** Wall-clock time. Absent up to version 0.3.0. */
+  foundAtMs: number | undefined;
+}>;
+
+/** @throws the system's error. */
+export function markOutdated(files: MemberFiles, error: Error, wallMs: number): void {
+  files.writeNow("logOutdated", `${error.message}\n${new Date(wallMs).toISOString()}\n`);
+}
+
+export function readOutdated(files: MemberFiles): OutdatedLog | undefined {
+  const [message, time = ""] = files.read("logOutdated")?.split("\n") ?? [];
+  if (message === undefined) return undefined;
+  const acknowledged = Number(/^raft\/log-lost acknowledged=(\d+)/.exec(message)?.[1]) || undefined;
+  const reason =
+    acknowledged === undefined
+      ? message.replace("recover/log-lost reason=", "")
+      : `a leader has seen this member acknowledge entry ${acknowledged}, which its log lacks`;
+  return { reason, acknowledged, foundAtMs: Date.parse(time) || undefined };
+}

@@ -797,6 +797,9 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../../packages/common
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../../packages/datadir
       '@quorate/mvcc':
         specifier: workspace:*
         version: link:../../packages/mvcc

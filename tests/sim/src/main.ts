@@ -37,32 +37,41 @@ else process.exitCode = await main();
 
 async function main(): Promise<number> {
   checkNodeVersion("The simulation");
-  const { plant } = await import("./plants.js");
+  const { plant, plants } = await import("./plants.js");
   // Everything that loads code with a planted bug comes after this.
   const isPlanted = values.plant === undefined ? undefined : plant(values.plant);
   const { makePlan } = await import("./make-plan.js");
   const { runPlan } = await import("./run-plan.js");
+  const { volumeRule, withVolumeFaults } = await import("./starts/volume-faults.js");
   if (isPlanted?.() === false) {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
   }
   const options = { hasMembershipChanges: values["no-members"] !== true, hasCorruption: isPlanted === undefined };
+  const hasVolumes =
+    values.plant === undefined
+      ? options.hasMembershipChanges && values.plan === undefined
+      : plants[values.plant]?.needsVolumeFaults;
+  const run: typeof runPlan = hasVolumes
+    ? async (plan, keep) => withVolumeFaults(await runPlan(plan, keep), keep)
+    : runPlan;
   if (values.seed !== undefined || values.plan !== undefined) {
     const plan =
       values.plan === undefined
         ? makePlan(Number(values.seed), options)
         : (JSON.parse(readFileSync(values.plan, "utf8")) as Plan);
-    const result = await runPlan(plan, values.trace === true ? say : undefined);
+    const result = await run(plan, values.trace === true ? say : undefined);
     say(`seed ${plan.seed}, trace ${result.traceHash}`);
     say(describeCounts({ ...result.counts, seeds: 1 }));
     if (result.failure !== undefined) say(`FAILED after ${result.failure.atMs.toFixed(0)} ms: ${result.failure.text}`);
     return result.failure === undefined ? 0 : 1;
   }
-  const failed = await searchOn(options, runPlan);
+  const failed = await searchOn(options, run);
   if (failed === undefined) {
     if (isPlanted !== undefined) say(`${values.plant} was not found`);
     return isPlanted === undefined ? 0 : 1;
   }
+  if (failed.failure?.rule === volumeRule) values["no-shrink"] = true;
   await report(failed, runPlan);
   return isPlanted === undefined ? 1 : 0;
 }

@@ -8,6 +8,7 @@ export type Plant = Readonly<{
   why: string;
   /** Where the tests begin to search, for a bug that few plans can show. Default 1. */
   firstSeed?: number;
+  needsVolumeFaults?: boolean;
 }>;
 
 export const plants: Readonly<Record<string, Plant>> = {
@@ -17,6 +18,13 @@ export const plants: Readonly<Record<string, Plant>> = {
     to: `if (snapshot === undefined) { wal.append(batch, () => {}); this.#written(write); }
         else wal.append(batch, () => {`,
     why: "votes and acknowledgements leave before the log is on disk",
+  },
+  "vote-with-new-log": {
+    file: "/apps/server/dist/features/maintenance/origin-claim.js",
+    from: "its.isFresh === true",
+    to: "false",
+    why: "a member that was wiped or restored again votes under its old ID",
+    needsVolumeFaults: true,
   },
   "share-per-connection": {
     file: "/apps/server/dist/core/schedule/fair-queue.js",

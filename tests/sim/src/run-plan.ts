@@ -43,6 +43,9 @@ export type RunCounts = Readonly<{
   /** Requests that passed the queued requests of a flooding client. */
   readsPassed: number;
   writesPassed: number;
+  /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
+  volumeFaults?: number;
+  joins?: number;
 }>;
 
 export type RunResult = Readonly<{

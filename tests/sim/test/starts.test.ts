@@ -37,6 +37,16 @@ describe(`a member (SEED=${seed})`, () => {
     });
   });
 
+  it.each([
+    { isRestored: false, startsFirst: true },
+    { isRestored: true, startsFirst: true },
+    { isRestored: true, startsFirst: false },
+  ])("does not vote with a new log, and rejoins (%o)", async ({ isRestored, startsFirst }) => {
+    await using episodes = await Episodes.begin({ seed, isRestored });
+    await episodes.loseDecidingLog(three(episodes.hosts)[1], { startsFirst });
+    expect(three(episodes.hosts)[1].id).not.toBe(2n);
+  });
+
   it("is repaired after the write of one page was lost", async () => {
     await using episodes = await Episodes.begin({ seed });
     const { hosts } = episodes;

@@ -1,6 +1,7 @@
 import { MemberRemoveRequest, PutRequest, RangeRequest, RangeResponse, RepairRequest } from "@quorate/proto";
-import type { SimulatedMachine } from "@quorate/testkit";
+import { type SimulatedMachine, SimulatedRandom } from "@quorate/testkit";
 import { SimFailure } from "../sim-failure.js";
+import { Trace } from "../trace.js";
 import { copyFiles, diskFaults, preciousValue } from "./disk-faults.js";
 import { GoClient } from "./go-client.js";
 import { stateDirectory } from "./host-disk.js";
@@ -72,6 +73,37 @@ export class Episodes implements AsyncDisposable {
     }
     await this.checkCluster();
     return hosts.powerLosses > powerLosses;
+  }
+
+  /**
+   * The host loses its log while the only other copies of a write are down, and starts without `--join` under its first
+   * ID: empty, or restored again. Its vote would elect a member that lacks the write.
+   */
+  async loseDecidingLog(host: Host, { startsFirst }: Readonly<{ startsFirst: boolean }>): Promise<void> {
+    const { hosts, client } = this;
+    const { cluster } = hosts.world;
+    const others = hosts.all.filter((other) => other !== host);
+    const [lagging, current] = [others.slice(0, others.length / 2), others.slice(others.length / 2)];
+    for (const other of lagging) await this.stop(other);
+    await this.clientRounds(3);
+    client.expectsOutage = true;
+    for (const { machine } of [host, ...current]) hosts.world.crash(machine, "process");
+    cluster.wipe(host.machine);
+    host.restore?.(cluster.machine(host.machine));
+    Object.assign(host, { hasJoinFlag: false, mayRefuse: true });
+    for (const each of startsFirst ? [host, ...lagging] : [...lagging, host]) {
+      hosts.start(each);
+      await hosts.advance(1000);
+    }
+    await hosts.advance(6000);
+    if (cluster.find(host.machine) !== undefined) {
+      throw new SimFailure("an ID lasts as long as its log", `${host.machine} runs with a new log`);
+    }
+    Object.assign(host, { hasJoinFlag: true, mayRefuse: false });
+    for (const each of [host, ...current]) hosts.start(each);
+    await this.untilHealthy(host);
+    client.expectsOutage = false;
+    await this.checkCluster();
   }
 
   async stop(host: Host): Promise<void> {
@@ -170,12 +202,24 @@ export class Episodes implements AsyncDisposable {
 }
 
 /** Runs episodes that the seed draws. @returns the steps that the starts have taken. @throws SimFailure. */
-export async function runEpisodes(seed: number, count: number): Promise<ReadonlySet<unknown>> {
-  await using episodes = await Episodes.begin({ seed, members: seed % 4 === 0 ? 5 : 3, isLogWhole: seed % 3 === 0 });
+export async function runEpisodes(seed: number, count: number, trace = new Trace()): Promise<readonly unknown[]> {
+  const random = new SimulatedRandom(seed);
+  const cluster = {
+    members: random.chance(0.25) ? 5 : 3,
+    isLogWhole: random.chance(0.3),
+    isRestored: random.chance(0.5),
+  };
+  await using episodes = await Episodes.begin({ seed, trace, ...cluster });
   const { all, world, lines } = episodes.hosts;
-  const random = world.random.fork();
   for (let done = 0; done < count; done++) {
     const [host, fault] = [random.pick(all), random.pick(faults)];
+    // A fresh log knows only the initial members.
+    if (all.every(({ id, machine }) => id === machine) && random.chance(0.4)) {
+      world.note(`${host.machine} loses a log that decides an election`);
+      await episodes.loseDecidingLog(host, { startsFirst: random.chance(0.5) });
+      continue;
+    }
+    world.note(`${host.machine} gets the fault ${fault}`);
     const powerLossAt = random.chance(0.6) ? random.integer(1, 50) : undefined;
     const mayBeFull = !logFaults.includes(fault) && fault !== "requested-repair" && random.chance(0.4);
     const nearlyFull = mayBeFull ? random.pick(all.filter((other) => other !== host)) : undefined;
@@ -184,5 +228,5 @@ export async function runEpisodes(seed: number, count: number): Promise<Readonly
       throw new SimFailure("a repair ends", `${host.machine} still suspects its database after ${fault}`);
     }
   }
-  return new Set(lines.map(({ fields }) => fields.step));
+  return lines.flatMap(({ fields }) => fields.step ?? []);
 }

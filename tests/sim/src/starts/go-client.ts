@@ -19,6 +19,8 @@ export class GoClient {
   rounds = 0;
   /** Writes that a member has answered with an error. */
   failedWrites = 0;
+  /** While there is no quorum, only the safety of its writes is checked. */
+  expectsOutage = false;
   readonly #hosts: Hosts;
   #turn = 0;
   #sent = 0;
@@ -45,6 +47,7 @@ export class GoClient {
         this.rounds += 1;
         this.#progressAtMs = world.nowMs();
       }
+      if (this.expectsOutage) this.#progressAtMs = world.nowMs();
       if (!this.#isStopped && world.nowMs() - this.#progressAtMs > outageMaxMs) {
         throw new SimFailure("a healthy quorum makes progress", `no write since ${this.#progressAtMs}`);
       }

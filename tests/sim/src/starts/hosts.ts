@@ -8,8 +8,11 @@ import { SimFailure } from "../sim-failure.js";
 import { guarded, type MemberWitness, RestartForRepair, SimMember } from "../sim-member.js";
 import { type CallEnd, SimWorld } from "../sim-world.js";
 import { Trace } from "../trace.js";
+import { Handshakes } from "./handshakes.js";
 import { HostDisk, stateDirectory } from "./host-disk.js";
+import { type Restore, restoresFor } from "./restored-volume.js";
 
+type Histories = NonNullable<OpenPorts["histories"]>;
 type Join = NonNullable<OpenPorts["join"]>;
 
 /** A machine whose member may get another ID. Its settings take effect at its next start. */
@@ -21,6 +24,11 @@ export type Host = {
   /** As the daemon, it opens its client port when it has joined. */
   servingProcess: SimMember | undefined;
   hasJoinFlag: boolean;
+  /** Present in a restored cluster. */
+  restore?: Restore | undefined;
+  /** Its log is lost, so it may end instead of voting. */
+  mayRefuse?: boolean;
+  history?: () => Awaited<ReturnType<Histories["ask"]>> | undefined;
   peerUrl: string;
   /** Whom it finds at its own peer URL. */
   occupant: Awaited<ReturnType<Join["occupantOf"]>>;
@@ -36,11 +44,17 @@ export type HostsOptions = Readonly<{
   members?: number;
   /** The logs keep every entry, so that they can rebuild the databases. */
   isLogWhole?: boolean;
+  /** The cluster begins with a restore. */
+  isRestored?: boolean;
+  trace?: Trace;
   /** For the initial members, by their number. */
   options?: (number: number) => Partial<MemberOptions>;
 }>;
 
 const restartMs = 200;
+
+const isRefusal = (host: Host, error: unknown): boolean =>
+  host.mayRefuse === true && /log-lost|has seen this ID run/.test(String(error));
 
 /** A cluster whose members start as the daemon does with `--join`, under a supervisor. */
 export class Hosts implements AsyncDisposable {
@@ -48,20 +62,22 @@ export class Hosts implements AsyncDisposable {
   readonly all: Host[] = [];
   readonly lines: LogLine[] = [];
   powerLosses = 0;
+  readonly #handshakes = new Handshakes();
+  #isFounded = false;
   #failure: unknown;
 
-  private constructor({ seed, members = 3, isLogWhole = false, options }: HostsOptions) {
+  private constructor({ seed, members = 3, isLogWhole = false, options, trace = new Trace() }: HostsOptions) {
     const logs = { snapshotCount: 10, catchUpEntries: 5000, messageBytesMax: 1_048_576 };
     const setting = { ...logs, members, driftMax: 0, watchers: 0, delayMsMax: 2, syncMs: 2 };
     const open = this.#open.bind(this);
-    this.world = new SimWorld({ seed, setting, trace: new Trace(), leases: new LeaseBook(0), open });
+    this.world = new SimWorld({ seed, setting, trace, leases: new LeaseBook(0), open });
     this.world.onDark = (machine) => {
       this.powerLosses += 1;
       this.#restart(machine);
     };
     this.world.onFatal = (machine, error) => {
       if (error instanceof RestartForRepair) this.#restart(machine);
-      return error instanceof RestartForRepair;
+      return error instanceof RestartForRepair || isRefusal(this.#hostAt(machine), error);
     };
     const log = { segmentsKept: isLogWhole ? 100_000 : 1, segmentBytesMax: 4096 };
     for (let number = 1; number <= members; number++) this.#addHost(number, { ...log, ...options?.(number) });
@@ -69,7 +85,10 @@ export class Hosts implements AsyncDisposable {
 
   static async found(options: HostsOptions): Promise<Hosts> {
     const hosts = new Hosts(options);
+    const restores = options.isRestored === true ? await restoresFor(hosts.all.length) : [];
+    for (const [at, host] of hosts.all.entries()) host.restore = restores[at];
     await hosts.world.found();
+    hosts.#isFounded = true;
     for (const host of hosts.all) host.hasJoinFlag = true;
     // A cluster changes its members only when they have been connected for five seconds.
     await hosts.advance(6000);
@@ -85,7 +104,7 @@ export class Hosts implements AsyncDisposable {
 
   start(host: Host): void {
     this.world.start(host.machine).catch((error: unknown) => {
-      this.#failure ??= error;
+      if (!isRefusal(host, error)) this.#failure ??= error;
     });
   }
 
@@ -164,6 +183,8 @@ export class Hosts implements AsyncDisposable {
     const host = this.#hostAt(world.member);
     const { life } = cluster.machine(host.machine);
     cluster.network.leave(host.machine); // Only its log says who it is.
+    if (!this.#isFounded) host.restore?.(cluster.machine(host.machine));
+    const isRunning = (): boolean => life?.isOver === false;
     if (!world.disk.exists(stateDirectory)) {
       for (const directory of ["/wal", stateDirectory]) world.disk.makeDirectory(directory);
       world.disk.syncDirectory("/");
@@ -180,7 +201,16 @@ export class Hosts implements AsyncDisposable {
       const network = world.connectAs(id);
       host.id = id;
       if (host.isPeerPortClosed) cluster.network.closePort(id);
-      return { ...network, receive: (receiver) => network.receive(guarded(id, receiver, { ...witness, isRemoved })) };
+      return {
+        ...network,
+        receive: (receiver) =>
+          network.receive(
+            guarded(id, this.#handshakes.guard(id, { judge: receiver.origins, isRunning }, receiver), {
+              ...witness,
+              isRemoved,
+            }),
+          ),
+      };
     };
     const log = (message: string, fields = {}): void => void this.lines.push({ host, message, fields });
     const process = await SimMember.open(world, { ...options, ...host.options }, witness, {
@@ -191,6 +221,7 @@ export class Hosts implements AsyncDisposable {
           host,
           connect(member, () => false),
         ),
+      histories: this.#historiesOf(host, world.clock, isRunning),
       stateDisk: new HostDisk(world),
       measureFreeBytes: async () => host.freeBytes,
       join: host.hasJoinFlag ? this.#joinOf(host, world.clock) : undefined,
@@ -218,6 +249,18 @@ export class Hosts implements AsyncDisposable {
       receive: (receiver) => {
         network.receive(receiver);
         for (const { member } of others) receiver.origins?.refusal(member, undefined);
+      },
+    };
+  }
+
+  #historiesOf(host: Host, clock: Clock, isRunning: () => boolean): Histories {
+    return {
+      offer: (history) => {
+        host.history = () => (isRunning() ? history() : undefined);
+      },
+      ask: async (url) => {
+        await new Promise<void>((resolve) => clock.after(1, resolve));
+        return this.all.find(({ peerUrl }) => peerUrl === url)?.history?.() ?? Promise.reject(new Error("no answer"));
       },
     };
   }

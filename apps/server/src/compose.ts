@@ -39,6 +39,7 @@ import { ResidentFile } from "./ports/resident-file.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import { DiskRoom } from "./process/disk-room.js";
 import { adaptHeapGrowth, type HeapGrowth } from "./process/heap-growth.js";
+import type { LoadWatch } from "./process/load-tuning.js";
 import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile, followLoad, guardMemory } from "./process/member-memory.js";
 import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
@@ -99,7 +100,7 @@ class ServingMember implements RunningMember {
   #member: Member | undefined;
   #repair: PeerRepair | undefined;
   #resident: ResidentFile | undefined;
-  #loadWatch: Timer | undefined;
+  #loadWatch: LoadWatch | undefined;
   #cpuLimit: ReturnType<typeof watchCpuLimit>;
   #guard: MemoryGuard | undefined;
   #heapGrowth: HeapGrowth | undefined;
@@ -275,7 +276,10 @@ class ServingMember implements RunningMember {
     const { config, logger, metrics } = this.#context;
     if (this.#ports.sharesProcess !== true) {
       this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, { ...this.#ports, logger });
-      this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, this.#ports.clock);
+      this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, {
+        clock: this.#ports.clock,
+        isLight: () => this.#loadWatch?.isLight() === true,
+      });
     }
     const transport = () => ({
       requestBytes: this.#listeners.clients.requestBytes(),
@@ -319,7 +323,11 @@ class ServingMember implements RunningMember {
     this.#isReady = true;
     for (const plan of config.clientListeners) life.servingClients(plan);
     if (this.#ports.sharesProcess !== true) {
-      this.#loadWatch = followLoad(member, this.#cpuLimit, this.#ports.clock);
+      this.#loadWatch = followLoad(
+        member,
+        { cpuLimit: this.#cpuLimit, limitBytes: config.memory.limitBytes },
+        this.#ports.clock,
+      );
     }
     this.#tellReady();
   }

@@ -4,7 +4,7 @@ import type { Mvcc } from "@quorate/mvcc";
 import { anonymousBytes } from "../ports/process-memory.js";
 
 /** How far the heap and its buffers grow beyond what is live before a full collection. `run-bundled.ts` sets the usual one. */
-const heapGrowthPercent = { usual: 35, largeValues: 70, snapshot: 150 } as const;
+const heapGrowthPercent = { light: 20, usual: 35, largeValues: 70, snapshot: 150 } as const;
 
 const lookEveryMs = 2000;
 const largeBytesPerKey = 2048;
@@ -23,15 +23,16 @@ export type HeapGrowth = Timer & Readonly<{ expectBuffers(): void }>;
 export function adaptHeapGrowth(
   store: Pick<Mvcc, "uncompressedBytes" | "keyCount">,
   limitBytes: number,
-  clock: Clock,
+  { clock, isLight }: { clock: Clock; isLight(): boolean },
 ): HeapGrowth {
   let percent: number = heapGrowthPercent.usual;
   let expectsBuffers = false;
   const adapt = (): void => {
     const bytes = store.uncompressedBytes();
     const isLarge = bytes >= largeStoreBytes && bytes >= store.keyCount() * largeBytesPerKey;
-    const load = expectsBuffers ? "snapshot" : isLarge ? "largeValues" : "usual";
-    const wanted = heapGrowthPercent[load !== "usual" && anonymousBytes() < limitBytes * spareUpTo ? load : "usual"];
+    const base = isLight() ? "light" : "usual";
+    const load = expectsBuffers ? "snapshot" : isLarge ? "largeValues" : base;
+    const wanted = heapGrowthPercent[load !== base && anonymousBytes() < limitBytes * spareUpTo ? load : base];
     if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`);
     percent = wanted;
   };

@@ -9,14 +9,14 @@ import type { Clock, Timer } from "@quorate/common";
 export type Load = "light" | "heavy" | "heavy-limited";
 
 /** V8 complains about flags that it does not have. */
-const hasFlags = /^1[34]\.6\./.test(process.versions.v8);
+const hasGrowthFactor = process.versions.v8.startsWith("13.6.");
+const hasThresholds = /^1[34]\.6\./.test(process.versions.v8);
 
 /** The middle column has V8's defaults. */
-const flags: Readonly<Record<string, Readonly<Record<Load, number>>>> = {
+const thresholds: Readonly<Record<string, Readonly<Record<Load, number>>>> = {
   "invocation-count-for-maglev": { light: 1000, "heavy-limited": 400, heavy: 100 },
   "invocation-count-for-turbofan": { light: 20_000, "heavy-limited": 3000, heavy: 1000 },
   "minimum-invocations-after-ic-update": { light: 500, "heavy-limited": 500, heavy: 100 },
-  "semi-space-growth-factor": { light: 1, "heavy-limited": 2, heavy: 2 },
 };
 
 const lookEveryMs = 250;
@@ -27,19 +27,25 @@ const light = { entries: { perMs: 0.2, burst: 400 }, cpuMs: { perMs: 0.5, burst:
 const heavyLastsMs = 15_000;
 const spareCoreFromMillicores = 1500;
 
-/** Sets when V8 optimizes code, and whether it lets young generations grow, for all threads. */
+/** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
 export function tuneRuntime(load: Load): void {
-  if (hasFlags) for (const [name, values] of Object.entries(flags)) setFlagsFromString(`--${name}=${values[load]}`);
+  // A parallel minor collection takes more CPU time, and waits for helper threads that may be throttled.
+  setFlagsFromString(load === "heavy" ? "--parallel-scavenge" : "--no-parallel-scavenge");
+  if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "light" ? 1 : 2}`);
+  if (hasThresholds)
+    for (const [name, values] of Object.entries(thresholds)) setFlagsFromString(`--${name}=${values[load]}`);
 }
 
 /** Totals since any fixed moment. */
 type Work = Readonly<{ entries: number; cpuMs: number }>;
 
+export type LoadWatch = Timer & Readonly<{ isLight(): boolean }>;
+
 /** Classifies a member's load, and reports the first result and each change. */
 export function watchLoad(
   { work, millicores, changed }: { work(): Work; millicores: number; changed(load: Load): void },
   clock: Clock,
-): Timer & Readonly<{ isLight(): boolean }> {
+): LoadWatch {
   let last = { atMs: clock.monotonicMs(), ...work() };
   let heavyUntilMs = Number.NEGATIVE_INFINITY;
   let load: Load | undefined;

@@ -1,5 +1,5 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
-import { type Clock, collectGarbage, type Logger, type Timer } from "@quorate/common";
+import { type Clock, collectGarbage, type Logger } from "@quorate/common";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
@@ -10,10 +10,12 @@ import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
-import { tuneRuntime, watchLoad } from "./load-tuning.js";
+import { type Load, type LoadWatch, tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
+/** A smaller limit has no space for larger young generations and for eager compilation. */
+const tunedFromBytes = 192 * 1024 * 1024;
 
 /** @returns why the directory of `--block-file-dir` cannot be used. */
 export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
@@ -57,20 +59,23 @@ export function guardMemory(
 }
 
 /** Lets the runtime's settings and the memory of a member that has its process to itself follow its load. */
-export function followLoad({ state: { mvcc } }: Member, cpuLimit: CpuLimit | undefined, clock: Clock): Timer {
+export function followLoad(
+  { state: { mvcc } }: Member,
+  { cpuLimit, limitBytes }: { cpuLimit: CpuLimit | undefined; limitBytes: number },
+  clock: Clock,
+): LoadWatch {
   const work = () => {
     const { user, system } = process.cpuUsage();
     return { entries: mvcc.applied.index, cpuMs: (user + system) / 1000 };
   };
-  const load = watchLoad(
-    { work, millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, changed: tuneRuntime },
-    clock,
-  );
+  const changed = (load: Load): void => tuneRuntime(limitBytes < tunedFromBytes ? "light" : load);
+  const load = watchLoad({ work, millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, changed }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },
     ownMemory(() => mvcc.releasePages()),
   );
   return {
+    isLight: load.isLight,
     cancel: () => {
       load.cancel();
       spare.stop();

@@ -79,6 +79,4 @@ function tuneForServing(): void {
   if (canBoundYoungBuffers) setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
   setFlagsFromString("--no-allocation-site-pretenuring");
-  // A minor collection would wait for helper threads, which on a busy or limited CPU may not be running.
-  setFlagsFromString("--no-parallel-scavenge");
 }

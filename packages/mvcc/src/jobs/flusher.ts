@@ -30,6 +30,8 @@ type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: E
 
 /** Changes are written once none has come for this long: those that come together share pages. */
 const quietMs = 100;
+/** The same soon after a checkpoint: steady light writes leave many pauses, and a flush in each would cost as much as the writes. */
+const steadyQuietMs = 2000;
 /** After a checkpoint that met a reader of an older state (a backup), the next one waits this long. */
 const checkpointRetryMs = 50;
 /** Maintenance is checkpointed in small steps: the syncs of the member's WAL wait for the disk meanwhile. */
@@ -141,8 +143,7 @@ export class Flusher {
 
   #waitForQuiet(longestMs: number): void {
     const { bytes } = this.#head;
-    // Steady light writes leave many pauses, and a flush in each of them would cost as much as the writes.
-    const delayMs = this.#periodic.isRecent ? longestMs : Math.min(quietMs, longestMs);
+    const delayMs = Math.min(this.#periodic.isRecent ? steadyQuietMs : quietMs, longestMs);
     if (this.#periodic.isRecent) this.#periodic.schedule();
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;

@@ -10,7 +10,8 @@ import { localReadThread, startReadThread } from "./body/threads/read-thread.js"
 import { BodyReader } from "./body/read/reader.js";
 import { aroundCheckpoints, behind } from "./body/threads/barriers.js";
 import { removeStaleBackups } from "./body/file/files.js";
-import { openForReading, type WriterSettings } from "./body/format/schema.js";
+import { setForeignLogAside } from "./body/file/foreign-log.js";
+import { openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
 import { openThreadBody, replaceInThread } from "./body/threads/thread-body.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
@@ -68,6 +69,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
   };
   const noSpace = (error: Error): void =>
     ports.logger.warn("the database cannot be written; trying again", { path, job: "install", error: error.message });
+  withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
   const store = new ReplaceableStore(path, {
     open: (found) => {
       current = openStore(options, ports, { telemetry, backups, fatal, ...found });
@@ -76,7 +78,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
     replaceInThread:
       options.storeThread === false ? undefined : (by) => replaceInThread(writerOf(options), by, { fatal, noSpace }),
   });
-  removeStaleBackups(path);
+  removeStaleBackups(path, ports.logger);
   if (options.storeThread !== false) current?.preload(options.preloadBytes ?? 0);
   return store;
 }

@@ -159,7 +159,7 @@ export class BodyExecutor {
         return {};
       case "vacuum":
         // Each step of the statement frees one page.
-        this.#db.pragma(`incremental_vacuum(${job.pages})`);
+        this.#writer.inTransaction(() => this.#db.pragma(`incremental_vacuum(${job.pages})`));
         return {};
       case "pack":
         return { afterSeq: this.#writer.inTransaction(() => this.#pack(job.afterSeq, job.lastSeq)) };
@@ -207,8 +207,7 @@ export class BodyExecutor {
   #sendToDisk({ isBeforeCheckpoint }: BodyJob & { kind: "write-back" }): Outcome {
     this.#openWriteBack().writeLog();
     if (!isBeforeCheckpoint) return {};
-    // The commit that `writeDatabase` needs. It changes one page, without which the file is still complete.
-    this.#writer.inTransaction(() => this.#writer.writeSlack(this.#writer.size().slackPages));
+    this.#writer.touch(); // `writeDatabase` needs this commit.
     this.#openWriteBack().writeDatabase();
     return {};
   }

@@ -22,6 +22,9 @@ export type BodyState = Savings &
     bucketRows: number;
     /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
     unconvertedSeq: number;
+    /** A checksum chained over the commits to this file, and its value before the last one. They tie SQLite's log to the file. */
+    stamp: number;
+    previousStamp: number;
   }>;
 
 /** What the body was found to hold when it was opened. */
@@ -76,7 +79,7 @@ export type BodyJob =
       /** Packed changes, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
-      state: Omit<BodyState, "finishedPlusOne" | "historyRows" | "bucketRows" | keyof Savings | "unconvertedSeq">;
+      state: Pick<BodyState, "appliedIndex" | "appliedTerm" | "revision" | "compactedPlusOne" | "lastSeq">;
       /** The transaction stays open for the next flush. Until that commits or is rolled back, no other job may run. */
       isPart?: boolean;
     }

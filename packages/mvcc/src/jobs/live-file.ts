@@ -2,6 +2,7 @@ import { crc32c } from "@node-rs/crc32";
 import { assert, type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
 import { CopyThread, ownCopy } from "../body/threads/copy-thread.js";
 import type { DatabaseFile } from "../body/file/database-file.js";
+import { journalModeAt } from "../body/file/foreign-log.js";
 import { checkedPieceBytes } from "../body/file/files.js";
 import { checkLiveFile, holdState, type LiveCheckRequest } from "../body/verify/live-check.js";
 import type { EntryId, LiveBackup } from "../mvcc.js";
@@ -15,9 +16,6 @@ export type LiveFileParts = Readonly<{
   pacing: Pacing | undefined;
   checkFailed: (cause: unknown) => void;
 }>;
-
-/** Two bytes of SQLite's header: 2 for a file with a log, and 1 for one that is complete by itself. */
-const journalModeAt = 18;
 
 /** The database file itself, held at one state by a read transaction. */
 export class LiveFile implements LiveBackup {

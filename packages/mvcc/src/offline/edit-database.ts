@@ -1,3 +1,5 @@
+import { silentLogger } from "@quorate/common";
+import { setForeignLogAside } from "../body/file/foreign-log.js";
 import type { BucketChange } from "../mvcc.js";
 import { readState } from "../body/format/body-state.js";
 import { openForWriting, openWhole } from "../body/format/schema.js";
@@ -10,6 +12,7 @@ import { checkDatabase } from "./inspect-database.js";
  * @throws MvccError as `openMvcc`; SQLite's error.
  */
 export function changeBuckets(path: string, changes: readonly BucketChange[]): void {
+  setForeignLogAside(path, silentLogger);
   const db = openForWriting({ path, pageBytes: 4096, cacheBytes: 1024 * 1024 });
   try {
     const { lastSeq, revision } = readState(db);

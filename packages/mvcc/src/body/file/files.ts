@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import { freeBytesOf, withCode } from "@quorate/common";
+import { freeBytesOf, type Logger, withCode } from "@quorate/common";
 import {
   chmodSync,
   chownSync,
@@ -30,9 +30,6 @@ import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 
-// With `written-file.ts` and `database-file.ts`, the only file of this package that touches the file system beside SQLite itself. It can not be a port: it runs in the store
-// thread, and objects with methods do not cross threads.
-//
 // Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.
 
 /**
@@ -159,7 +156,7 @@ const backupMark = ".backup-";
 
 /** The name of a backup's temporary file, beside the database. */
 export function backupPath(path: string, number: number): string {
-  return `${path}${backupMark}${number}`;
+  return `${path}${backupMark}${number}.quorate-tmp`;
 }
 
 /** The name of the file that a defragmentation writes. It is that of a backup, so that earlier releases remove it too. */
@@ -180,13 +177,34 @@ export function isMountPoint(path: string): boolean {
   }
 }
 
-/** Removes what backups and defragmentations left behind when a process ended in the middle of one. */
-export function removeStaleBackups(path: string): void {
-  for (const file of new Set([path, realPathOf(path)])) {
-    const prefix = basename(file) + backupMark;
-    for (const name of readdirSync(dirname(file))) {
-      if (name.startsWith(prefix)) rmSync(join(dirname(file), name), { force: true });
+const temporaryName = /^(\d+\.quorate-tmp|defrag|link)(-wal|-shm|-journal)?$/;
+
+/** Removes the temporary files of a process that has ended in the middle of a copy or a rewrite. */
+export function removeStaleBackups(path: string, logger: Logger): void {
+  for (const database of new Set([path, realPathOf(path)])) {
+    const prefix = basename(database) + backupMark;
+    for (const entry of readdirSync(dirname(database), { withFileTypes: true })) {
+      if (!entry.isFile() || !entry.name.startsWith(prefix)) continue;
+      const [file, name] = [join(dirname(database), entry.name), entry.name.slice(prefix.length)];
+      if (temporaryName.test(name) || (/^[1-9]\d{0,2}$/.test(name) && !mayBeOperatorsCopy(file))) {
+        removeFile(file);
+        logger.info("removed a temporary file of an earlier process", { path: file });
+      } else logger.info("kept a file that may be an operator's copy of the database", { path: file });
     }
+  }
+}
+
+/** Releases up to 0.3.0 only numbered their copies. A member's database, a bbolt file or a saved snapshot may have such a name too. */
+function mayBeOperatorsCopy(path: string): boolean {
+  const { nlink, size } = statSync(path);
+  if (nlink > 1 || size % 512 === 32) return true; // A snapshot ends with its SHA-256.
+  try {
+    const [file, header] = [openSync(path, "r"), Buffer.alloc(20)];
+    readSync(file, header);
+    closeSync(file);
+    return header.readUInt16BE(18) > 0x0101; // SQLite's WAL mode, or bbolt's magic number.
+  } catch {
+    return true;
   }
 }
 

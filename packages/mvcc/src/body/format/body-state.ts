@@ -20,7 +20,11 @@ export const stateNames: Readonly<Record<keyof BodyState, string>> = {
   savedBytes: "saved_bytes",
   extremeBytes: "extreme_bytes",
   unconvertedSeq: "unconverted_seq",
+  stamp: "stamp",
+  previousStamp: "previous_stamp",
 };
+
+const stateFields = Object.keys(stateNames) as (keyof BodyState)[];
 
 /** The row of `meta` that covers the others, in format 2. */
 export const metaChecksumName = "checksum";
@@ -42,20 +46,22 @@ export function readState(db: Connection): BodyState {
 }
 
 export function stateOf(meta: ReadonlyMap<string, number>): BodyState {
-  const number = (name: keyof BodyState, absent: number): number => meta.get(stateNames[name]) ?? absent;
-  return {
-    appliedIndex: number("appliedIndex", 0),
-    appliedTerm: number("appliedTerm", 0),
-    revision: number("revision", 1),
-    compactedPlusOne: number("compactedPlusOne", 0),
-    finishedPlusOne: number("finishedPlusOne", 0),
-    lastSeq: number("lastSeq", 0),
-    historyRows: number("historyRows", 0),
-    bucketRows: number("bucketRows", 0),
-    savedBytes: number("savedBytes", 0),
-    extremeBytes: number("extremeBytes", 0),
-    unconvertedSeq: number("unconvertedSeq", 0),
-  };
+  const state = {} as Record<keyof BodyState, number>;
+  for (const field of stateFields) state[field] = meta.get(stateNames[field]) ?? (field === "revision" ? 1 : 0);
+  return state;
+}
+
+/** Gives `meta` the stamps of a new commit. @param content a checksum of what else the commit writes. */
+export function advanceStamp(meta: Map<string, number>, content: number): Map<string, number> {
+  meta.set(stateNames.previousStamp, meta.get(stateNames.stamp) ?? 0);
+  return meta.set(stateNames.stamp, (metaChecksum(meta) ^ content) >>> 0);
+}
+
+/** Writes all of `meta`, with its checksum. Call it in a transaction. */
+export function writeMeta(db: Connection, meta: ReadonlyMap<string, number>, format: DataFormat): void {
+  const put = db.prepare("INSERT OR REPLACE INTO main.meta VALUES (?, ?)");
+  for (const row of meta) put.run(row);
+  if (format === 2) put.run(metaChecksumName, metaChecksum(meta));
 }
 
 /** True when every row of the file has a checksum. */

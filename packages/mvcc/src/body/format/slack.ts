@@ -4,9 +4,13 @@ import type { Connection } from "./schema.js";
 // empty. It describes one file and not the data, so it has a table of its own, which copies leave out
 // and earlier releases ignore.
 
+export function hasSlack(db: Connection): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'slack'").get() !== undefined;
+}
+
 /** @returns undefined when it has not been measured in this file. */
 export function readSlack(db: Connection): number | undefined {
-  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'slack'").get() === undefined) return undefined;
+  if (!hasSlack(db)) return undefined;
   try {
     const pages: unknown = db.prepare("SELECT pages FROM slack").pluck().get();
     return typeof pages === "number" && pages >= 0 ? pages : undefined;

@@ -1,14 +1,14 @@
 import { parseJsonText } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../../record/record.js";
-import { metaChecksumName, readMeta, readState, stateNames } from "../format/body-state.js";
+import { advanceStamp, readMeta, readState, stateNames, writeMeta } from "../format/body-state.js";
 import { inconsistency } from "../verify/corruption.js";
 import { createFileLike, fileBytes, removeFile, syncFile } from "../file/files.js";
 import { HistoryScan } from "../read/history-scan.js";
 import type { BodyState } from "../jobs.js";
 import { scannedLength } from "../read/large-records.js";
 import { LeaseIndexCopy } from "./lease-index-copy.js";
-import { latestChecksum, leaseFromText, metaChecksum, rowSqlOf } from "../format/row-checksums.js";
+import { latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "../format/schema.js";
 import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
 import { isCompressedAt, originalAt } from "../format/record-decoder.js";
@@ -109,10 +109,10 @@ export class Rewrite {
   finish(): void {
     const copy = this.#copy;
     this.#inTransaction(() => {
-      for (const table of ["meta", "bucket", "fences"]) {
+      for (const table of ["bucket", "fences"]) {
         copy.exec(`DELETE FROM main.${table}; INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table}`);
       }
-      if (this.#counts.omitted > 0) this.#writeCounts();
+      this.#writeMeta();
       writeSlack(copy, 0);
     });
     copy.exec("DETACH source");
@@ -152,13 +152,15 @@ export class Rewrite {
     this.#syncedBytes = bytes;
   }
 
-  #writeCounts(): void {
-    const meta = readMeta(this.#source)
-      .set(stateNames.historyRows, this.#counts.rows)
-      .set(stateNames.savedBytes, this.#savings.savedBytes)
-      .set(stateNames.extremeBytes, this.#savings.extremeBytes);
-    const put = this.#copy.prepare("INSERT OR REPLACE INTO main.meta VALUES (?, ?)");
-    for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);
+  #writeMeta(): void {
+    const meta = readMeta(this.#source);
+    if (this.#counts.omitted > 0) {
+      meta
+        .set(stateNames.historyRows, this.#counts.rows)
+        .set(stateNames.savedBytes, this.#savings.savedBytes)
+        .set(stateNames.extremeBytes, this.#savings.extremeBytes);
+    }
+    writeMeta(this.#copy, advanceStamp(meta, this.#syncedBytes), formatOf(this.#source));
   }
 
   *#copyIndexes(): Generator<void> {

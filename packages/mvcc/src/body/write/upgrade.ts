@@ -1,5 +1,5 @@
-import { metaChecksumName, readMeta, stateNames, stateOf } from "../format/body-state.js";
-import { bucketChecksum, fenceChecksum, metaChecksum } from "../format/row-checksums.js";
+import { advanceStamp, readMeta, stateNames, stateOf, writeMeta } from "../format/body-state.js";
+import { bucketChecksum, fenceChecksum } from "../format/row-checksums.js";
 import { type Connection, schemaOf } from "../format/schema.js";
 
 /**
@@ -18,8 +18,7 @@ export function upgradeFormat(db: Connection): void {
   const { changes } = db.prepare("UPDATE bucket SET checksum = bucket_checksum(name, key, value)").run();
   meta.set(stateNames.bucketRows, changes);
   if (stateOf(meta).historyRows > 0) meta.set(stateNames.unconvertedSeq, 1);
-  const put = db.prepare("INSERT OR REPLACE INTO meta VALUES (?, ?)");
-  for (const row of [...meta, [metaChecksumName, metaChecksum(meta)]]) put.run(row);
+  writeMeta(db, advanceStamp(meta, 0), 2);
   db.pragma("user_version = 2");
   db.exec("COMMIT");
 }

@@ -1,10 +1,11 @@
 import type { BucketChange, DataFormat } from "../../mvcc.js";
+import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { bytesFromLatin1 } from "../../record/key-range.js";
 import { PackedChanges } from "../../record/run.js";
-import { metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "../format/body-state.js";
 import { addToDigest, computeDigest, digestNames, storedDigest } from "../format/bucket-digest.js";
+import { advanceStamp, metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "../format/body-state.js";
 import { ChangeWriter } from "./change-writer.js";
 import { FenceKeeper } from "./fence-keeper.js";
 import type { FenceEdits } from "../format/fences.js";
@@ -12,7 +13,7 @@ import type { BodyOpened, BodySize, BodyState } from "../jobs.js";
 import { bucketChecksum, metaChecksum } from "../format/row-checksums.js";
 import { noSavings, type Savings } from "../format/savings.js";
 import { type Connection, formatOf } from "../format/schema.js";
-import { readSlack, writeSlack } from "../format/slack.js";
+import { hasSlack, readSlack, writeSlack } from "../format/slack.js";
 
 /** What a flush writes. */
 type FlushedChanges = Readonly<{
@@ -32,6 +33,8 @@ export class BodyWriter {
   #end: { lastSeq: number; lastRevision: number };
   readonly #pageBytes: number;
   #slackPages: number | undefined;
+  /** A checksum of the changes since the last commit. */
+  #content = 0;
   #changes: ChangeWriter | undefined;
   readonly #putBucket: Statement;
   readonly #deleteBucket: Statement;
@@ -83,6 +86,7 @@ export class BodyWriter {
     assert(firstSeq + changes.length === state.lastSeq + 1, "a flush holds the changes it announces");
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): FenceEdits => {
+      for (const run of job.runs) this.#content = crc32c(run, this.#content);
       const savings = writer?.write(changes, firstSeq, step) ?? noSavings;
       let { bucketRows, appliedIndex } = this.state;
       if (this.#format === 2) this.#digest = storedDigest(this.#meta, appliedIndex) ?? computeDigest(this.#db);
@@ -105,13 +109,13 @@ export class BodyWriter {
     if (extremeBytes !== 0) this.writeState({ extremeBytes: state.extremeBytes + extremeBytes });
   }
 
+  /** Call it in `inTransaction`, which writes the checksum. */
   writeState(state: Partial<BodyState>): void {
     for (const [field, value] of Object.entries(state)) {
       const name = stateNames[field as keyof BodyState];
       this.#meta.set(name, value);
       this.#putMeta.run(name, value);
     }
-    if (this.#format === 2) this.#putMeta.run(metaChecksumName, metaChecksum(this.#meta));
   }
 
   /** Call it in a transaction. */
@@ -142,12 +146,27 @@ export class BodyWriter {
     if (!this.#db.inTransaction) this.#db.exec("BEGIN IMMEDIATE");
     try {
       const result = run();
-      if (!staysOpen) this.#db.exec("COMMIT");
+      if (!staysOpen) this.#commit();
       return result;
     } catch (error) {
       if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
       throw error;
     }
+  }
+
+  /** Commits one page, without which the file is still complete. */
+  touch(): void {
+    const write = (): void => this.writeSlack(this.#slackPages);
+    if (!hasSlack(this.#db)) this.inTransaction(write);
+    else this.#db.transaction(write).immediate();
+  }
+
+  #commit(): void {
+    const { stamp, previousStamp } = stateOf(advanceStamp(this.#meta, this.#content));
+    this.#content = 0;
+    this.writeState({ stamp, previousStamp });
+    if (this.#format === 2) this.#putMeta.run(metaChecksumName, metaChecksum(this.#meta));
+    this.#db.exec("COMMIT");
   }
 
   /** Frames of the log file that are not in the database file yet. NOOP only looks. */

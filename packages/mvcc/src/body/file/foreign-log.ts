@@ -1,0 +1,94 @@
+// SQLite replays whatever log lies beside a database. These functions read both files before it does.
+// They drop SQLite's locks, so this process must not have the database open.
+import { closeSync, openSync, readSync, renameSync } from "node:fs";
+import { type Logger, withCode } from "@quorate/common";
+import { metaChecksumName, stateOf } from "../format/body-state.js";
+import { metaChecksum } from "../format/row-checksums.js";
+import { frameHeaderBytes, logHeaderBytes } from "../rewrite/rewrite-log.js";
+import { fileBytes, realPathOf } from "./files.js";
+
+/** The table `meta` has one page, whose number follows from the order in which the tables are created. */
+const metaPage = 9;
+const littleEndianLog = 0x377f0682;
+const indexLeaf = 10;
+/** Two bytes of SQLite's header: 2 for a file with a log, and 1 for one that is complete by itself. */
+export const journalModeAt = 18;
+
+/** Renames a log that does not belong to the database. No other process may be writing to it. */
+export function setForeignLogAside(path: string, logger: Logger): void {
+  if (!hasForeignLog(path)) return;
+  const log = `${realPathOf(path)}-wal`;
+  renameSync(log, `${log}.foreign`);
+  const fields = { path: log, "renamed-to": `${log}.foreign` };
+  logger.warn("ignored a SQLite log that belongs to another state of the database", fields);
+}
+
+/** A log belongs to a file that is in the state before or after one of its commits. In doubt, it does. */
+export function hasForeignLog(path: string): boolean {
+  const files: number[] = [];
+  try {
+    const logPath = `${realPathOf(path)}-wal`;
+    if (fileBytes(logPath) <= logHeaderBytes) return false;
+    for (const name of [path, logPath]) files.push(openSync(name, "r"));
+    const [database, log] = files as [number, number];
+    const header = readAt(database, 0, 100);
+    const pageBytes = header.readUInt16BE(16);
+    const own = stateIn(readAt(database, (metaPage - 1) * pageBytes, pageBytes));
+    if (header.readUInt16BE(journalModeAt) === 0x0101) return true;
+    let isForeign = false;
+    for (const page of committedMetaPages(log)) {
+      const { stamp, previousStamp, appliedIndex } = stateIn(page);
+      // Releases up to 0.3.0 leave the stamps as they are.
+      if ([stamp, previousStamp].includes(own.stamp) && appliedIndex >= own.appliedIndex) return false;
+      isForeign = true;
+    }
+    return isForeign;
+  } catch {
+    return false; // The log repairs a torn page, and SQLite reports a file that cannot be read.
+  } finally {
+    for (const file of files) closeSync(file);
+  }
+}
+
+/** @see https://sqlite.org/fileformat2.html#walformat */
+function* committedMetaPages(log: number): Generator<Buffer> {
+  const header = readAt(log, 0, logHeaderBytes);
+  const frameBytes = frameHeaderBytes + header.readUInt32BE(8);
+  if (header.readUInt32BE(0) !== littleEndianLog || frameBytes > frameHeaderBytes + 65_536) return;
+  let [first, second] = [header.readInt32BE(24), header.readInt32BE(28)];
+  let page: Buffer | undefined;
+  for (let position = logHeaderBytes; ; position += frameBytes) {
+    const frame = readAt(log, position, frameBytes);
+    if (frame.length < frameBytes) return;
+    for (let at = 0; at < frameBytes; at = Math.max(at + 8, frameHeaderBytes)) {
+      first = (first + frame.readInt32LE(at) + second) | 0;
+      second = (second + frame.readInt32LE(at + 4) + first) | 0;
+    }
+    if (first !== frame.readInt32BE(16) || second !== frame.readInt32BE(20)) return;
+    if (frame.readUInt32BE(0) === metaPage) page = frame.subarray(frameHeaderBytes);
+    if (frame.readUInt32BE(4) > 0 && page !== undefined) yield page;
+  }
+}
+
+/** Each cell has its length, that of its header, the types of the name and the number, and then those two. */
+function stateIn(page: Buffer): ReturnType<typeof stateOf> {
+  const rows = new Map<string, number>();
+  let isIntact = page[0] === indexLeaf;
+  for (let cell = 0, last = ""; isIntact && cell < page.readUInt16BE(3); cell++) {
+    const at = page.readUInt16BE(8 + 2 * cell);
+    const [end, nameEnd] = [at + 1 + page.readUInt8(at), at + 4 + (page.readUInt8(at + 2) - 13) / 2];
+    const name = page.toString("latin1", at + 4, nameEnd);
+    rows.set(name, end === nameEnd ? page.readUInt8(at + 3) - 8 : page.readIntBE(nameEnd, end - nameEnd));
+    isIntact = page[at + 1] === 3 && /^[a-z_]+$/.test(name) && name > last;
+    last = name;
+  }
+  const checksum = rows.get(metaChecksumName);
+  if (rows.delete(metaChecksumName)) isIntact &&= checksum === metaChecksum(rows);
+  if (!isIntact) throw withCode("mvcc/corrupt", new Error("the page of the table `meta` is not intact"));
+  return stateOf(rows);
+}
+
+function readAt(file: number, position: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  return bytes.subarray(0, readSync(file, bytes, 0, length, position));
+}

@@ -97,7 +97,9 @@ export type MvccPorts = Readonly<{
    * Absent: it runs immediately.
    */
   scheduleWrite?: ((run: () => void, fail: (error: Error) => void) => void) | undefined;
-  /** For simulation, with `storeThread: false`: the free space beside a file, as a defragmentation sees it. */
+  /** For simulation, with `storeThread: false`: decides when the next slice of a copy or a scrub runs. Absent: it follows immediately. */
+  scheduleSlice?: ((run: () => void) => void) | undefined;
+  /** For simulation, with `storeThread: false`: the free space beside a file. */
   freeBytes?: ((path: string) => number) | undefined;
   /** Asked before each job on the file, which waits for a returned promise. It orders the caller's own files before the database. */
   writeBarrier?: (() => Promise<void> | undefined) | undefined;

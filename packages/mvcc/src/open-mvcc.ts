@@ -5,14 +5,12 @@ import { failureFault } from "./body/failures.js";
 import { BlockFile, blockFileBytesMax } from "./cache/block-file.js";
 import type { FileGuard } from "./body/file/file-guard.js";
 import type { Body } from "./body/jobs.js";
-import { LocalBody } from "./body/threads/local-body.js";
-import { localReadThread, startReadThread } from "./body/threads/read-thread.js";
+import { localRuntime, type Runtime, threadedRuntime } from "./body/threads/runtime.js";
 import { BodyReader } from "./body/read/reader.js";
 import { aroundCheckpoints, behind } from "./body/threads/barriers.js";
 import { removeStaleBackups } from "./body/file/files.js";
 import { setForeignLogAside } from "./body/file/foreign-log.js";
 import { openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
-import { openThreadBody, replaceInThread } from "./body/threads/thread-body.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { ReadPool } from "./read/read-pool.js";
@@ -51,13 +49,6 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
   const ports = withDefaultPorts({ ...given, pacing: options.storeThread === false ? undefined : given.pacing });
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);
-  const backups = new Backups({
-    path,
-    usesThread: options.storeThread !== false,
-    telemetry,
-    clock: ports.clock,
-    pacing: ports.pacing,
-  });
   let current: Store | undefined;
   let hasFailed = false;
   const fatal = (cause: Error): void => {
@@ -67,19 +58,21 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
     current?.fail(error);
     ports.fatal(error);
   };
-  const noSpace = (error: Error): void =>
-    ports.logger.warn("the database cannot be written; trying again", { path, job: "install", error: error.message });
+  const runtime = (options.storeThread === false ? localRuntime : threadedRuntime)(writerOf(options), {
+    ...ports,
+    fatal,
+  });
+  const backups = new Backups({ path, runtime, telemetry, ports });
   withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
   const store = new ReplaceableStore(path, {
     open: (found) => {
-      current = openStore(options, ports, { telemetry, backups, fatal, ...found });
+      current = openStore(options, ports, { runtime, telemetry, backups, fatal, ...found });
       return current;
     },
-    replaceInThread:
-      options.storeThread === false ? undefined : (by) => replaceInThread(writerOf(options), by, { fatal, noSpace }),
+    replaceInThread: runtime.replaceBody,
   });
   removeStaleBackups(path, ports.logger);
-  if (options.storeThread !== false) current?.preload(options.preloadBytes ?? 0);
+  if (runtime.kind !== "inline") current?.preload(options.preloadBytes ?? 0);
   return store;
 }
 
@@ -93,7 +86,10 @@ function writerOf(options: MvccOptions): WriterSettings {
   return { path, pageBytes, cacheBytes, threadYoungBytes: options.threadYoungBytes, format: options.format };
 }
 
-function openBlockFile({ path, blockFile, caches }: MvccOptions, ports: MvccPorts): BlockFile | undefined {
+function openBlockFile(
+  { path, blockFile, caches }: MvccOptions,
+  ports: Pick<MvccPorts & Runtime, "clock" | "files">,
+): BlockFile | undefined {
   const { directory = dirname(path), bytesMax = blockFileBytesMax } = blockFile ?? {};
   if (bytesMax === 0) return undefined;
   const place = join(directory, `${basename(path)}.blocks`);
@@ -104,6 +100,7 @@ function openStore(
   options: MvccOptions,
   ports: MvccPorts,
   shared: {
+    runtime: Runtime;
     telemetry: MvccTelemetry;
     backups: Backups;
     fatal: (cause: Error) => void;
@@ -114,9 +111,9 @@ function openStore(
 ): Store {
   const { path, caches } = options;
   const cacheBytes = cacheBytesOf(options);
-  const writer = writerOf(options);
-  const isAlone = options.storeThread === false;
-  const body = shared.body ?? (isAlone ? new LocalBody(writer, ports) : openThreadBody(writer, shared));
+  const { runtime } = shared;
+  const isAlone = runtime.kind === "inline";
+  const body = shared.body ?? runtime.openBody();
   const connect = () => openForReading({ path, cacheBytes: caches?.readerPageBytes ?? Math.floor(cacheBytes / 8) });
   let reader: BodyReader;
   try {
@@ -125,11 +122,9 @@ function openStore(
     void body.close();
     throw error;
   }
-  const blockFile = isAlone ? undefined : openBlockFile(options, ports);
-  const { clock, logger } = ports;
-  const failed = (error: Error): void => logger.warn("a reader thread has failed", { path, error: error.message });
-  const startThread = () =>
-    isAlone ? localReadThread(reader, clock) : startReadThread({ path, guard: shared.guard.memory }, reader, failed);
+  const { clock } = ports;
+  const blockFile = isAlone ? undefined : openBlockFile(options, { clock, files: runtime.files });
+  const startThread = () => runtime.startReader(reader, shared.guard.memory);
   const readLimits = { bytes: options.readAheadBytes ?? 8 * mebibyte, threads: options.readThreads ?? 2 };
   const settings = {
     blockBytesMax: caches?.blockBytes ?? Math.floor(cacheBytes / 4),
@@ -145,7 +140,7 @@ function openStore(
     compactionSleepMs: options.compactionSleepMs ?? 10,
     compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
-    writesBack: ports.pacing !== undefined,
+    writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };
   const readPool = new ReadPool({ reader, startThread, clock }, readLimits);
   const readBarrier = aroundCheckpoints(() => readPool.whenReadsEnded());
@@ -155,7 +150,6 @@ function openStore(
     reader,
     readPool,
     connect,
-    usesThread: !isAlone,
     blockFile,
     settings,
     ports,

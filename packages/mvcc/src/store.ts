@@ -21,6 +21,7 @@ import type { FileGuard } from "./body/file/file-guard.js";
 import { type Body, type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "./body/jobs.js";
 import type { BodyReader } from "./body/read/reader.js";
 import type { Connection } from "./body/format/schema.js";
+import type { Runtime } from "./body/threads/runtime.js";
 import { BodyView } from "./read/body-view.js";
 import { Buckets } from "./head/buckets.js";
 import { Compactions } from "./jobs/compaction.js";
@@ -100,7 +101,7 @@ export type StoreParts = Readonly<{
   /** Opens another connection for the reader. */
   connect: () => Connection;
   guard: FileGuard;
-  usesThread: boolean;
+  runtime: Runtime;
   telemetry: MvccTelemetry;
   backups: Backups;
   /** Where blocks go that have no room in memory. */
@@ -174,7 +175,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   constructor(parts: StoreParts) {
     this.#parts = parts;
     this.readPool = parts.readPool;
-    this.#file = new DatabaseFile(parts);
+    this.#file = new DatabaseFile(parts.path, parts.runtime.files);
     const { state, fences, buckets, size } = parts.body.opened;
     this.#fences = new Fences(fences);
     this.#revision = state.revision as Revision;
@@ -245,7 +246,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#pins = new Pins(() => this.#scheduler.pump());
     this.#live = new LiveBackups({
       path: parts.path,
-      usesThread: parts.usesThread,
+      runtime: parts.runtime,
       file: () => this.#file,
       clock: ports.clock,
       pacing: ports.pacing,
@@ -817,7 +818,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       this.#parts.fatal(error as Error);
     }
     this.#oldFileFreed = this.#file.close(this.#parts.ports);
-    this.#file = new DatabaseFile(this.#parts);
+    this.#file = new DatabaseFile(this.#parts.path, this.#parts.runtime.files);
   }
 
   #setSize(size: BodySize): void {

@@ -78,7 +78,8 @@ describe.each([1, 2] as const)("SQLite's log beside a file of format %i", (forma
     await store.close();
     const after = imageOf(store).db;
     const images: Image[] = [];
-    for (let end = before.log.length; end > 0; end -= 9000) images.push({ ...before, log: before.log.subarray(0, end) });
+    for (let end = before.log.length; end > 0; end -= 9000)
+      images.push({ ...before, log: before.log.subarray(0, end) });
     for (let at = 8 * 4096; at <= 9 * 4096; at += 512) {
       images.push({ ...before, db: Buffer.concat([after.subarray(0, at), before.db.subarray(at)]) });
       images.push({ ...before, db: Buffer.concat([before.db.subarray(0, at), after.subarray(at)]) });

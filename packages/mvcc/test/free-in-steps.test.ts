@@ -47,7 +47,7 @@ describe.runIf(process.platform === "linux" && statfsSync(tmpdir()).type !== 0x7
 
     it("stays whole for someone who still reads it", async () => {
       const path = largeFile();
-      const [file, reader] = [new DatabaseFile({ path, usesThread: true }), openSync(path, "r")];
+      const [file, reader] = [new DatabaseFile(path), openSync(path, "r")];
       file.hold();
       rmSync(path);
       let waits = 0;
@@ -58,7 +58,7 @@ describe.runIf(process.platform === "linux" && statfsSync(tmpdir()).type !== 0x7
 
     it("stays whole under another name", async () => {
       const path = largeFile();
-      const file = new DatabaseFile({ path, usesThread: true });
+      const file = new DatabaseFile(path);
       file.hold();
       linkSync(path, `${path}.kept`);
       rmSync(path);

@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { ownCopy } from "../src/body/threads/copy-thread.js";
 import { RewriteTurns } from "../src/jobs/rewrite-turns.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "./support/open.js";
 import { compact, put } from "./support/write.js";
@@ -12,7 +11,7 @@ describe("a compaction that copies keep waiting", () => {
     const mvcc = mustOpen({ storeThread: true, compactionSleepMs: 0 }, buildPorts({ clock }));
     onTestFinished(() => mvcc.close());
     for (let i = 0; i < 10; i++) put(mvcc, "a", String(i));
-    const endless = { ...ownCopy, thread: new URL("data:text/javascript,setInterval(() => {}, 1000)") };
+    const endless = { write() {}, thread: new URL("data:text/javascript,setInterval(() => {}, 1000)") };
     const first = new AbortController();
     const copying = mvcc.copy(endless, first.signal).catch(() => {});
     await mvcc.flush();
@@ -27,7 +26,7 @@ describe("a compaction that copies keep waiting", () => {
     const order: string[] = [];
     const compacted = mvcc.whenCompacted().then(() => order.push("compaction"));
     const empty = 'import t from "node:worker_threads"; t.parentPort.postMessage({ kind: "size", bytes: 0 })';
-    const second = mvcc.stream({ ...ownCopy, thread: new URL(`data:text/javascript,${empty}`) }).then((stream) => {
+    const second = mvcc.stream({ write() {}, thread: new URL(`data:text/javascript,${empty}`) }).then((stream) => {
       order.push("copy");
       stream.close();
     });

@@ -3,7 +3,8 @@ import { ByteSlab, type Clock, type Timer } from "@quorate/common";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";
-import { lookForRoom, ScratchFile } from "../body/file/files.js";
+import { backgroundCalls, type FileCalls } from "../body/file/file-calls.js";
+import { ScratchFile } from "../body/file/files.js";
 
 /** What blocks take on the disk at most. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;
@@ -48,6 +49,7 @@ export class BlockFile {
   readonly #bytesMax: number;
   readonly #indexBytesMax: number;
   readonly #clock: Clock;
+  readonly #files: FileCalls;
   #file: ScratchFile | undefined;
   #end = 0;
   /** How far the file may grow. 0 until the disk was looked at. */
@@ -67,12 +69,13 @@ export class BlockFile {
   /** @param options `path`: a name that the file has for a moment only. */
   constructor(
     options: { path: string; bytesMax: number; indexBytesMax?: number | undefined },
-    ports: { clock: Clock },
+    ports: { clock: Clock; files?: FileCalls },
   ) {
     this.#indexBytesMax = options.indexBytesMax ?? indexBytesDefault;
     this.#path = options.path;
     this.#bytesMax = options.bytesMax;
     this.#clock = ports.clock;
+    this.#files = ports.files ?? backgroundCalls;
   }
 
   get indexBytes(): number {
@@ -92,7 +95,7 @@ export class BlockFile {
     const units = Math.ceil(size / unitBytes);
     const position = this.#free.get(units)?.pop() ?? this.#grow(units);
     if (position === undefined) return undefined;
-    this.#file ??= new ScratchFile(this.#path);
+    this.#file ??= new ScratchFile(this.#files, this.#path);
     const file = this.#file;
     const index = this.#indexBytes < this.#indexBytesMax ? new KeyIndex(block) : undefined;
     this.#indexBytes += index?.weight ?? 0;
@@ -218,7 +221,7 @@ export class BlockFile {
   /** Also notices when others fill the disk: then this room is needed for what only exists once. */
   #look(): void {
     this.#isLooking = true;
-    lookForRoom(this.#path, (freeBytes) => {
+    void this.#files.freeBytes(this.#path).then((freeBytes = 0) => {
       this.#isLooking = false;
       if (this.#isClosed) return;
       const spare = freeBytes - freeBytesMin;

@@ -1,16 +1,16 @@
 import { crc32c } from "@node-rs/crc32";
-import { assert, type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
-import { CopyThread, ownCopy } from "../body/threads/copy-thread.js";
+import { type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
+import type { Runtime } from "../body/threads/runtime.js";
 import type { DatabaseFile } from "../body/file/database-file.js";
 import { journalModeAt } from "../body/file/foreign-log.js";
 import { checkedPieceBytes } from "../body/file/files.js";
-import { checkLiveFile, holdState, type LiveCheckRequest } from "../body/verify/live-check.js";
+import { holdState } from "../body/verify/live-check.js";
 import type { EntryId, LiveBackup } from "../mvcc.js";
 import { factsOf } from "../offline/inspect-database.js";
 
 export type LiveFileParts = Readonly<{
   path: string;
-  usesThread: boolean;
+  runtime: Runtime;
   file: () => DatabaseFile;
   clock: Clock;
   pacing: Pacing | undefined;
@@ -53,8 +53,10 @@ export class LiveFile implements LiveBackup {
       db.close();
       closed.resolve();
     });
-    const request = { checked: parts.path, descriptor, sizeBytes: this.sizeBytes, pacing: parts.pacing?.memory };
-    this.#verifiedChecksums = this.#check(request, begun).finally(begun);
+    const request = { checked: parts.path, descriptor, sizeBytes: this.sizeBytes };
+    this.#verifiedChecksums = parts.runtime
+      .run("check", request, { signal: stopping.signal, receive: begun })
+      .finally(begun);
     this.verified = this.#verifiedChecksums.then(() => {});
     const fail = (error: unknown): void => {
       if (error === stopping.signal.reason) return;
@@ -97,18 +99,6 @@ export class LiveFile implements LiveBackup {
     if (found < piece.length || this.#readChecksums[number] !== checksum) throw changed();
     await pacing?.rest(clock.monotonicMs() - startMs);
     return piece;
-  }
-
-  async #check(request: LiveCheckRequest, begun: () => void): Promise<readonly number[]> {
-    if (!this.#parts.usesThread) return checkLiveFile(request, () => {});
-    let checksums: readonly number[] | undefined;
-    const receive = (message: "begun" | readonly number[]): void => {
-      if (message === "begun") begun();
-      else checksums = message;
-    };
-    await new CopyThread(ownCopy.thread, request, receive).finished(this.#stopping.signal);
-    assert(checksums !== undefined, "a verification that ends has a result");
-    return checksums;
   }
 }
 

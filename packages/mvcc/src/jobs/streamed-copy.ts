@@ -1,6 +1,7 @@
 import { assert, withCode } from "@quorate/common";
 import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js";
-import { PieceFile, removeAside } from "../body/file/files.js";
+import { backgroundCalls as files, SharedFile } from "../body/file/file-calls.js";
+import { readChunks } from "../body/file/files.js";
 import type { StoreCopy } from "../mvcc.js";
 
 /** The reading end of a `CopyOutput`. It is read once, from its start. */
@@ -15,7 +16,7 @@ export class StreamedCopy implements StoreCopy {
   #making: Promise<void> | undefined;
   #outcome: { error: unknown } | "made" | undefined;
   #wake: (() => void) | undefined;
-  #overflow: PieceFile | undefined;
+  #overflow: SharedFile | undefined;
   #isRead = false;
 
   constructor(overflowPath: string) {
@@ -60,8 +61,8 @@ export class StreamedCopy implements StoreCopy {
       if (message === undefined) return;
       if (message.kind === "overflow") {
         this.signal.throwIfAborted();
-        this.#overflow = new PieceFile(this.#overflowPath, { readsAside: true, checksums: message.checksums });
-        return yield* this.#overflow.pieces(bytes, 0);
+        this.#overflow = new SharedFile(files, files.open(this.#overflowPath, "r"));
+        return yield* readChunks(this.#overflow, { bytes, fromByte, checksums: message.checksums });
       }
       const piece = new Uint8Array(
         this.memory,
@@ -82,8 +83,8 @@ export class StreamedCopy implements StoreCopy {
   close(): void {
     if (this.signal.aborted) return;
     this.#stopping.abort(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
-    void this.#making?.then(() => removeAside(this.#overflowPath));
-    this.#overflow?.close();
+    void this.#making?.then(() => files.remove(this.#overflowPath));
+    void this.#overflow?.close();
   }
 
   /** @returns undefined when the thread has ended. @throws why it has failed. */

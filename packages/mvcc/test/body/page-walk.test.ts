@@ -39,7 +39,7 @@ async function fragmented(pageBytes: number) {
 it.each([512, 4096, 65_536])("checks a sound live file without integrity_check (pages of %i)", async (pageBytes) => {
   const { path, file } = await fragmented(pageBytes);
   const pragma = vi.spyOn(Database.prototype, "pragma");
-  checkLiveFile({ ...file, checked: path, pacing: undefined }, () => {});
+  Array.from(checkLiveFile({ ...file, checked: path }, { report() {} }));
   expect(pragma.mock.calls.join()).toContain("page_size");
   expect(pragma.mock.calls.join()).not.toContain("integrity_check");
 });

@@ -3,7 +3,7 @@ import { metaChecksumName, readState } from "../format/body-state.js";
 import { crossCheck, verifyLeaseIndex } from "../verify/cross-check.js";
 import { FileSyncer } from "../file/files.js";
 import { type Connection, formatOf, givenLimit, openForCopy, openForReading } from "../format/schema.js";
-import { ThreadPace } from "../threads/thread-pace.js";
+import type { JobHost, Slices } from "../threads/file-jobs.js";
 import { verifyRows } from "../verify/verify.js";
 
 const cacheBytes = 2 * 1024 * 1024;
@@ -16,41 +16,24 @@ const rowOverheadBytes = 32;
  * Writes one consistent state of the database into another file, compact, and verifies it. Writers go on
  * meanwhile, but no row of the history may be removed or rewritten: it is read in short transactions,
  * which do not hold checkpoints back.
- * @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
+ * @returns the checksums of the file for `readChunks`. @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
  */
-export function copyDatabase(request: CopyRequest): void {
+export function* copyDatabase(request: CopyRequest, host: JobHost): Slices<readonly number[]> {
   const db = openCopy(request);
+  let syncer: FileSyncer | undefined;
   try {
-    for (const _ of copyTables(db, request.from));
-    for (const _ of verifyCopy(db));
-  } finally {
-    db.close();
-  }
-}
-
-/** As `copyDatabase`, paced, in a thread of its own. @returns the checksums of the file for `PieceFile`. */
-export async function copyDatabaseInThread(request: CopyRequest): Promise<readonly number[]> {
-  const pace = new ThreadPace(request.pacing);
-  const db = openCopy(request);
-  const syncer = new FileSyncer(request.to);
-  try {
-    for (const _ of copyTables(db, request.from)) {
-      await syncer.sync();
-      pace.rest();
-    }
-    await syncer.settle();
+    syncer = new FileSyncer(request.to);
+    for (const _ of copyTables(db, request.from)) yield host.rest && syncer.sync();
+    yield syncer.settle();
     // These come first, so that they cover no bytes that have changed since the verification.
     const checksums: number[] = [];
-    for (const checksum of syncer.checksums()) {
-      checksums.push(checksum);
-      pace.rest();
-    }
-    for (const _ of verifyCopy(db)) pace.rest();
+    for (const checksum of syncer.checksums()) yield checksums.push(checksum);
+    yield* verifyRows(db, { decodes: false });
+    db.transaction(() => crossCheck(db))();
     return checksums;
   } finally {
     db.close();
-    await syncer.settle().catch(() => {}); // Another error is on its way then.
-    syncer.close();
+    syncer?.close();
   }
 }
 
@@ -71,13 +54,9 @@ function* copyTables(db: Connection, from: string): Generator<void> {
       db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);
     }
   })();
+  yield;
   yield* copyHistory(db, readState(db).lastSeq);
   db.exec("DETACH source");
-}
-
-function* verifyCopy(db: Connection): Generator<unknown> {
-  yield* verifyRows(db, { decodes: false });
-  db.transaction(() => crossCheck(db))();
 }
 
 function* copyHistory(db: Connection, lastSeq: number): Generator<void> {

@@ -1,9 +1,7 @@
-import { close, closeSync, openSync, read, readSync } from "node:fs";
-import { promisify } from "node:util";
+import { openSync, readSync } from "node:fs";
 import { type Clock, withCode } from "@quorate/common";
 import { freeInSteps, reopenRemoved } from "./free-in-steps.js";
-
-const readAside = promisify(read);
+import { backgroundCalls, type FileCalls } from "./file-calls.js";
 
 /** One such read is in flight, so the WAL's syncs queue behind little. */
 const preloadedPieceBytes = 256 * 1024;
@@ -16,15 +14,14 @@ export type Preloading = Readonly<{ restBytes: number; ended: Promise<void> }>;
  */
 export class DatabaseFile {
   readonly #path: string;
-  readonly #usesThread: boolean;
+  readonly #files: FileCalls;
   readonly #reads = new Set<Promise<unknown>>();
   #descriptor: number | undefined;
   #isClosed = false;
   #preloading: { restBytes: number; readonly ended: Promise<void> } | undefined;
 
-  /** @param options without `usesThread` every call is complete when it returns, as a simulation needs it. */
-  constructor({ path, usesThread }: Readonly<{ path: string; usesThread: boolean }>) {
-    this.#usesThread = usesThread;
+  constructor(path: string, files = backgroundCalls) {
+    this.#files = files;
     this.#path = path;
   }
 
@@ -69,11 +66,10 @@ export class DatabaseFile {
 
   /** @returns the number of bytes. */
   async read(into: Uint8Array, position: number): Promise<number> {
-    if (!this.#usesThread) return readPiece(this.descriptor, into, position);
-    const reading = readAside(this.descriptor, into, 0, into.length, position);
+    const reading = this.#files.read(this.descriptor, into, position);
     this.#reads.add(reading);
     try {
-      return (await reading).bytesRead;
+      return await reading;
     } finally {
       this.#reads.delete(reading);
     }
@@ -88,10 +84,10 @@ export class DatabaseFile {
     this.#isClosed = true;
     this.#descriptor = undefined;
     if (descriptor === undefined) return;
-    if (!this.#usesThread) return closeSync(descriptor);
+    if (this.#files !== backgroundCalls) return this.#files.close(descriptor);
     await Promise.allSettled(this.#reads);
     const removed = replaced && (await reopenRemoved(descriptor));
-    await new Promise((closed) => close(descriptor, closed));
+    await this.#files.close(descriptor);
     if (replaced !== undefined && removed !== undefined) await freeInSteps(removed, replaced.clock);
   }
 }

@@ -11,24 +11,21 @@ import {
   linkSync,
   open,
   openSync,
-  read,
   readdirSync,
   readSync,
   realpathSync,
   renameSync,
   rmSync,
-  statfs,
   statfsSync,
   statSync,
   writeFileSync,
   writeSync,
-  writev,
 } from "node:fs";
 import { constants } from "node:os";
-import { rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
+import { type FileCalls, openScratch, SharedFile } from "./file-calls.js";
 
 // Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.
 
@@ -101,17 +98,6 @@ export function probeSpace(path: string): void {
   } finally {
     removeFile(path);
   }
-}
-
-/** Makes an empty file with mode 0600 in the place of whatever has its name, without blocking this thread. */
-export async function createEmptyAside(path: string): Promise<void> {
-  await rm(path, { force: true });
-  await writeFile(path, "", { flag: "wx", mode: 0o600 });
-}
-
-/** Removes a temporary file without blocking this thread. One that stays is removed by the next start. */
-export function removeAside(path: string): Promise<void> {
-  return rm(path, { force: true }).catch(() => {});
 }
 
 const openAside = promisify(open);
@@ -208,77 +194,28 @@ function mayBeOperatorsCopy(path: string): boolean {
   }
 }
 
-const readAside = promisify(read);
 const syncAside = promisify(fdatasync);
 
 /** A temporary copy has a checksum for each piece of this size. */
 export const checkedPieceBytes = 1024 * 1024;
 
-/**
- * A file that is read in pieces, by several readers at once. It has one descriptor, which is closed with it and not when a reader comes to its
- * end: many stop before that.
- */
-export class PieceFile {
-  readonly #file: number;
-  readonly #readsAside: boolean;
-  readonly #checksums: readonly number[] | undefined;
-  #reading = 0;
-  #isClosed = false;
-
-  /** @param options `readsAside`: this thread is not kept while the disk works. With `checksums`, what is read is verified. */
-  constructor(path: string, options: { readsAside: boolean; checksums?: readonly number[] | undefined }) {
-    this.#checksums = options.checksums;
-    this.#file = openSync(path, "r");
-    this.#readsAside = options.readsAside;
-  }
-
-  /** Pieces of at most `bytes`, from a place on, up to the end. @throws when the file is closed meanwhile. */
-  async *pieces(bytes: number, fromByte: number): AsyncGenerator<Uint8Array> {
-    if (this.#checksums === undefined) return yield* this.#unverified(bytes, fromByte);
-    let number = Math.floor(fromByte / checkedPieceBytes);
-    let from = fromByte - number * checkedPieceBytes;
-    for await (const piece of this.#unverified(checkedPieceBytes, number * checkedPieceBytes)) {
-      if (crc32c(piece) !== this.#checksums[number++])
-        throw withCode("mvcc/copy-corrupt", new Error("the temporary copy has been corrupted on disk"));
-      for (; from < piece.length; from += bytes) yield piece.subarray(from, from + bytes);
-      from = 0;
+/** Reads a temporary copy to its end, in chunks of at most `bytes`. With `checksums`, it is verified. */
+export async function* readChunks(
+  file: SharedFile,
+  { bytes, fromByte, checksums }: { bytes: number; fromByte: number; checksums: readonly number[] | undefined },
+): AsyncGenerator<Uint8Array> {
+  const pieceBytes = checksums === undefined ? bytes : checkedPieceBytes;
+  for (let at = fromByte - (checksums === undefined ? 0 : fromByte % pieceBytes); ; ) {
+    const memory = Buffer.allocUnsafeSlow(pieceBytes);
+    const piece = memory.subarray(0, await file.read(memory, at));
+    const { length } = piece;
+    if (checksums !== undefined && checksums[Math.ceil(at / pieceBytes)] !== (length > 0 ? crc32c(piece) : undefined)) {
+      const fault = length > 0 ? "corrupted on disk" : "truncated";
+      throw withCode("mvcc/copy-corrupt", new Error(`the temporary copy has been ${fault}`));
     }
-    if (number < this.#checksums.length)
-      throw withCode("mvcc/copy-corrupt", new Error("the temporary copy has been truncated"));
-  }
-
-  async *#unverified(bytes: number, fromByte: number): AsyncGenerator<Uint8Array> {
-    for (let position = fromByte; ; ) {
-      const piece = Buffer.allocUnsafeSlow(bytes);
-      const found = await this.#read(piece, position);
-      if (found === 0) return;
-      position += found;
-      yield found === bytes ? piece : piece.subarray(0, found);
-    }
-  }
-
-  /** What is being read now is still read. */
-  close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    if (this.#reading === 0) this.#letGo();
-  }
-
-  async #read(piece: Buffer, position: number): Promise<number> {
-    if (this.#isClosed) throw withCode("mvcc/copy-closed", new Error("the copy was closed while it was read"));
-    if (!this.#readsAside) return readSync(this.#file, piece, 0, piece.length, position);
-    this.#reading += 1;
-    try {
-      return (await readAside(this.#file, piece, 0, piece.length, position)).bytesRead;
-    } finally {
-      this.#reading -= 1;
-      if (this.#isClosed && this.#reading === 0) this.#letGo();
-    }
-  }
-
-  #letGo(): void {
-    if (this.#readsAside) letGo(this.#file);
-    else closeSync(this.#file);
+    if (length === 0) return;
+    for (let from = Math.max(0, fromByte - at); from < length; from += bytes) yield piece.subarray(from, from + bytes);
+    at += length;
   }
 }
 
@@ -303,7 +240,7 @@ export class FileSyncer {
     await this.#syncing;
   }
 
-  /** For `PieceFile`. */
+  /** For `readChunks`. */
   *checksums(): Generator<number> {
     const piece = Buffer.allocUnsafeSlow(checkedPieceBytes);
     for (let position = 0; ; position += checkedPieceBytes) {
@@ -314,7 +251,8 @@ export class FileSyncer {
   }
 
   close(): void {
-    closeSync(this.#file);
+    if (this.#syncing === undefined) closeSync(this.#file);
+    else void Promise.allSettled([this.#syncing]).then(() => closeSync(this.#file));
   }
 }
 
@@ -362,60 +300,36 @@ export function freeBytesBeside(path: string): number {
   return freeBytesOf(statfsSync(dirname(path))) ?? Number.POSITIVE_INFINITY;
 }
 
-/** A file without a name: nothing is left of it when it is closed, or when the process is killed. */
+/** A cache's file. Its reads block, and its failures are not errors. */
 export class ScratchFile {
-  /** Resolves to undefined when the file cannot be made; then each write fails. */
-  readonly #opening: Promise<number | undefined>;
-  #file: number | undefined;
-  #writing = 0;
-  #isClosed = false;
+  readonly #file: SharedFile;
+  #descriptor = -1;
 
-  /** The file is made beside this thread. */
-  constructor(path: string) {
-    this.#opening = this.#open(path);
+  constructor(files: FileCalls, path: string) {
+    this.#file = new SharedFile(files, openScratch(files, path));
   }
 
-  /** Writes pieces one after the other, beside this thread. They must not change until `done` runs. */
+  /** Writes pieces one after the other. They must not change until `done` runs. */
   write(pieces: readonly Uint8Array[], position: number, done: (isWritten: boolean) => void): void {
-    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const finish = (isWritten: boolean): void => {
-      this.#writing -= 1;
-      if (this.#isClosed && this.#writing === 0) letGo(this.#file);
-      done(isWritten);
-    };
-    this.#writing += 1;
-    void this.#opening.then((file) => {
-      if (file === undefined) finish(false);
-      else writev(file, pieces, position, (error, written) => finish(error === null && written === length));
+    const writing = this.#file.use(async (files, file) => {
+      this.#descriptor = file;
+      return (await files.write(file, pieces, position)) === pieces.reduce((sum, piece) => sum + piece.length, 0);
     });
+    writing.then(done, () => done(false));
   }
 
   /** Fills `bytes`. @returns false when that cannot be done. */
   read(bytes: Uint8Array, position: number): boolean {
     try {
-      return this.#file !== undefined && readSync(this.#file, bytes, 0, bytes.length, position) === bytes.length;
+      return readSync(this.#descriptor, bytes, 0, bytes.length, position) === bytes.length;
     } catch {
       return false; // whoever asks has the same from elsewhere
     }
   }
 
-  /** Its space is given back aside, after what is being written. */
   close(): void {
-    this.#isClosed = true;
-    if (this.#writing === 0) void this.#opening.then(letGo);
+    void this.#file.close();
   }
-
-  async #open(path: string): Promise<number | undefined> {
-    await removeAside(path);
-    this.#file = await openAside(path, "wx+", 0o600).catch(() => undefined);
-    await removeAside(path);
-    return this.#file;
-  }
-}
-
-/** Tells how much room there is on the disk of a file; 0 when that is not known, so that a cache takes none. */
-export function lookForRoom(path: string, tell: (freeBytes: number) => void): void {
-  statfs(dirname(path), (error, found) => tell(error === null ? (freeBytesOf(found) ?? 0) : 0));
 }
 
 /**

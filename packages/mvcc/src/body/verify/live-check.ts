@@ -4,16 +4,11 @@ import { readPiece } from "../file/database-file.js";
 import { checkedPieceBytes } from "../file/files.js";
 import { arePagesSound } from "./page-walk.js";
 import { type Connection, openForReading, openWhole } from "../format/schema.js";
-import { ThreadPace } from "../threads/thread-pace.js";
+import type { JobHost, Slices } from "../threads/file-jobs.js";
 import { verifyRows, verifyStructure } from "./verify.js";
 
 /** `checked` is the path of a database whose log is empty, and `descriptor` that of its `DatabaseFile`. */
-export type LiveCheckRequest = Readonly<{
-  checked: string;
-  descriptor: number;
-  sizeBytes: number;
-  pacing: SharedArrayBuffer | undefined;
-}>;
+type LiveCheckRequest = Readonly<{ checked: string; descriptor: number; sizeBytes: number }>;
 
 const cacheBytes = 2 * 1024 * 1024;
 
@@ -31,28 +26,26 @@ export function holdState(path: string): Connection {
 }
 
 /**
- * Verifies the database file as it is now.
- * @param begun is called when the store may be written again.
+ * Verifies the database file as it is now. It reports once, when the store may be written again.
  * @returns the checksum of each piece. @throws as `verifyRows`.
  */
-export function checkLiveFile(request: LiveCheckRequest, begun: () => void): readonly number[] {
+export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices<readonly number[]> {
   const { descriptor, sizeBytes } = request;
   const db = holdState(request.checked);
   try {
-    begun();
-    const pace = new ThreadPace(request.pacing);
+    host.report(0);
     const memory = Buffer.allocUnsafeSlow(checkedPieceBytes);
     // These come first, so that they cover no bytes that have changed since the verification.
     const checksums: number[] = [];
     for (let at = 0; at < sizeBytes; at += memory.length) {
       const piece = memory.subarray(0, sizeBytes - at);
       checksums.push(crc32c(piece.subarray(0, readPiece(descriptor, piece, at))));
-      pace.rest();
+      yield;
     }
     openWhole(request.checked, () => {}); // The receiver makes this check of the header.
-    for (const _ of verifyRows(db, { decodes: false })) pace.rest();
+    yield* verifyRows(db, { decodes: false });
     // Only SQLite declares pages corrupt, and it names the cause.
-    if (arePagesSound(db, request, () => pace.rest())) crossCheck(db);
+    if (arePagesSound(db, request, () => host.rest?.())) crossCheck(db);
     else verifyStructure(db);
     return checksums;
   } finally {

@@ -1,0 +1,82 @@
+import * as fs from "node:fs";
+import { rm, statfs } from "node:fs/promises";
+import { dirname } from "node:path";
+import { promisify } from "node:util";
+import { freeBytesOf, withCode } from "@quorate/common";
+
+/** The file operations of the thread that owns the store. */
+export type FileCalls = Readonly<{
+  open(path: string, flags: string): Promise<number>;
+  /** These two return the number of bytes. */
+  read(file: number, into: Uint8Array, position: number): Promise<number>;
+  write(file: number, parts: readonly Uint8Array[], position: number): Promise<number>;
+  sync(file: number): Promise<void>;
+  /** This and the following never reject. */
+  close(file: number): Promise<void>;
+  /** For temporary files: the next start removes one that stays. */
+  remove(path: string): Promise<void>;
+  /** The free space beside a file, if it is known. */
+  freeBytes(path: string): Promise<number | undefined>;
+}>;
+
+const [open, read, write] = [promisify(fs.open), promisify(fs.read), promisify(fs.writev)];
+const ignore = (): undefined => undefined;
+
+/** They run in Node's thread pool. */
+export const backgroundCalls: FileCalls = {
+  open: (path, flags) => open(path, flags, 0o600),
+  read: async (file, into, position) => (await read(file, into, 0, into.length, position)).bytesRead,
+  write: async (file, parts, position) => (await write(file, parts, position)).bytesWritten,
+  sync: promisify(fs.fdatasync),
+  close: (file) => promisify(fs.close)(file).catch(ignore),
+  remove: (path) => rm(path, { force: true }).catch(ignore),
+  freeBytes: (path) => statfs(dirname(path)).then(freeBytesOf, ignore),
+};
+
+/** Each is complete when it returns, so that a simulation decides the order of everything. */
+export const blockingCalls: FileCalls = {
+  open: async (path, flags) => fs.openSync(path, flags, 0o600),
+  read: async (file, into, position) => fs.readSync(file, into, 0, into.length, position),
+  write: async (file, parts, position) => fs.writevSync(file, parts, position),
+  sync: async (file) => fs.fdatasyncSync(file),
+  close: (file) => (async () => fs.closeSync(file))().catch(ignore),
+  remove: (path) => (async () => fs.rmSync(path, { force: true }))().catch(ignore),
+  freeBytes: async () => undefined,
+};
+
+/** Opens a file without a name: nothing is left of it when it is closed, or when the process is killed. */
+export async function openScratch(files: FileCalls, path: string): Promise<number> {
+  await files.remove(path);
+  return files.open(path, "wx+").finally(() => files.remove(path));
+}
+
+/** A descriptor that stays open until the operations that have begun on it are over. */
+export class SharedFile {
+  readonly #files: FileCalls;
+  readonly #opening: Promise<number>;
+  readonly #running = new Set<Promise<unknown>>();
+  #closing: Promise<void> | undefined;
+
+  constructor(files: FileCalls, opening: Promise<number>) {
+    this.#files = files;
+    this.#opening = opening;
+    opening.catch(ignore); // Each use reports it.
+  }
+
+  async use<Result>(operation: (files: FileCalls, file: number) => Promise<Result>): Promise<Result> {
+    if (this.#closing !== undefined)
+      throw withCode("mvcc/copy-closed", new Error("the file was closed while it was read"));
+    const running = this.#opening.then((file) => operation(this.#files, file));
+    this.#running.add(running);
+    return running.finally(() => this.#running.delete(running));
+  }
+
+  read(into: Uint8Array, position: number): Promise<number> {
+    return this.use((files, file) => files.read(file, into, position));
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= Promise.allSettled(this.#running).then(() => this.#opening.then(this.#files.close, ignore));
+    return this.#closing;
+  }
+}

@@ -76,6 +76,7 @@ export const floors = {
     "cache",
     "head",
     "body/",
+    "owner",
     "mvcc.ts",
     "mvcc-error.ts",
     "record",
@@ -204,12 +205,12 @@ export const exceptions = [
     reason: "the store thread: SQLite is written beside core",
   },
   {
-    where: "packages/mvcc/src/body/file/files.ts",
+    where: "packages/mvcc/src/body/file/",
     allowed: "node:fs",
-    reason: "SQLite opens its files itself: what belongs to a database file (copy, size, removal) has no port",
+    reason: "SQLite opens its files itself; this folder has all other access to them, and the port `FileCalls`",
   },
   {
-    where: "packages/mvcc/src/body/file/files.ts",
+    where: "packages/mvcc/src/body/file/",
     allowed: "node:fs/promises",
     reason: "the same, without blocking the thread that serves",
   },
@@ -233,11 +234,6 @@ export const exceptions = [
     allowed,
     reason: "frees a replaced database file, only in a store with threads, with a system call that Node lacks",
   })),
-  {
-    where: "packages/mvcc/src/body/file/database-file.ts",
-    allowed: "node:fs",
-    reason: "reads the file that SQLite has opened, in file order",
-  },
   {
     where: "packages/mvcc/src/body/threads/read-worker.ts",
     allowed: "performance",

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogIndex, Term } from "@quorate/common";
-import { type Mvcc, type MvccOptions, openMvcc, type StoreCopy } from "@quorate/mvcc";
+import { type Mvcc, type MvccOptions, type MvccPorts, openMvcc, type StoreCopy } from "@quorate/mvcc";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { etcdCopy } from "../src/etcd-copy.js";
 
@@ -24,9 +24,9 @@ function putMany(store: Mvcc, count: number): void {
   }
 }
 
-function open(options: Partial<MvccOptions> = {}) {
+function open(options: Partial<MvccOptions> = {}, ports: Partial<MvccPorts> = {}) {
   const directory = mkdtempSync(join(tmpdir(), "quorate-stream-"));
-  const store = openMvcc({ path: join(directory, "db"), compactionSleepMs: 0, ...options });
+  const store = openMvcc({ path: join(directory, "db"), compactionSleepMs: 0, ...options }, ports);
   onTestFinished(async () => {
     await store.close();
     rmSync(directory, { recursive: true });
@@ -76,6 +76,20 @@ describe("a snapshot for etcd that is streamed", () => {
     expect(copies().length).toBe(1);
     expect(await digestOf(stream)).toBe(expected);
     await vi.waitUntil(() => copies().length === 0, 20_000);
+  });
+
+  it("ends without space for a spill file, once the database has grown too much behind it", async () => {
+    const { store, copies } = open({ quotaBytes: 1 }, { measureFreeBytes: async () => 100_000_000 });
+    putMany(store, changes);
+    const stream = await store.stream(etcdCopy);
+    const compaction = begin(store);
+    compaction.compact(store.revision);
+    compaction.commit();
+    await store.hash();
+    putMany(store, 300);
+    await store.whenCompacted();
+    await expect(digestOf(stream)).rejects.toThrow(/reads slowly.* a spill file needs/);
+    expect(copies()).toEqual([]);
   });
 
   it("ends when its reader leaves", async () => {

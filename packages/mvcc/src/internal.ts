@@ -1,2 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
-export {};
+export { hasForeignLog, setForeignLogAside } from "./body/file/foreign-log.js";
+export { openScratch, SharedFile } from "./body/file/file-calls.js";
+export type { Claim, FileOwner } from "./owner/file-owner.js";
+export { findShortage, spaceForCopy } from "./owner/space.js";
+export { internalsOf } from "./replaceable-store.js";

@@ -101,6 +101,8 @@ export type MvccPorts = Readonly<{
   scheduleSlice?: ((run: () => void) => void) | undefined;
   /** For simulation, with `storeThread: false`: the free space beside a file. */
   freeBytes?: ((path: string) => number) | undefined;
+  /** Measures the free space for copies; undefined counts as enough. It must not reject. Absent: the file system is asked. */
+  measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
   /** Asked before each job on the file, which waits for a returned promise. It orders the caller's own files before the database. */
   writeBarrier?: (() => Promise<void> | undefined) | undefined;
   /** The store can not go on (files removed, I/O error, broken invariant): the process has to end. */
@@ -417,6 +419,12 @@ export type HashKvResult = Readonly<{
   revision: Revision;
 }>;
 
+/** Who gets a copy. A peer's waits only for other peers' copies. A client's also waits for a compaction that is overdue. */
+export type CopyPurpose = "peer" | "backup" | "client";
+
+/** The purpose is "client" with `mayWait`, and otherwise "peer" by default. `client` names the receiver in the log. */
+export type CopyOptions = Readonly<{ mayWait?: boolean; purpose?: CopyPurpose; client?: string | undefined }>;
+
 /** What the store holds at one moment, in a temporary file. */
 export interface StoreCopy {
   readonly sizeBytes: number;
@@ -574,11 +582,10 @@ export interface Mvcc {
   /** Flushes, and waits until that is synced; `durable` says so. */
   checkpoint(): Promise<void>;
   /**
-   * Physical compaction waits while a copy is made.
-   * @param options `mayWait`: a compaction that copies have delayed by a minute comes first.
-   * @throws MvccError "mvcc/corrupt" when the store fails verification.
+   * Physical compaction waits while a copy is made. Copies are written one at a time, and given up before the disk is full.
+   * @throws MvccError "mvcc/corrupt" when the store fails verification; "mvcc/no-space".
    */
-  backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup>;
+  backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup>;
   /**
    * A backup without a temporary file. Checkpoints and physical compaction wait until it is closed. It fails if that
    * takes longer than 30 s plus 1 s for each 10 MB, if SQLite's log grows too much, or if a write fails.
@@ -586,12 +593,12 @@ export interface Mvcc {
    */
   liveBackup(): Promise<LiveBackup | undefined>;
   /** As `backup` with `mayWait`, in a form that the caller knows how to write: see `DatabaseReader`. */
-  copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
+  copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy>;
   /**
    * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start.
    * A file is only written when a slow reader holds a compaction up.
    */
-  stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy>;
+  stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy>;
   /** Verifies the whole file in the background. @throws MvccError "mvcc/corrupt", "mvcc/replaced"; the signal's reason. */
   scrub(options?: ScrubOptions): Promise<ScrubResult>;
   /**

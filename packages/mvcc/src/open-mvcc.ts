@@ -13,6 +13,7 @@ import { setForeignLogAside } from "./body/file/foreign-log.js";
 import { openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
+import { FileOwner } from "./owner/file-owner.js";
 import { ReadPool } from "./read/read-pool.js";
 import { ReplaceableStore } from "./replaceable-store.js";
 import { addChecks } from "./check-calls.js";
@@ -62,11 +63,13 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
     ...ports,
     fatal,
   });
-  const backups = new Backups({ path, runtime, telemetry, ports });
+  const { measureFreeBytes = () => runtime.files.freeBytes(path) } = ports;
+  const owner = new FileOwner(options, { ...ports, measureFreeBytes });
+  const backups = new Backups({ path, owner, runtime, telemetry, ports });
   withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
   const store = new ReplaceableStore(path, {
     open: (found) => {
-      current = openStore(options, ports, { runtime, telemetry, backups, fatal, ...found });
+      current = openStore(options, ports, { runtime, owner, telemetry, backups, fatal, ...found });
       return current;
     },
     replaceInThread: runtime.replaceBody,
@@ -101,6 +104,7 @@ function openStore(
   ports: MvccPorts,
   shared: {
     runtime: Runtime;
+    owner: FileOwner;
     telemetry: MvccTelemetry;
     backups: Backups;
     fatal: (cause: Error) => void;

@@ -16,6 +16,7 @@ import type {
   Attachment,
   Backup,
   LiveBackup,
+  CopyOptions,
   CopyProgram,
   DataFormat,
   EntryId,
@@ -55,6 +56,11 @@ export type StoreOpener = Readonly<{
   replaceInThread: ((by: string) => Promise<Body>) | undefined;
 }>;
 
+/** The owner of a store's file, and what is needed to write temporary files beside it. They outlive `install`. */
+export function internalsOf(store: Mvcc): Store["internals"] {
+  return (store as ReplaceableStore).internals;
+}
+
 /** A store whose file can be replaced by another while those who hold it go on holding it. */
 export class ReplaceableStore implements Mvcc {
   readonly #path: string;
@@ -67,6 +73,10 @@ export class ReplaceableStore implements Mvcc {
     this.#path = path;
     this.#opener = opener;
     this.#store = opener.open({ guard: this.#guard, isSynced: false });
+  }
+
+  get internals(): Store["internals"] {
+    return this.#store.internals;
   }
 
   get revision(): Revision {
@@ -229,7 +239,7 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.checkpoint();
   }
 
-  backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup> {
+  backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup> {
     return this.#store.backup(signal, options);
   }
 
@@ -237,12 +247,12 @@ export class ReplaceableStore implements Mvcc {
     return this.#store.liveBackup();
   }
 
-  copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
-    return this.#store.copy(program, signal);
+  copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
+    return this.#store.copy(program, signal, client);
   }
 
-  stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
-    return this.#store.stream(program, signal);
+  stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
+    return this.#store.stream(program, signal, client);
   }
 
   usage(query: UsageQuery, options?: UsageOptions): Promise<UsageReport> {

@@ -9,7 +9,7 @@ import {
   type Term,
   type WaitingSteps,
 } from "@quorate/common";
-import type { Backups, FreezeHistory } from "./jobs/backup.js";
+import type { Backups, CopyOrder } from "./jobs/backup.js";
 import { type FenceEdits, Fences } from "./body/format/fences.js";
 import { BlockCache } from "./cache/block-cache.js";
 import type { BlockFile } from "./cache/block-file.js";
@@ -38,6 +38,7 @@ import { type KeyRange, latin1FromBytes, textSpanOf } from "./record/key-range.j
 import type {
   Attachment,
   Backup,
+  CopyOptions,
   CopyProgram,
   DataFormat,
   EntryId,
@@ -69,7 +70,7 @@ import type {
 } from "./mvcc.js";
 import { isPassing, MvccError } from "./mvcc-error.js";
 import { LiveBackups } from "./jobs/live-backups.js";
-import { Pins } from "./jobs/pins.js";
+import type { FileOwner } from "./owner/file-owner.js";
 import { checkReadable, type ReadBounds, readRange } from "./read/range.js";
 import { PinnedHistory } from "./read/pinned-history.js";
 import { PinnedRevision, type RevisionHost } from "./read/pinned-revision.js";
@@ -82,7 +83,6 @@ import { RecentKeys } from "./cache/recent-keys.js";
 import { RecordMemory } from "./record/record-memory.js";
 import { Scheduler } from "./jobs/scheduler.js";
 import type { TransactionSpan } from "./jobs/request-spans.js";
-import { RewriteTurns } from "./jobs/rewrite-turns.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
 import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
@@ -102,6 +102,7 @@ export type StoreParts = Readonly<{
   connect: () => Connection;
   guard: FileGuard;
   runtime: Runtime;
+  owner: FileOwner;
   telemetry: MvccTelemetry;
   backups: Backups;
   /** Where blocks go that have no room in memory. */
@@ -147,9 +148,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #telemetry: MvccTelemetry;
   #transactionSpan: TransactionSpan | undefined;
   readonly #largeWrites: LargeWrites;
-  readonly #pins: Pins;
   readonly #live: LiveBackups;
-  readonly #turns: RewriteTurns;
   readonly #compactions: Compactions;
   readonly #surveys: SizeSurveys;
   readonly #defragmentations: Defragmentations;
@@ -243,7 +242,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     });
     const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
     this.#largeWrites = new LargeWrites(writing, settings, ports);
-    this.#pins = new Pins(() => this.#scheduler.pump());
+    const { owner } = parts;
+    owner.attach({
+      usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeBytes,
+      fileBytes: () => this.size().totalBytes + this.head.bytes,
+      wake: () => this.#scheduler.pump(),
+    });
     this.#live = new LiveBackups({
       path: parts.path,
       runtime: parts.runtime,
@@ -251,32 +255,35 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       clock: ports.clock,
       pacing: ports.pacing,
       scheduler: this.#scheduler,
-      pins: this.#pins,
+      owner,
       checkpointBytes: settings.checkpointBytes,
       checkFailed: (cause) => this.#reportIfCorrupt(new MvccError(failureFault(parts.path, cause), { cause }), "copy"),
     });
-    this.#turns = new RewriteTurns(ports);
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
-    const shared = { scheduler: this.#scheduler, pins: this.#pins, telemetry: this.#telemetry, lock };
+    const shared = { scheduler: this.#scheduler, owner, telemetry: this.#telemetry, lock };
     this.#surveys = new SizeSurveys(this.#scheduler, () => this.#size);
-    const rewriting = { ...shared, turns: this.#turns, surveys: this.#surveys };
+    const rewriting = { ...shared, surveys: this.#surveys, path: parts.path, guard: parts.guard, size: () => this.#size };
     const finishedOne = (): void => {
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
-      { ...rewriting, settings, ports, guard: parts.guard, finishedOne, chargedBytes: () => this.chargedBytes() },
+      { ...rewriting, settings, ports, finishedOne, chargedBytes: () => this.chargedBytes() },
       { finished, requested: this.#compacted },
     );
-    const file = { path: parts.path, guard: parts.guard, size: () => this.#size };
     const { logger } = ports;
-    this.#defragmentations = new Defragmentations({ ...rewriting, ...file, compactions: this.#compactions, logger });
+    this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
     this.#hashes = new Hashes(this, { ...shared, buckets: this.#buckets, compactions: this.#compactions });
     this.#usageScans = new UsageScans(shared);
-    const upgrading = { pins: this.#pins, size: () => this.#size, bytesMax: settings.conversionBytesMax };
+    const upgrading = { owner, size: () => this.#size, bytesMax: settings.conversionBytesMax };
     this.#upgrade = new FormatUpgrade({ ...upgrading, logger, converted: () => this.#surveys.noteRemoved() });
     for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
     if (size.slackPages === undefined && finished !== undefined) this.#surveys.noteRemoved();
+  }
+
+  get internals(): Readonly<{ owner: FileOwner; files: Runtime["files"]; temporaryPath(): string }> {
+    const { owner, runtime, backups } = this.#parts;
+    return { owner, files: runtime.files, temporaryPath: () => backups.temporaryPath() };
   }
 
   get revision(): Revision {
@@ -419,7 +426,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   openSnapshot({ oldest = this.#revision, memory = unboundedMemory }: SnapshotOptions = {}): Snapshot {
     const { bounds } = this;
     checkReadable(oldest, bounds);
-    return new StoreSnapshot(this, bounds, { oldest, release: this.#pins.add(oldest) }, memory);
+    return new StoreSnapshot(this, bounds, { oldest, release: this.#parts.owner.hold({ kind: "reader", revision: oldest }) }, memory);
   }
 
   readAt(revision: Revision): Revision | undefined {
@@ -442,7 +449,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   #revisionHost(): RevisionHost {
     const { view, head } = this;
-    const pin = (oldest: Revision) => this.#pins.add(oldest);
+    const pin = (oldest: Revision) => this.#parts.owner.hold({ kind: "reader", revision: oldest });
     return { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
   }
 
@@ -562,10 +569,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return durable;
   }
 
-  async backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup> {
+  async backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup> {
     await this.flush();
-    if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.make(options?.mayWait === true ? this.#freezeInTurn : this.#freeze, signal);
+    const { mayWait, purpose = mayWait === true ? "client" : "peer", client } = options ?? {};
+    return this.#backups.make({ ...this.#order(signal, client), purpose, bytes: this.size().inUseBytes + this.head.bytes });
   }
 
   async liveBackup(): Promise<LiveBackup | undefined> {
@@ -574,35 +581,18 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#isClosed ? undefined : this.#live.open(this.#size);
   }
 
-  async copy(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
+  async copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
     await this.flush();
-    if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.copy(program, this.#freezeInTurn, signal);
+    return this.#backups.copy(program, this.#order(signal, client));
   }
 
-  async stream(program: CopyProgram, signal?: AbortSignal): Promise<StoreCopy> {
+  async stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
     await this.flush();
-    if (this.#failure !== undefined) throw this.#failure;
-    return this.#parts.backups.stream(program, this.#freezeInTurn, signal);
+    return this.#backups.stream(program, this.#order(signal, client));
   }
-
-  readonly #freezeInTurn: FreezeHistory = async (stopped, awaited) => {
-    await this.#turns.awaitTurn(stopped);
-    await this.#pins.yieldToClaim();
-    return this.#freeze(stopped, awaited);
-  };
 
   async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
-    await this.#pins.yieldToClaim();
-    const release = this.#pins.holdFile();
-    try {
-      // The running job may be replacing the file.
-      if (this.#pins.isRewriting || this.#compactions.isRewriting) await this.#scheduler.afterRunningJob();
-      if (this.#failure !== undefined) throw this.#failure;
-      return await this.#parts.backups.scrub(options);
-    } finally {
-      release();
-    }
+    return this.#backups.scrub(options, () => this.#scheduler.afterRunningJob());
   }
 
   async usage(query: UsageQuery, options: UsageOptions = {}): Promise<UsageReport> {
@@ -659,6 +649,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler.fail(error);
     void this.readPool.close();
     void this.#live.stop(error);
+    void this.#parts.backups.stop(error);
+    this.#parts.owner.attach(undefined);
     this.#largeWrites.fail(error);
     this.#flusher.fail(error);
   }
@@ -672,8 +664,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#flusher.fail(error);
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
-    await this.#parts.backups.stop(error);
-    await Promise.all([isIdle, this.readPool.close(), this.#live.stop(error)]);
+    await Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.stop(error)]);
     await this.#parts.body.close();
   }
 
@@ -689,20 +680,22 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#largeWrites.fail(new MvccError({ code: "mvcc/closed" }));
-    const isReleased = this.#live.stop(new MvccError({ code: "mvcc/closed" }));
+    const closed = new MvccError({ code: "mvcc/closed" });
+    this.#largeWrites.fail(closed);
+    // Their transactions would hold the last checkpoint back.
+    const isReleased = Promise.all([this.#live.stop(closed), this.#parts.backups.stop(closed)]);
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
       // What cannot be written for want of room is in the log, and the next start writes it.
       if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
     }
-    const closed = new MvccError({ code: "mvcc/closed" });
     this.#failure ??= closed;
     this.#flusher.stop();
     const isIdle = this.#scheduler.stop();
     this.#scheduler.failTasks(this.#failure);
-    await Promise.all([isIdle, isReleased, this.readPool.close(), this.#parts.backups.stop(this.#failure)]);
+    await Promise.all([isIdle, isReleased, this.readPool.close()]);
+    this.#parts.owner.attach(undefined);
     this.#blocks.close();
     // A writer that closes last checkpoints and removes SQLite's log. After a failed sync, only that log has the
     // pages that an incomplete checkpoint has copied, and a second sync would report success.
@@ -712,11 +705,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.#file.close();
   }
 
-  readonly #freeze: FreezeHistory = async (_, awaited) => {
-    const thaw = this.#pins.freeze(awaited);
-    await this.#scheduler.afterRunningJob(); // It may still change rows.
-    return thaw;
-  };
+  /** @throws once the store has begun to stop. */
+  get #backups(): Backups {
+    if (this.#failure !== undefined || this.#isClosed) throw this.#failure ?? new MvccError({ code: "mvcc/closed" });
+    return this.#parts.backups;
+  }
+
+  /** A program's format is taken to be like etcd's, which is not compressed and leaves part of each page empty. */
+  #order(signal: AbortSignal | undefined, client: string | undefined): CopyOrder {
+    const bytes = 1.25 * (this.uncompressedBytes() + this.head.bytes);
+    return { purpose: "client", client, bytes, signal, whenQuiet: () => this.#scheduler.afterRunningJob() };
+  }
 
   /** What fits into memory is soon there without help. */
   #wantBlock(at: number): void {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { RewriteTurns } from "../src/jobs/rewrite-turns.js";
+import { filesBeside } from "./support/fragment.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "./support/open.js";
 import { compact, put } from "./support/write.js";
 
@@ -14,7 +14,7 @@ describe("a compaction that copies keep waiting", () => {
     const endless = { write() {}, thread: new URL("data:text/javascript,setInterval(() => {}, 1000)") };
     const first = new AbortController();
     const copying = mvcc.copy(endless, first.signal).catch(() => {});
-    await mvcc.flush();
+    await vi.waitUntil(() => filesBeside(mvcc.mirrorPlace.path).some((name) => name.includes("backup")), 60_000);
     compact(mvcc, mvcc.revision);
     await mvcc.flush();
     // The first copy has frozen the history, so only the hash is taken.
@@ -39,34 +39,5 @@ describe("a compaction that copies keep waiting", () => {
     first.abort();
     await Promise.all([copying, compacted, second, third]);
     expect(order).toEqual(["compaction", "copy", "copy"]);
-  });
-
-  it("does not count the time in which it runs", async () => {
-    const clock = new ManualClock();
-    const turns = new RewriteTurns(buildPorts({ clock }));
-    turns.noteBlocked(true);
-    clock.advance(5000);
-    turns.noteBlocked(false);
-    clock.advance(600_000);
-    await expect(turns.awaitTurn(new AbortController().signal)).resolves.toBeUndefined();
-  });
-
-  it("delays a copy for five minutes at most, and not one that is cancelled", async () => {
-    const clock = new ManualClock();
-    const turns = new RewriteTurns(buildPorts({ clock }));
-    turns.noteBlocked(true);
-    clock.advance(60_000);
-    const leaving = new AbortController();
-    const left = turns.awaitTurn(leaving.signal);
-    const began = vi.fn();
-    const waiting = turns.awaitTurn(new AbortController().signal).then(began);
-    leaving.abort();
-    await left;
-    clock.advance(299_000);
-    await new Promise(setImmediate);
-    expect(began).not.toHaveBeenCalled();
-    clock.advance(1000);
-    await waiting;
-    await turns.awaitTurn(new AbortController().signal);
   });
 });

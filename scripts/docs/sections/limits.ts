@@ -92,20 +92,23 @@ export function limitsTable(repository: Repository): string {
 /** What happens to the snapshots of slow or numerous clients. */
 export function snapshotLimitsTable(repository: Repository): string {
   const constant = constantsOf(repository);
-  const seconds = (path: string, name: string): string => `${constant(`packages/mvcc/src/${path}.ts`, name) / 1000} s`;
-  const freeBytes = constant("packages/mvcc/src/body/file/files.ts", "overflowFreeBytesMin");
+  const rule = (name: string): number => constant("packages/mvcc/src/owner/rules.ts", name);
+  const seconds = (name: string): string => `${rule(name) / 1000} s`;
   const waiting = constant("apps/server/src/features/maintenance/snapshot-copies.ts", "waitingMax");
   return table(
     ["Condition", "Result"],
     [
       [
-        `A compaction has waited ${seconds("body/copy/copy-stream", "awaitedMsMax")} for a slow client`,
-        `The rest goes to a temporary file, if ${bytes(freeBytes)} stays free. Otherwise ${seconds("body/copy/copy-stream", "stalledMsMax")} without a read end the stream`,
+        `A compaction has waited ${seconds("spillAfterMs")} for a slow client, or the database has grown by half of the bound below`,
+        `The rest of a snapshot or a unary response goes to a spill file, if [it fits](../disks.md#temporary-files) and fewer than ${rule("spillsMax")} others hold less than ${bytes(rule("spilledBytesMax"))}`,
       ],
-      [`That file leaves less than ${bytes(freeBytes / 2)} free`, "The stream ends"],
       [
-        `Copies have delayed a compaction by ${seconds("jobs/rewrite-turns", "starvedMs")}`,
-        `New snapshots wait for it, up to ${seconds("jobs/rewrite-turns", "turnMsMax")}`,
+        `It has waited ${seconds("heldMsMin")} in all (for a snapshot, 1 s more per 10 MB), or the database has grown by 64 MiB or a quarter, whichever is more, or by half of the remaining quota`,
+        "Without a spill file, a snapshot fails, a range or `RangeStream` ends with `required revision has been compacted`, and a watch stream with Unavailable",
+      ],
+      [
+        `Copies have delayed a compaction by ${seconds("starvedMs")}, or by that growth`,
+        `New snapshots wait for it, up to ${seconds("turnMsMax")}`,
       ],
       [
         "More snapshots than the [memory limit allows](../sizing.md#shares), or `--format=sqlite`",

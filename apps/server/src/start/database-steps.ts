@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { CodedError, productVersion } from "@quorate/common";
 import { damagedPath, decodeMark } from "@quorate/datadir";
 import { checkDatabase, isDamage, isProbableBug } from "@quorate/mvcc";
-import { spaceForCopy } from "../core/snapshot/copy-space.js";
+import { spaceForCopy } from "@quorate/mvcc/internal";
 import { readDamageNote } from "../features/integrity/damage-note.js";
 import { reasonOfDamage } from "../features/integrity/damage-response.js";
 import { IntegrityFile } from "../features/integrity/integrity-file.js";

@@ -11,7 +11,7 @@ import { damagedPath, databaseFilesOf } from "@quorate/datadir";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { PeerQuestion } from "../core/peers/peer-questions.js";
-import { spaceForCopy } from "../core/snapshot/copy-space.js";
+import { spaceForCopy } from "@quorate/mvcc/internal";
 import { backgroundFileWork, blockingFileWork, type FileWork } from "../core/snapshot/file-work.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { type DamageNote, readDamageNote } from "../features/integrity/damage-note.js";

@@ -156,17 +156,17 @@ describe("RangeStream over many keys", () => {
     await harness.must("KV/Compact", { revision: 41n, physical: true });
   });
 
-  it("has a compaction wait for it while its client reads, and ends when that has stopped", async () => {
+  it("has a compaction wait for it for 30 s in all, although its client keeps reading", async () => {
     const harness = await mustStart();
     const reader = await stalledStream(harness);
     await harness.must("KV/Put", { key: "z" });
     const compaction = harness.begin("KV/Compact", { revision: 42n, physical: true });
     for (let i = 0; i < 3; i++) {
-      await harness.advance(20_000);
+      await harness.advance(9000);
       reader.drain();
     }
     expect([reader.isOver, compaction.isOver]).toEqual([false, false]);
-    await harness.advance(40_000);
+    await harness.advance(5000);
     expect(reader.status).toEqual({ code: 11, message: "etcdserver: mvcc: required revision has been compacted" });
     expect(compaction.status).toEqual({ code: 0, message: "" });
   });

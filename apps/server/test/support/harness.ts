@@ -197,6 +197,7 @@ export class Harness {
         disk: this.disk,
         memoryGauge: this.#given.memoryGauge,
         freeDiskBytes: this.#given.freeDiskBytes,
+        measureFreeBytes: async () => this.#given.freeDiskBytes?.(),
         passwords: this.#given.passwords ?? plainPasswords,
         tokens: this.#given.tokens,
         fatal: (error) => {

@@ -1,6 +1,5 @@
 import { assert, assertNever, withCode } from "@quorate/common";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
-import { CompactionRewrite } from "./rewrite/compaction-rewrite.js";
 import { fitSlice } from "./write/compaction-space.js";
 import { Compactor } from "./write/compactor.js";
 import { Converter } from "./write/converter.js";
@@ -28,15 +27,6 @@ const checkpointedFramesAt = 96;
 /** What a job answers, before size and time are added. */
 type Outcome = Omit<BodyResult, "size" | "workMs">;
 
-/** A compaction's rewrite ends with the compaction, and yields to a defragmentation. */
-const endsCompactionRewrite: ReadonlySet<BodyJob["kind"]> = new Set([
-  "finish-compaction",
-  "rewrite",
-  "end-rewrite",
-  "vacuum",
-  "pack",
-]);
-
 /** Carries out the store thread's jobs on the writing connection, one at a time. */
 export class BodyExecutor {
   files: FileIdentities;
@@ -45,7 +35,6 @@ export class BodyExecutor {
   readonly #freeBytes: (path: string) => number;
   readonly #rewriter: Rewriter;
   readonly #usageScans = new Map<number, UsageScan>();
-  readonly #compactionRewrite: CompactionRewrite;
   #db: Connection;
   #writeBack: WriteBack | undefined;
   #logIndex: WrittenFile | undefined;
@@ -61,7 +50,6 @@ export class BodyExecutor {
     this.#settings = settings;
     this.#freeBytes = freeBytes;
     this.#rewriter = new Rewriter(settings.path, freeBytes);
-    this.#compactionRewrite = new CompactionRewrite(this.#rewriter);
     this.#path = settings.path;
     this.#db = openForWriting(settings);
     try {
@@ -85,7 +73,6 @@ export class BodyExecutor {
     const start = performance.now();
     checkIdentities(this.files);
     if (job.kind !== "gather" || job.spans.length === 0) this.#endGathering();
-    if (endsCompactionRewrite.has(job.kind)) this.#compactionRewrite.end();
     try {
       const outcome = this.#execute(job);
       return { ...outcome, size: this.#writer.size(), workMs: performance.now() - start };
@@ -97,9 +84,8 @@ export class BodyExecutor {
       // What the compactor remembers may be ahead of the file, which has gone back to the state before the job.
       this.#compactor = new Compactor(this.#db);
       if (job.kind === "hash") this.#hasher = undefined;
-      this.#compactionRewrite.end();
       // The store's own writes need the space more.
-      if (failureKindOf(cause) === "no-space") this.#rewriter.giveUp();
+      if (failureKindOf(cause) === "no-space") this.#rewriter.end();
       throw cause;
     }
   }
@@ -145,7 +131,7 @@ export class BodyExecutor {
       case "write-back":
         return this.#sendToDisk(job);
       case "compact":
-        return this.#compactByRewrite(job) ?? this.#compactInPlace(job);
+        return this.#compactInPlace(job);
       case "upgrade":
         upgradeFormat(this.#db);
         this.#writer = new BodyWriter(this.#db);
@@ -168,9 +154,9 @@ export class BodyExecutor {
       case "survey":
         return { isComplete: this.#advanceSurvey(job.begins) };
       case "rewrite":
-        return { rewrite: this.#rewriter.advance(this.#db, this.#writer.size()) };
+        return { rewrite: this.#rewrite(job) };
       case "replace":
-        return { rewrite: this.#replace(new FileGuard(job.guard)) };
+        return this.#replace(new FileGuard(job.guard));
       case "end-rewrite":
         this.#rewriter.end();
         return {};
@@ -212,23 +198,20 @@ export class BodyExecutor {
     return {};
   }
 
-  #compactByRewrite(slice: BodyJob & { kind: "compact" }): Outcome | undefined {
-    const removal = this.#compactor.removalOf(slice);
-    if (removal === undefined || slice.rewrite === undefined) return undefined;
-    const { guard, bytesMin } = slice.rewrite;
-    const file = { db: this.#db, size: this.#writer.size(), replace: () => this.#replace(new FileGuard(guard)) };
-    const rewrite = this.#compactionRewrite.advance(file, removal, bytesMin);
-    if (rewrite === undefined) return undefined;
-    if (rewrite.kind !== "complete") return { rewrite, afterSeq: slice.afterSeq };
-    return { rewrite, removed: file.size.historyRows - this.#writer.state.historyRows };
+  #rewrite({ begins }: BodyJob & { kind: "rewrite" }): RewriteState {
+    const size = this.#writer.size();
+    if (begins === undefined) return this.#rewriter.advance(size);
+    if (begins.compactedTo === undefined) return this.#rewriter.begin(this.#db, size, undefined);
+    const omitted = this.#compactor.rowsToRemove(begins.compactedTo);
+    if (omitted !== undefined) return this.#rewriter.begin(this.#db, size, omitted);
+    return { kind: "failed", fault: { code: "mvcc/io", path: this.#path, reason: "a failed job has interrupted it" } };
   }
 
   #compactInPlace(slice: BodyJob & { kind: "compact" }): Outcome {
-    this.#compactionRewrite.end();
     const wanted = { path: this.#path, rows: slice.rows, pageBytes: this.#writer.size().pageBytes };
     const { rows, isShortOfSpace } = fitSlice(wanted, this.#freeBytes);
     return this.#writer.inTransaction(() => {
-      const file = { hasCompressed: this.#writer.state.savedBytes > 0, rewriteBytesMin: slice.rewrite?.bytesMin };
+      const file = { hasCompressed: this.#writer.state.savedBytes > 0, rewriteBytesMin: slice.rewriteBytesMin };
       const { savings, ...outcome } = this.#compactor.advance({ ...slice, rows }, this.#writer.end(), file);
       this.#writer.count(-outcome.removed, savings);
       return { ...outcome, isShortOfSpace };
@@ -271,9 +254,10 @@ export class BodyExecutor {
   }
 
   /** The old file's log is removed before the rename, so the file has to be complete by itself in case of a crash. */
-  #replace(guard: FileGuard): RewriteState {
-    const state = this.#rewriter.catchUp(this.#db, this.#writer.size(), this.#checkpoint());
-    if (state.kind !== "complete") return state;
+  #replace(guard: FileGuard): Outcome {
+    const size = this.#writer.size();
+    const rewrite = this.#rewriter.catchUp(size, this.#checkpoint());
+    if (rewrite.kind !== "complete") return { rewrite };
     checkIdentities(this.files);
     guard.hold();
     try {
@@ -287,7 +271,7 @@ export class BodyExecutor {
       this.#converter = this.#survey = undefined;
       this.files = identifyDatabase(this.#path);
       guard.noteReplaced();
-      return state;
+      return { rewrite, removed: size.historyRows - this.#writer.state.historyRows };
     } catch (cause) {
       this.#db.close();
       // Without a code the error stops the store, which cannot go back to the old file. Either file is whole.

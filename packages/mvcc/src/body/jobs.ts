@@ -70,6 +70,9 @@ export type RewriteState = Readonly<
   | { kind: "failed"; fault: MvccFault }
 >;
 
+/** What a compaction has to remove, estimated from the superseding rows. `leafBytes` lacks overflow pages, which are freed without being written. */
+export type Removal = Readonly<{ bytes: number; leafBytes: number }>;
+
 /** Work for the store thread. One job runs at a time, in order. */
 export type BodyJob =
   | {
@@ -87,22 +90,16 @@ export type BodyJob =
   | { kind: "checkpoint" }
   /** Sends SQLite's log to the disk in small steps. Before a checkpoint, it does the same for the database file. */
   | { kind: "write-back"; isBeforeCheckpoint: boolean }
-  | {
-      kind: "compact";
-      from: number;
-      to: number;
-      afterSeq: number;
-      rows: number;
-      /** Present while the file may be replaced. `guard` is as for "replace"; `bytesMin` is `compactionRewriteBytes`. */
-      rewrite?: Readonly<{ guard: SharedArrayBuffer; bytesMin: number }> | undefined;
-    }
+  /** If it finds `rewriteBytesMin` to remove, it reports that `removal` before it removes anything. */
+  | { kind: "compact"; from: number; to: number; afterSeq: number; rows: number; rewriteBytesMin?: number }
   | { kind: "finish-compaction"; to: number }
   | { kind: "vacuum"; pages: number }
   | { kind: "pack"; afterSeq: number; lastSeq: number }
   /** A checkpoint that also truncates SQLite's log, if no reader is using it. */
   | { kind: "trim" }
   | { kind: "survey"; begins: boolean }
-  | { kind: "rewrite" }
+  /** With `compactedTo`, the new file leaves out the `removal` of that compaction. */
+  | { kind: "rewrite"; begins?: Readonly<{ compactedTo: number | undefined }> }
   /** Goes on with the rewrite. If the result is "complete", the new file has replaced the old one. `guard` is a `FileGuard`'s memory. */
   | { kind: "replace"; guard: SharedArrayBuffer }
   | { kind: "end-rewrite" }
@@ -139,6 +136,7 @@ export type BodyResult = Readonly<{
   rewrite?: RewriteState;
   /** Where a job in slices stands; undefined: it is over. */
   afterSeq?: number | undefined;
+  removal?: Removal;
   /** Compact: SQLite's log has little space to grow. */
   isShortOfSpace?: boolean;
   hash?: number | undefined;

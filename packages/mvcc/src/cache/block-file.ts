@@ -4,12 +4,11 @@ import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";
 import { backgroundCalls, type FileCalls } from "../body/file/file-calls.js";
+import { floorBytes } from "../owner/space.js";
 import { ScratchFile } from "../body/file/files.js";
 
 /** What blocks take on the disk at most. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;
-/** Room on the disk that is left to others. With less the file goes. */
-const freeBytesMin = 1024 * 1024 * 1024;
 /** The disk is looked at so often while there is a file. */
 const lookEveryMs = 5000;
 /** Blocks take whole units, so that what one leaves fits another. */
@@ -224,7 +223,7 @@ export class BlockFile {
     void this.#files.freeBytes(this.#path).then((freeBytes = 0) => {
       this.#isLooking = false;
       if (this.#isClosed) return;
-      const spare = freeBytes - freeBytesMin;
+      const spare = freeBytes - floorBytes.cache;
       if (spare < 0 && this.#file !== undefined) this.#giveBack(this.#file);
       else this.#endMax = Math.min(this.#bytesMax, this.#end * unitBytes + Math.max(spare, 0));
       this.#timer = this.#clock.after(lookEveryMs, () => {

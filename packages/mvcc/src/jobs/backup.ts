@@ -5,18 +5,16 @@ import { failureFault, isDamage } from "../body/failures.js";
 import type { Runtime } from "../body/threads/runtime.js";
 import { MvccError } from "../mvcc-error.js";
 import { inspectDatabase } from "../offline/inspect-database.js";
-import type { Backup, CopyProgram, MvccPorts, ScrubOptions, ScrubResult, StoreCopy } from "../mvcc.js";
+import type { Backup, CopyProgram, CopyRequest, MvccPorts, ScrubOptions, ScrubResult, StoreCopy } from "../mvcc.js";
+import type { Claim, FileOwner } from "../owner/file-owner.js";
 import { StreamedCopy } from "./streamed-copy.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
-/**
- * Keeps the rows of the history as they are, from when it resolves until its result is called.
- * @param signal ends the wait for a compaction that has to come first.
- * @param awaited is called when a compaction has to wait.
- */
-export type FreezeHistory = (signal: AbortSignal, awaited?: () => void) => Promise<() => void>;
+/** `bytes` is an estimate. `whenQuiet` resolves when the job that may still be changing rows has ended. */
+export type CopyOrder = Pick<Claim, "purpose" | "client" | "bytes"> &
+  Readonly<{ signal: AbortSignal | undefined; whenQuiet(): Promise<void> }>;
 
-type Parts = Readonly<{ path: string; runtime: Runtime; telemetry: MvccTelemetry; ports: MvccPorts }>;
+type Parts = Readonly<{ path: string; owner: FileOwner; runtime: Runtime; telemetry: MvccTelemetry; ports: MvccPorts }>;
 
 /** Work that reads the whole database through a connection of its own while it is written to: copies and scrubs. */
 export class Backups {
@@ -38,54 +36,57 @@ export class Backups {
    * @throws the signal's reason, what `stop` was told, or an MvccError that says why there is no
    * copy, such as "mvcc/no-space". The temporary file is gone then.
    */
-  make(freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<Backup> {
-    return this.#copy(freeze, [signal], async (to, either) => {
-      const checksums = await this.#parts.runtime.run("copy", await this.#prepare(to), { signal: either });
-      const { applied, revision, bucket } = inspectDatabase(to);
-      return { ...this.#copiedFile(to, checksums), path: to, applied, revision, bucket };
+  make(order: CopyOrder): Promise<Backup> {
+    return this.#write("copy", order, async (request, signal) => {
+      const checksums = await this.#parts.runtime.run("copy", request, { signal });
+      const { applied, revision, bucket } = inspectDatabase(request.to);
+      return { checksums, applied, revision, bucket };
     });
   }
 
   /** As `make`, in the form that a program writes. */
-  async copy(program: CopyProgram, freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<StoreCopy> {
-    this.#transactions++;
-    try {
-      return await this.#copy(freeze, [signal], async (to, either) => {
-        await this.#parts.runtime.runProgram(program, await this.#prepare(to), { signal: either });
-        return this.#copiedFile(to, undefined);
-      });
-    } finally {
-      this.#transactions--;
-    }
+  copy(program: CopyProgram, order: CopyOrder, kind: "copy" | "stream" = "copy"): Promise<StoreCopy> {
+    return this.#write(kind, order, async (request, signal) => {
+      this.#transactions++;
+      await this.#parts.runtime.runProgram(program, request, { signal }).finally(() => this.#transactions--);
+      return { checksums: undefined };
+    });
   }
 
   /** @see Mvcc.stream. Without threads it is a file. */
-  async stream(program: CopyProgram, freeze: FreezeHistory, signal: AbortSignal | undefined): Promise<StoreCopy> {
-    if (this.#parts.runtime.kind !== "threaded") return this.copy(program, freeze, signal);
-    const to = backupPath(this.#parts.path, ++this.#count);
-    const copy = new StreamedCopy(to);
-    const request = { from: this.#parts.path, to, ring: copy.memory };
-    const making = this.#copy(
-      (either) => freeze(either, () => copy.hurry()),
-      [signal, copy.signal],
-      (_, either) =>
-        this.#parts.runtime.runProgram(program, request, { signal: either, receive: copy.receive.bind(copy) }),
-      to,
+  async stream(program: CopyProgram, order: CopyOrder): Promise<StoreCopy> {
+    const { path: from, runtime, owner } = this.#parts;
+    if (runtime.kind !== "threaded") return this.copy(program, order, "stream");
+    const to = this.temporaryPath();
+    const copy = new StreamedCopy(to, owner, order.client);
+    const claim: Claim = { ...order, kind: "stream", press: (pressure) => copy.press(pressure) };
+    const making = this.#copy({ ...order, claim, to, stopped: copy.signal }, (signal) =>
+      runtime.runProgram(program, { from, to, ring: copy.memory }, { signal, receive: copy.receive.bind(copy) }),
     );
-    await copy.start(making);
+    await copy.start(making.then(() => owner.release(claim)));
     return copy;
   }
 
   /** @see Mvcc.scrub */
-  scrub({ signal, onProgress }: ScrubOptions): Promise<ScrubResult> {
-    const { path, runtime } = this.#parts;
-    return this.#whileRunning([signal], async (either) => {
+  scrub(options: ScrubOptions, whenQuiet: CopyOrder["whenQuiet"]): Promise<ScrubResult> {
+    const { path, runtime, owner } = this.#parts;
+    const claim: Claim = { kind: "scrub" };
+    return this.#whileRunning([options.signal], async (signal) => {
       try {
-        return await runtime.run("scrub", path, { signal: either, receive: onProgress });
+        await owner.acquire(claim, signal);
+        // The running job may be replacing the file.
+        if (owner.claims.some(({ kind }) => kind === "rewrite")) await whenQuiet();
+        return await runtime.run("scrub", path, { signal, receive: options.onProgress });
       } catch (cause) {
-        throw either.aborted ? cause : new MvccError(failureFault(path, cause), { cause });
+        throw signal.aborted ? cause : new MvccError(failureFault(path, cause), { cause });
+      } finally {
+        owner.release(claim);
       }
     });
+  }
+
+  temporaryPath(): string {
+    return backupPath(this.#parts.path, ++this.#count);
   }
 
   /**
@@ -113,48 +114,57 @@ export class Backups {
     }
   }
 
-  /** What all copies have in common: the frozen history, the span, and the removal of `to` after a failure. */
+  /** What all copies have in common: the span, and the claim, which stays held unless they fail. */
   #copy<T>(
-    freeze: FreezeHistory,
-    signals: readonly (AbortSignal | undefined)[],
-    write: (to: string, signal: AbortSignal) => Promise<T>,
-    to = backupPath(this.#parts.path, ++this.#count),
+    { claim, to, stopped, ...order }: CopyOrder & Readonly<{ claim: Claim; to: string; stopped: AbortSignal }>,
+    write: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    const { path, runtime, telemetry } = this.#parts;
+    const { path, runtime, owner, telemetry } = this.#parts;
     const { clock } = this.#parts.ports;
-    return this.#whileRunning(signals, async (signal) => {
+    return this.#whileRunning([order.signal, stopped], async (signal) => {
+      await owner.acquire(claim, signal);
       const span = telemetry.start("mvcc.backup", {});
       const startMs = clock.monotonicMs();
-      let thaw: (() => void) | undefined;
       try {
-        thaw = await freeze(signal);
+        await order.whenQuiet();
         signal.throwIfAborted();
-        const made = await write(to, signal);
+        const made = await write(signal);
         telemetry.end(span, undefined);
         telemetry.countBackup((clock.monotonicMs() - startMs) / 1000);
         return made;
       } catch (cause) {
         await runtime.files.remove(to);
+        owner.release(claim);
         // The copy is verified, but what is wrong with it comes from the original.
         const isKnown = signal.aborted || (cause instanceof MvccError && !isDamage(cause));
         const error = isKnown ? cause : new MvccError(failureFault(isDamage(cause) ? path : to, cause), { cause });
         telemetry.fail(span, error as Error);
         throw error;
-      } finally {
-        thaw?.();
       }
     });
   }
 
-  /** Creates the empty file of a copy. */
-  async #prepare(to: string): Promise<Readonly<{ from: string; to: string }>> {
-    const { files } = this.#parts.runtime;
-    await files.remove(to);
-    await files.close(await files.open(to, "wx"));
-    return { from: this.#parts.path, to };
+  #write<Facts extends { checksums: readonly number[] | undefined }>(
+    kind: "copy" | "stream",
+    order: CopyOrder,
+    write: (request: CopyRequest, signal: AbortSignal) => Promise<Facts>,
+  ): Promise<StoreCopy & Facts> {
+    const { path: from, runtime, owner } = this.#parts;
+    const [to, stopping] = [this.temporaryPath(), new AbortController()];
+    const claim: Claim = { ...order, kind, cancel: (error) => stopping.abort(error) };
+    return this.#copy({ ...order, claim, to, stopped: stopping.signal }, async (signal) => {
+      await runtime.files.remove(to);
+      await runtime.files.close(await runtime.files.open(to, "wx"));
+      const facts = await write({ from, to }, signal);
+      signal.throwIfAborted();
+      const copy = this.#copiedFile(to, facts.checksums, () => owner.release(claim));
+      stopping.signal.addEventListener("abort", copy.close);
+      owner.written(claim, copy.sizeBytes);
+      return { ...facts, ...copy, path: to };
+    });
   }
 
-  #copiedFile(path: string, checksums: readonly number[] | undefined): StoreCopy {
+  #copiedFile(path: string, checksums: readonly number[] | undefined, removed: () => void): StoreCopy {
     const [{ files }, { clock, pacing }] = [this.#parts.runtime, this.#parts.ports];
     /** Opened by the first reader: SQLite may look into the file before. */
     let file: SharedFile | undefined;
@@ -176,7 +186,7 @@ export class Backups {
         }
       },
       close() {
-        closing ??= Promise.all([files.remove(path), file?.close()]);
+        closing ??= Promise.all([files.remove(path), file?.close()]).then(removed);
       },
     };
   }

@@ -1,13 +1,12 @@
 import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
-import type { FileGuard } from "../body/file/file-guard.js";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";
 import type { MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
-import type { Pins } from "./pins.js";
-import type { RewriteTurns } from "./rewrite-turns.js";
-import type { BackgroundTask, Scheduler } from "./scheduler.js";
+import type { Claim } from "../owner/file-owner.js";
+import { FileRewrite, type RewriteParts } from "./file-rewrite.js";
+import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { SizeSurveys } from "./size-surveys.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
@@ -15,8 +14,13 @@ import type { MvccTelemetry } from "./telemetry.js";
 export const hashRowsPerSlice = 4000;
 /** Hashes of past compactions that are remembered, as etcd does. */
 const hashesKept = 10;
-/** The pause after a reader of an older state has kept a new file from replacing the old one. */
-const busyRetryMs = 50;
+/**
+ * Removing a page of rows in place costs about as much as copying this many pages. SQLite also changes the page's
+ * neighbors, writes each to its log and to the database, and the latter writes are scattered.
+ */
+const inPlaceCost = 5;
+/** A rewrite frees nothing before its end, so the file may grow meanwhile by this share of the removed bytes at most. */
+const growthShareMax = 0.25;
 /** From this share of the quota on, rows are removed in place: new writes then reuse their pages at once. */
 const rewriteQuotaShareMax = 0.8;
 
@@ -33,69 +37,52 @@ type Settings = Readonly<{
   quotaBytes: number;
 }>;
 
+type Parts = RewriteParts &
+  Readonly<{
+    settings: Settings;
+    surveys: SizeSurveys;
+    telemetry: MvccTelemetry;
+    lock: HashLock;
+    ports: Pick<MvccPorts, "clock" | "logger">;
+    finishedOne: () => void;
+    chargedBytes: () => number;
+  }>;
+
+type Stage =
+  | { kind: "hash"; isStarted: boolean }
+  | { kind: "rows"; afterSeq: number }
+  | { kind: "rewrite"; afterSeq: number; rewrite: FileRewrite; pagesMax: number }
+  | { kind: "finish" };
+
 /**
  * The physical side of compaction: takes the hash, then removes rows in slices, in place or by a rewrite of the file, then notes
  * that it is finished. One request after the other; what a restart interrupts begins again.
  */
 export class Compactions implements BackgroundTask {
-  readonly #settings: Settings;
-  readonly #scheduler: Scheduler;
-  readonly #pins: Pins;
-  readonly #turns: RewriteTurns;
-  readonly #surveys: SizeSurveys;
-  readonly #telemetry: MvccTelemetry;
-  readonly #finishedOne: () => void;
-  readonly #chargedBytes: () => number;
-  readonly #lock: HashLock;
-  readonly #guard: FileGuard;
-  readonly #ports: Pick<MvccPorts, "clock" | "logger">;
+  readonly #parts: Parts;
+  readonly #sleep: Pause;
   /** Rows that the running compaction has removed. */
   #removed = 0;
   /** An earlier process may have removed some of them. */
   #isResumed = false;
   #startedMs = 0;
-  readonly #queue: CompactionRequest[] = [];
+  readonly #queue: (CompactionRequest & Claim)[] = [];
   readonly #hashes: CompactionHash[] = [];
   #finished: Revision | undefined;
   #requested: Revision | undefined;
-  #stage: { kind: "hash"; isStarted: boolean } | { kind: "rows"; afterSeq: number } | { kind: "finish" } | undefined;
-  #isSleeping = false;
-  /** The second file of a rewrite: the unfinished one, or the replaced one. */
-  #secondFile: "none" | "held" | "being-freed" = "none";
+  #stage: Stage | undefined;
+  /** Each compaction gets one attempt at a rewrite. */
+  #attemptedTo: number | undefined;
   #span: Span | undefined;
   #waiters: Waiter[] = [];
 
-  constructor(
-    parts: {
-      settings: Settings;
-      scheduler: Scheduler;
-      pins: Pins;
-      turns: RewriteTurns;
-      surveys: SizeSurveys;
-      telemetry: MvccTelemetry;
-      lock: HashLock;
-      guard: FileGuard;
-      ports: Pick<MvccPorts, "clock" | "logger">;
-      finishedOne: () => void;
-      chargedBytes: () => number;
-    },
-    state: { finished: Revision | undefined; requested: Revision | undefined },
-  ) {
-    this.#settings = parts.settings;
-    this.#scheduler = parts.scheduler;
-    this.#pins = parts.pins;
-    this.#turns = parts.turns;
-    this.#surveys = parts.surveys;
-    this.#telemetry = parts.telemetry;
-    this.#finishedOne = parts.finishedOne;
-    this.#chargedBytes = parts.chargedBytes;
-    this.#lock = parts.lock;
-    this.#guard = parts.guard;
-    this.#ports = parts.ports;
+  constructor(parts: Parts, state: { finished: Revision | undefined; requested: Revision | undefined }) {
+    this.#parts = parts;
+    this.#sleep = new Pause(parts.scheduler);
     this.#finished = state.finished;
     this.#requested = state.requested;
     if (state.requested !== undefined && state.requested !== state.finished) {
-      this.#queue.push({ to: state.requested, previous: state.finished, takesHash: false });
+      this.start([{ to: state.requested, previous: state.finished, takesHash: false }]);
       this.#isResumed = true;
     }
   }
@@ -103,11 +90,6 @@ export class Compactions implements BackgroundTask {
   /** The last compaction whose rows are gone. */
   get finished(): Revision | undefined {
     return this.#finished;
-  }
-
-  /** True when the next slice, or the running one, may replace the file. */
-  get isRewriting(): boolean {
-    return this.#secondFile !== "none";
   }
 
   /** Takes note of a compaction when it is applied. Its rows may go once it is in the body: see `start`. */
@@ -119,7 +101,8 @@ export class Compactions implements BackgroundTask {
 
   /** Queues compactions that have reached the body. */
   start(requests: readonly CompactionRequest[]): void {
-    this.#queue.push(...requests);
+    const since = this.#parts.owner.delayed;
+    for (const request of requests) this.#queue.push({ ...request, kind: "compaction", revision: request.to, since });
   }
 
   /** The hash taken by the compaction to `revision`, if it is remembered. */
@@ -135,98 +118,98 @@ export class Compactions implements BackgroundTask {
 
   nextJob(): BodyJob | undefined {
     const [request] = this.#queue;
-    if (request === undefined || this.#isSleeping || !this.#pins.allow(request.to)) return undefined;
+    const isEnding = this.#stage?.kind === "rewrite" && this.#stage.rewrite.isEnding;
+    if (request === undefined || (this.#sleep.isOn && !isEnding)) return undefined;
     if (this.#stage === undefined) {
-      this.#startedMs = this.#ports.clock.monotonicMs();
+      this.#startedMs = this.#parts.ports.clock.monotonicMs();
       this.#removed = 0;
-      this.#span = this.#telemetry.startBelow(request.parent, "mvcc.compact", { "mvcc.revision": request.to });
+      this.#span = this.#parts.telemetry.startBelow(request.parent, "mvcc.compact", { "mvcc.revision": request.to });
       this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
     }
-    const isBlocked = this.#stage.kind !== "hash" && !this.#pins.mayRewrite();
-    this.#turns.noteBlocked(isBlocked);
-    if (isBlocked) return this.#freeSecondFile();
-    switch (this.#stage.kind) {
-      case "hash":
-        return this.#hashJob(request, this.#stage);
-      case "rows": {
-        const { afterSeq } = this.#stage;
-        return {
-          kind: "compact",
-          from: this.#finished ?? 0,
-          to: request.to,
-          afterSeq,
-          rows: this.#settings.compactionBatchLimit,
-          rewrite: this.#mustWorkInPlace()
-            ? undefined
-            : { guard: this.#guard.memory, bytesMin: this.#settings.compactionRewriteBytes },
-        };
-      }
-      case "finish":
-        // Whoever is told that it has finished finds the new size in use.
-        return this.#surveys.isRunning ? undefined : { kind: "finish-compaction", to: request.to };
+    const [stage, { to }, { owner, settings, surveys, size }] = [this.#stage, request, this.#parts];
+    if (stage.kind === "hash") return this.#hashJob(request, stage);
+    if (stage.kind === "rewrite") {
+      if (this.#mustWorkInPlace() || size().pages > stage.pagesMax) stage.rewrite.cancel();
+      return stage.rewrite.nextJob();
     }
+    if (!owner.mayRun(request)) return undefined;
+    // Whoever is told that it has finished finds the new size in use.
+    if (stage.kind === "finish") return surveys.isRunning ? undefined : { kind: "finish-compaction", to };
+    const { compactionBatchLimit: rows, compactionRewriteBytes: rewriteBytesMin } = settings;
+    return { kind: "compact", from: this.#finished ?? 0, to, afterSeq: stage.afterSeq, rows, rewriteBytesMin };
   }
 
   take(result: BodyResult): boolean {
     const [request] = this.#queue;
     if (request === undefined || this.#stage === undefined) return false;
-    const wasFreeing = this.#secondFile === "being-freed";
-    this.#secondFile = result.rewrite === undefined ? "none" : "held";
-    if (wasFreeing) return false;
     if (this.#stage.kind === "hash") {
       if (result.hash === undefined) return false;
-      this.#lock.release(this);
+      this.#parts.lock.release(this);
       this.#remember({ hash: result.hash, previous: request.previous, revision: request.to });
       this.#stage = { kind: "rows", afterSeq: 0 };
-    } else if (this.#stage.kind === "rows") {
-      this.#telemetry.countCompactionSlice(result);
+    } else if (this.#stage.kind !== "finish") {
+      this.#parts.telemetry.countCompactionSlice(result);
       this.#removed += result.removed ?? 0;
-      this.#stage = result.afterSeq === undefined ? { kind: "finish" } : { kind: "rows", afterSeq: result.afterSeq };
-      const { rewrite } = result;
-      if (rewrite?.kind === "failed") {
-        const error = new MvccError(rewrite.fault).message;
-        this.#ports.logger.warn("the compaction could not rewrite the database; continuing in place", { error });
-      }
-      if (result.afterSeq !== undefined)
-        this.#sleep(rewrite?.kind === "busy" ? busyRetryMs : this.#settings.compactionSleepMs);
-      else if (rewrite === undefined) this.#surveys.noteRemoved(this.#isResumed ? undefined : this.#removed);
+      const stage = this.#stage.kind === "rows" ? this.#afterRows(request, result) : this.#afterRewrite(this.#stage, result);
+      this.#stage = stage;
+      if (stage.kind !== "finish" && result.rewrite?.kind !== "complete") this.#sleep.begin(this.#parts.settings.compactionSleepMs);
     } else this.#finish(request, result);
     return false;
   }
 
-  /** Without its hash, a compaction can still remove the corrupt record that the hash has met. */
+  /** Without its hash, a compaction can still remove the corrupt record that the hash has met. Without its rewrite, it works in place. */
   skip(): boolean {
-    if (this.#secondFile === "being-freed") {
-      this.#secondFile = "none";
-      return true;
-    }
-    if (this.#stage?.kind !== "hash") return false;
-    this.#lock.release(this);
+    const stage = this.#stage;
+    if (stage?.kind !== "hash" && stage?.kind !== "rewrite") return false;
     this.#stage = { kind: "rows", afterSeq: 0 };
+    if (stage.kind === "hash") this.#parts.lock.release(this);
+    else stage.rewrite.abandon();
     return true;
   }
 
   fail(error: Error): void {
-    this.#telemetry.fail(this.#span, error);
+    this.#parts.telemetry.fail(this.#span, error);
     for (const waiter of this.#waiters) waiter.reject(error);
     this.#waiters = [];
   }
 
-  /** A resumed compaction does, because its rewrite may be what has ended the previous process. */
-  #mustWorkInPlace(): boolean {
-    const isNearQuota = this.#chargedBytes() >= rewriteQuotaShareMax * this.#settings.quotaBytes;
-    return this.#isResumed || isNearQuota || this.#pins.isFileOpen();
+  #afterRows(request: Claim, { afterSeq, removal, size }: BodyResult): Stage {
+    const { owner, settings, surveys } = this.#parts;
+    if (afterSeq === undefined) {
+      surveys.noteRemoved(this.#isResumed ? undefined : this.#removed);
+      return { kind: "finish" };
+    }
+    const inPlace = { kind: "rows", afterSeq } as const;
+    if (removal === undefined || this.#attemptedTo === request.revision || this.#mustWorkInPlace()) return inPlace;
+    this.#attemptedTo = request.revision;
+    const isForced = settings.compactionRewriteBytes === 0;
+    const pays = inUseBytesOf(size) - removal.bytes <= inPlaceCost * removal.leafBytes;
+    const claim: Claim = { kind: "compaction-rewrite" };
+    const mayRewrite = (isForced || pays) && owner.mayRun(claim);
+    owner.release(claim);
+    if (!mayRewrite) return inPlace;
+    const pagesMax = isForced ? Infinity : size.pages + (growthShareMax * removal.bytes) / size.pageBytes;
+    return { kind: "rewrite", afterSeq, pagesMax, rewrite: new FileRewrite(this.#parts, request) };
   }
 
-  /** A copy may take long, and may need the space. A defragmentation has freed the file by itself. */
-  #freeSecondFile(): BodyJob | undefined {
-    if (this.#secondFile === "none" || this.#pins.isRewriting) return undefined;
-    this.#secondFile = "being-freed";
-    return { kind: "end-rewrite" };
+  #afterRewrite(stage: Stage & { kind: "rewrite" }, result: BodyResult): Stage {
+    const outcome = stage.rewrite.take(result);
+    if (outcome === undefined) return stage;
+    if (outcome.kind === "failed") {
+      const error = new MvccError(outcome.fault).message;
+      this.#parts.ports.logger.warn("the compaction could not rewrite the database; continuing in place", { error });
+    }
+    return outcome.kind === "complete" ? { kind: "finish" } : { kind: "rows", afterSeq: stage.afterSeq };
+  }
+
+  /** A resumed compaction does, because its rewrite may be what has ended the previous process. */
+  #mustWorkInPlace(): boolean {
+    const isNearQuota = this.#parts.chargedBytes() >= rewriteQuotaShareMax * this.#parts.settings.quotaBytes;
+    return this.#isResumed || isNearQuota || !this.#parts.size().isConverted;
   }
 
   #hashJob(request: CompactionRequest, stage: { isStarted: boolean }): BodyJob | undefined {
-    if (!this.#lock.take(this)) return undefined;
+    if (!this.#parts.lock.take(this)) return undefined;
     const isFirst = !stage.isStarted;
     stage.isStarted = true;
     const { to: upTo, previous } = request;
@@ -239,22 +222,14 @@ export class Compactions implements BackgroundTask {
     if (this.#hashes.length > hashesKept) this.#hashes.shift();
   }
 
-  #sleep(delayMs: number): void {
-    if (delayMs <= 0) return;
-    this.#isSleeping = true;
-    this.#scheduler.after(delayMs, () => {
-      this.#isSleeping = false;
-    });
-  }
-
-  #finish(request: CompactionRequest, result: BodyResult): void {
-    this.#telemetry.end(this.#span, result);
+  #finish(request: CompactionRequest & Claim, result: BodyResult): void {
+    this.#parts.telemetry.end(this.#span, result);
     this.#span = undefined;
     this.#stage = undefined;
     this.#isResumed = false;
     this.#finished = request.to;
-    const { clock } = this.#ports;
-    this.#telemetry.countCompaction({ tookMs: clock.monotonicMs() - this.#startedMs, wallMs: clock.wallMs() });
+    const { clock } = this.#parts.ports;
+    this.#parts.telemetry.countCompaction({ tookMs: clock.monotonicMs() - this.#startedMs, wallMs: clock.wallMs() });
     this.#log(request.to, result.size);
     this.#queue.shift();
     const left: Waiter[] = [];
@@ -263,16 +238,16 @@ export class Compactions implements BackgroundTask {
       else left.push(waiter);
     }
     this.#waiters = left;
-    this.#turns.finished();
-    this.#finishedOne();
+    this.#parts.owner.release(request);
+    this.#parts.finishedOne();
   }
 
   /** Fields as etcd names them. */
   #log(revision: Revision, size: BodySize): void {
     const { pages, pageBytes } = size;
-    this.#ports.logger.info("finished scheduled compaction", {
+    this.#parts.ports.logger.info("finished scheduled compaction", {
       "compact-revision": revision,
-      took: formatGoDuration(this.#ports.clock.monotonicMs() - this.#startedMs),
+      took: formatGoDuration(this.#parts.ports.clock.monotonicMs() - this.#startedMs),
       "number-of-keys-compacted": this.#removed,
       hash: this.hashAt(revision)?.hash,
       "current-db-size-bytes": pages * pageBytes,

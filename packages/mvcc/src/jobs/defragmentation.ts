@@ -1,32 +1,16 @@
 import { formatGoBytes, type Logger, type Span, type SpanContext } from "@quorate/common";
-import type { FileGuard } from "../body/file/file-guard.js";
-import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type RewriteState } from "../body/jobs.js";
+import { type BodyJob, type BodyResult, inUseBytesOf, type RewriteState } from "../body/jobs.js";
 import { MvccError } from "../mvcc-error.js";
-import type { Pins } from "./pins.js";
-import type { RewriteTurns } from "./rewrite-turns.js";
-import type { BackgroundTask, Scheduler } from "./scheduler.js";
+import { busyRetries, FileRewrite, lockedFault, type RewriteParts } from "./file-rewrite.js";
+import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /** Pages given back in one slice. SQLite's log needs space for about three times as many. */
 const pagesPerSlice = 128;
 /** Rows are packed in place when at least this share of the used pages is slack. */
 const packFromShare = 0.05;
-/** While copies or scrubs keep the new file waiting, it is brought up to date and the free space is checked this often. */
-const waitingMs = 250;
-/** A reader of an older state, such as another program, holds a checkpoint back. It is given ten seconds. */
-const busyRetryMs = 50;
-const busyRetriesMax = 200;
 
-export type DefragmentationParts = Readonly<{
-  path: string;
-  guard: FileGuard;
-  scheduler: Scheduler;
-  pins: Pins;
-  turns: RewriteTurns;
-  telemetry: MvccTelemetry;
-  logger: Logger;
-  size: () => BodySize;
-}>;
+export type DefragmentationParts = RewriteParts & Readonly<{ telemetry: MvccTelemetry; logger: Logger }>;
 
 export interface DefragmentationOwner {
   /** The span of a request that waits for it. */
@@ -57,8 +41,8 @@ export class Defragmentation implements BackgroundTask {
   readonly #plan: Plan<void>;
   #next: () => BodyJob | undefined;
   #span: Span | undefined;
-  #isPausing = false;
-  #hasToldOfWait = false;
+  readonly #claim = { kind: "defragmentation" } as const;
+  #fileRewrite: FileRewrite | undefined;
   #isOver = false;
 
   constructor(parts: DefragmentationParts, owner: DefragmentationOwner) {
@@ -93,16 +77,13 @@ export class Defragmentation implements BackgroundTask {
   fail(error: Error): void {
     if (this.#isOver) return;
     this.#parts.telemetry.fail(this.#span, error);
-    // This comes before the jobs of the next defragmentation.
-    this.#parts.scheduler.add({ nextJob: () => ({ kind: "end-rewrite" }), take: () => true, fail: () => {} });
+    this.#fileRewrite?.abandon();
     this.#end(error);
   }
 
   #end(error: Error | undefined): void {
     this.#isOver = true;
-    this.#parts.pins.isRewriting = false;
-    this.#parts.pins.endClaim();
-    if (this.#hasToldOfWait) this.#parts.turns.finished();
+    this.#parts.owner.release(this.#claim);
     this.#owner.ended(error);
   }
 
@@ -123,35 +104,23 @@ export class Defragmentation implements BackgroundTask {
   }
 
   *#rewrite(): Plan<Outcome> {
-    const { pins } = this.#parts;
-    let state = stateOf(
-      yield () => {
-        if (!this.#isAlone()) return undefined;
-        pins.isRewriting = true;
+    const nextJob = (): BodyJob | undefined => {
+      if (this.#fileRewrite === undefined && this.#isAlone()) {
         this.#owner.copying();
-        return { kind: "rewrite" };
-      },
-    );
-    const hasBegun = state.kind !== "no-space";
-    while (state.kind === "copying") state = stateOf(yield () => ({ kind: "rewrite" }));
-    for (let retries = 0; state.kind === "copied" || state.kind === "busy"; ) {
-      if (state.kind === "busy") yield* this.#retry(++retries);
-      state = stateOf(yield () => this.#finishingJob());
+        this.#fileRewrite = new FileRewrite(this.#parts, this.#claim);
+      }
+      return this.#fileRewrite?.nextJob();
+    };
+    let state: RewriteState | undefined;
+    while (state === undefined) {
+      const result = yield nextJob;
+      state = this.#fileRewrite?.take(result);
     }
-    pins.isRewriting = false;
-    pins.endClaim();
+    const hasBegun = this.#fileRewrite?.hasBegun === true;
+    this.#fileRewrite = undefined;
     if (state.kind === "failed") throw new MvccError(state.fault);
-    if (state.kind === "mount-point") return state;
     if (state.kind === "no-space") return { ...state, hasBegun };
-    yield () => ({ kind: "end-rewrite" });
-    return { kind: "replaced" };
-  }
-
-  #finishingJob(): BodyJob | undefined {
-    if (this.#isAlone()) return { kind: "replace", guard: this.#parts.guard.memory };
-    if (this.#isPausing) return undefined;
-    this.#pause(waitingMs);
-    return { kind: "rewrite" };
+    return state.kind === "mount-point" ? state : { kind: "replaced" };
   }
 
   /** What can be freed in place: SQLite's log, the free pages, and then the slack of the history. */
@@ -180,37 +149,16 @@ export class Defragmentation implements BackgroundTask {
 
   /** The file only shrinks at a checkpoint. The second one finds the store's reader off the log, and empties it. */
   *#trim(): Plan<void> {
-    for (let retries = 0; (yield () => (this.#isAlone() ? { kind: "trim" } : undefined)).isComplete !== true; ) {
-      yield* this.#retry(++retries);
+    const pause = new Pause(this.#parts.scheduler);
+    const nextJob = (): BodyJob | undefined => (!pause.isOn && this.#isAlone() ? { kind: "trim" } : undefined);
+    for (let retries = 0; (yield nextJob).isComplete !== true; pause.begin(busyRetries.ms)) {
+      if (++retries > busyRetries.max) throw new MvccError(lockedFault(this.#parts.path));
     }
     yield () => ({ kind: "trim" });
   }
 
-  *#retry(retries: number): Plan<void> {
-    if (retries > busyRetriesMax) {
-      const reason = "another program keeps reading an older state of the database";
-      throw new MvccError({ code: "mvcc/locked", path: this.#parts.path, reason });
-    }
-    this.#pause(busyRetryMs);
-    yield () => (this.#isPausing ? undefined : { kind: "trim" });
-  }
-
-  #pause(delayMs: number): void {
-    this.#isPausing = true;
-    this.#parts.scheduler.after(delayMs, () => {
-      this.#isPausing = false;
-    });
-  }
-
-  /** Copies and scrubs open the file by its name, and would keep the space of the old one. */
   #isAlone(): boolean {
-    const { pins, turns, logger } = this.#parts;
-    const isAlone = pins.mayReplaceFile();
-    turns.noteBlocked(!isAlone);
-    if (isAlone) return true;
-    if (!this.#hasToldOfWait) logger.info("the defragmentation waits for a snapshot or a scrub");
-    this.#hasToldOfWait = true;
-    return false;
+    return this.#parts.owner.mayRun(this.#claim);
   }
 
   #incomplete(pagesBefore: number, obstacle: Obstacle): MvccError {
@@ -228,8 +176,4 @@ export class Defragmentation implements BackgroundTask {
       `to free ${formatGoBytes(leftBytes)} more and to erase compacted values`;
     return new MvccError({ code: "mvcc/no-space", path: this.#parts.path, reason, isIncomplete: true });
   }
-}
-
-function stateOf({ rewrite }: BodyResult): RewriteState {
-  return rewrite as RewriteState;
 }

@@ -1,12 +1,12 @@
 import type { Logger } from "@quorate/common";
 import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
-import type { Pins } from "./pins.js";
+import type { FileOwner } from "../owner/file-owner.js";
 import type { BackgroundTask } from "./scheduler.js";
 
 const rowsPerSlice = 1000;
 
 type Parts = Readonly<{
-  pins: Pins;
+  owner: FileOwner;
   /** The file as the last job has left it. */
   size: () => BodySize;
   /** A conversion that makes the file larger waits while it has this many bytes in use. */
@@ -18,6 +18,7 @@ type Parts = Readonly<{
 /** Upgrades the file to format 2 when asked to, and then converts its rows. A restart resumes the conversion. */
 export class FormatUpgrade implements BackgroundTask {
   readonly #parts: Parts;
+  readonly #claim = { kind: "conversion" } as const;
   #waiters: Readonly<{ resolve: () => void; reject: (error: Error) => void }>[] = [];
   #job: "upgrade" | "convert" = "convert";
   #pagesBefore = 0;
@@ -34,18 +35,19 @@ export class FormatUpgrade implements BackgroundTask {
   }
 
   nextJob(): BodyJob | undefined {
-    const { pins, size, bytesMax } = this.#parts;
+    const { owner, size, bytesMax } = this.#parts;
     const { format, isConverted, pages, freePages, pageBytes } = size();
     if (isConverted) return undefined;
     this.#job = format === 1 ? "upgrade" : "convert";
-    if (format === 1) return this.#waiters.length > 0 && pins.mayRewrite() ? { kind: "upgrade" } : undefined;
+    if (format === 1) return this.#waiters.length > 0 && owner.mayRun(this.#claim) ? { kind: "upgrade" } : undefined;
     this.#pagesBefore = pages - freePages;
     if (this.#isGrowing && this.#pagesBefore * pageBytes >= bytesMax) return undefined;
-    return pins.mayRewrite() ? { kind: "convert", rows: rowsPerSlice } : undefined;
+    return owner.mayRun(this.#claim) ? { kind: "convert", rows: rowsPerSlice } : undefined;
   }
 
   take({ size }: BodyResult): boolean {
-    const { logger } = this.#parts;
+    const { logger, owner } = this.#parts;
+    owner.release(this.#claim);
     if (this.#job === "upgrade") {
       logger.info("upgraded the database to format 2");
       for (const { resolve } of this.#waiters.splice(0)) resolve();

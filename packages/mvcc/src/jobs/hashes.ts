@@ -7,7 +7,7 @@ import type { Compactions } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
 import { HashTask } from "./hash-task.js";
 import type { HashKvResult } from "../mvcc.js";
-import type { Pins } from "./pins.js";
+import type { FileOwner } from "../owner/file-owner.js";
 import { checkReadable, type ReadBounds } from "../read/range.js";
 import type { Scheduler } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
@@ -24,7 +24,7 @@ export class Hashes {
   readonly #buckets: Buckets;
   readonly #compactions: Compactions;
   readonly #scheduler: Scheduler;
-  readonly #pins: Pins;
+  readonly #owner: FileOwner;
   readonly #lock: HashLock;
   readonly #telemetry: MvccTelemetry;
 
@@ -34,7 +34,7 @@ export class Hashes {
       buckets: Buckets;
       compactions: Compactions;
       scheduler: Scheduler;
-      pins: Pins;
+      owner: FileOwner;
       lock: HashLock;
       telemetry: MvccTelemetry;
     },
@@ -43,7 +43,7 @@ export class Hashes {
     this.#buckets = parts.buckets;
     this.#compactions = parts.compactions;
     this.#scheduler = parts.scheduler;
-    this.#pins = parts.pins;
+    this.#owner = parts.owner;
     this.#lock = parts.lock;
     this.#telemetry = parts.telemetry;
   }
@@ -74,7 +74,7 @@ export class Hashes {
   }
 
   async #ofRows(upTo: Revision, compacted: Revision | undefined, parent: SpanContext | undefined): Promise<number> {
-    const release = this.#pins.add(compacted ?? 0);
+    const release = this.#owner.hold({ kind: "reader", revision: compacted ?? 0 });
     try {
       await this.#store.flush();
       const request = (): HashRequest => ({

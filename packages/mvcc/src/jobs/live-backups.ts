@@ -2,23 +2,21 @@ import { withCode } from "@quorate/common";
 import { type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { LiveBackup } from "../mvcc.js";
 import { LiveFile, type LiveFileParts } from "./live-file.js";
-import type { Pins } from "./pins.js";
+import type { Claim, FileOwner } from "../owner/file-owner.js";
+import { heldMsMax } from "../owner/rules.js";
 import type { Scheduler } from "./scheduler.js";
 
-type Parts = LiveFileParts & Readonly<{ scheduler: Scheduler; pins: Pins; checkpointBytes: number }>;
+type Parts = LiveFileParts & Readonly<{ scheduler: Scheduler; owner: FileOwner; checkpointBytes: number }>;
 
 /** A file with more unused space than data, and than this, is worth a compact copy. */
 const unusedBytesMin = 1024 * 1024;
 /** Short reads of other threads can leave a checkpoint incomplete. */
 const checkpointsMax = 3;
-/** Checkpoints and compactions wait for this long, and for the time that the file takes at 10 MB/s. */
-const heldMsMin = 30_000;
-const bytesPerMsMin = 10_000;
 
 /** Opens one `LiveBackup` at a time, and ends it when it costs the store too much. */
 export class LiveBackups {
   readonly #parts: Parts;
-  #stopping: AbortController | undefined;
+  readonly #stopping = new Set<AbortController>();
   #file: LiveFile | undefined;
 
   constructor(parts: Parts) {
@@ -32,23 +30,28 @@ export class LiveBackups {
 
   /** @see Mvcc.liveBackup */
   async open(size: BodySize): Promise<LiveBackup | undefined> {
-    const { pins, clock } = this.#parts;
+    const { owner, clock } = this.#parts;
     const isSparse = size.pages * size.pageBytes > 2 * inUseBytesOf(size) + unusedBytesMin;
-    if (this.#stopping !== undefined || isSparse) return undefined;
+    if (isSparse) return undefined;
     const stopping = new AbortController();
-    this.#stopping = stopping;
-    const thaw = pins.freeze();
+    this.#stopping.add(stopping);
+    const bytes = size.pages * size.pageBytes;
+    const claim: Claim = { kind: "live", purpose: "peer", bytes, cancel: (error) => stopping.abort(error) };
     const end = (): void => {
-      this.#stopping = this.#file = undefined;
-      thaw();
+      this.#stopping.delete(stopping);
+      owner.release(claim);
     };
-    const file = await this.#holdAfterCheckpoint(stopping);
+    const file = await owner.acquire(claim, stopping.signal).then(
+      () => (stopping.signal.aborted ? undefined : this.#holdAfterCheckpoint(stopping)),
+      () => undefined,
+    );
     if (file === undefined) return void end();
-    const deadline = clock.after(heldMsMin + file.sizeBytes / bytesPerMsMin, () =>
+    const deadline = clock.after(heldMsMax(file.sizeBytes), () =>
       stopping.abort(withCode("mvcc/copy-stalled", new Error("the transfer has delayed checkpoints for too long"))),
     );
     void file.released.then(() => {
       deadline.cancel();
+      this.#file = undefined;
       end();
     });
     return file;
@@ -64,7 +67,7 @@ export class LiveBackups {
 
   /** Resolves when nothing holds the file any more. */
   async stop(reason: Error): Promise<void> {
-    this.#stopping?.abort(reason);
+    for (const stopping of this.#stopping) stopping.abort(reason);
     await this.#file?.released;
   }
 

@@ -59,7 +59,7 @@ export class Scheduler {
   readonly #listener: SchedulerListener;
   readonly #tasks: BackgroundTask[] = [];
   /** Nothing that writes is tried before the moment has passed. */
-  #isResting = false;
+  readonly #retryPause = new Pause(this);
   #isBusy = false;
   #isPumping = false;
   #isStopped = false;
@@ -173,7 +173,7 @@ export class Scheduler {
   }
 
   #startOne(): boolean {
-    if (this.#isResting || this.#isPaused) return false;
+    if (this.#retryPause.isOn || this.#isPaused) return false;
     const submitted = this.#submitted.shift();
     if (submitted !== undefined) this.#run(submitted.job, submitted.done, submitted.failed);
     if (submitted !== undefined || this.#isReserved) return submitted !== undefined;
@@ -244,7 +244,7 @@ export class Scheduler {
       const consequence = consequences[job.kind][failureKindOf(cause)];
       if (consequence === "stop") return this.#listener.fatal(cause);
       this.#endJob();
-      if (consequence === "again") this.#rest();
+      if (consequence === "again") this.#retryPause.begin(retryMs);
       failed(this.#listener.failed(job.kind, consequence, cause), consequence);
       this.pump();
     });
@@ -255,16 +255,27 @@ export class Scheduler {
     for (const run of this.#afterJob.splice(0)) run();
   }
 
-  #rest(): void {
-    this.#isResting = true;
-    this.after(retryMs, () => {
-      this.#isResting = false;
-    });
-  }
-
   #tellIdle(): void {
     const waiting = this.#whenIdle;
     this.#whenIdle = [];
     for (const run of waiting) run();
+  }
+}
+
+/** A task's wait between two of its slices. */
+export class Pause {
+  isOn = false;
+  readonly #scheduler: Scheduler;
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
+
+  begin(delayMs: number): void {
+    if (delayMs <= 0) return;
+    this.isOn = true;
+    this.#scheduler.after(delayMs, () => {
+      this.isOn = false;
+    });
   }
 }

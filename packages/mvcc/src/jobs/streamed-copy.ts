@@ -3,6 +3,7 @@ import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js
 import { backgroundCalls as files, SharedFile } from "../body/file/file-calls.js";
 import { readChunks } from "../body/file/files.js";
 import type { StoreCopy } from "../mvcc.js";
+import type { Claim, FileOwner } from "../owner/file-owner.js";
 
 /** The reading end of a `CopyOutput`. It is read once, from its start. */
 export class StreamedCopy implements StoreCopy {
@@ -18,8 +19,15 @@ export class StreamedCopy implements StoreCopy {
   #wake: (() => void) | undefined;
   #overflow: SharedFile | undefined;
   #isRead = false;
+  readonly #owner: FileOwner;
+  readonly #client: string | undefined;
+  #receivedBytes = 0;
+  #spill: Claim | undefined;
+  #refusal: Error | undefined;
 
-  constructor(overflowPath: string) {
+  constructor(overflowPath: string, owner: FileOwner, client: string | undefined) {
+    this.#owner = owner;
+    this.#client = client;
     this.#overflowPath = overflowPath;
   }
 
@@ -32,6 +40,7 @@ export class StreamedCopy implements StoreCopy {
   async start(making: Promise<void>): Promise<void> {
     const end = (outcome: { error: unknown } | "made"): void => {
       this.#outcome = outcome;
+      if (this.#spill !== undefined) this.#owner.written(this.#spill);
       this.#wake?.();
     };
     this.#making = making.then(
@@ -44,13 +53,27 @@ export class StreamedCopy implements StoreCopy {
   }
 
   receive(message: StreamMessage): void {
+    if (message.kind === "piece") this.#receivedBytes += message.bytes;
     this.#messages.push(message);
     this.#wake?.();
   }
 
-  /** A compaction waits for this copy. */
-  hurry(): void {
-    Atomics.store(this.#header, ring.isAwaitedAt, 1);
+  /** @see Claim.press */
+  press(pressure: "spill" | "end"): void {
+    if (this.#messages.length < ring.pieces - 1) return; // The thread is not waiting for the reader.
+    if (pressure === "end" && this.#refusal !== undefined) {
+      const reason = `the client reads slowly while a compaction waits, and ${this.#refusal.message}`;
+      this.#stop(withCode("mvcc/copy-stalled", new Error(reason)));
+    }
+    if (this.#spill !== undefined) return;
+    const bytes = this.sizeBytes - this.#receivedBytes;
+    this.#spill = { kind: "spill", purpose: "client", client: this.#client, bytes, cancel: (error) => this.#stop(error) };
+    this.#owner.acquire(this.#spill, this.signal).then(
+      () => Atomics.store(this.#header, ring.maySpillAt, 1),
+      (error: Error) => {
+        this.#refusal = error;
+      },
+    );
   }
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
@@ -81,10 +104,16 @@ export class StreamedCopy implements StoreCopy {
   }
 
   close(): void {
+    this.#stop(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
+  }
+
+  #stop(reason: Error): void {
     if (this.signal.aborted) return;
-    this.#stopping.abort(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
-    void this.#making?.then(() => files.remove(this.#overflowPath));
-    void this.#overflow?.close();
+    this.#stopping.abort(reason);
+    void this.#making?.then(async () => {
+      await Promise.all([files.remove(this.#overflowPath), this.#overflow?.close()]);
+      if (this.#spill !== undefined) this.#owner.release(this.#spill);
+    });
   }
 
   /** @returns undefined when the thread has ended. @throws why it has failed. */

@@ -1,10 +1,10 @@
 import type { BodyJob } from "../body/jobs.js";
 import type { UsageOptions } from "../mvcc.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
-import type { Pins } from "./pins.js";
+import type { FileOwner } from "../owner/file-owner.js";
 import type { Scheduler } from "./scheduler.js";
 
-type Parts = Readonly<{ scheduler: Scheduler; pins: Pins }>;
+type Parts = Readonly<{ scheduler: Scheduler; owner: FileOwner }>;
 
 /** Runs each `UsageScan` in the store thread, in paced slices between the flushes. */
 export class UsageScans {
@@ -18,7 +18,7 @@ export class UsageScans {
   /** @param flushedRevision compactions beyond it wait, because they would remove rows that count as live. */
   run(query: UsageQuery, flushedRevision: number, { signal, onProgress }: UsageOptions): Promise<UsageReport> {
     const { promise, resolve, reject } = Promise.withResolvers<UsageReport>();
-    const release = this.#parts.pins.add(flushedRevision);
+    const release = this.#parts.owner.hold({ kind: "reader", revision: flushedRevision });
     const id = ++this.#lastId;
     // A view would take its whole buffer to the thread.
     const first = { ...query, prefix: new Uint8Array(query.prefix) };

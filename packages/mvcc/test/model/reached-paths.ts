@@ -1,5 +1,5 @@
 import { vi } from "vitest";
-import { CompactionRewrite } from "../../src/body/rewrite/compaction-rewrite.js";
+import { BodyExecutor } from "../../src/body/executor.js";
 import { Fences } from "../../src/body/format/fences.js";
 import { BlockFile } from "../../src/cache/block-file.js";
 import { LentRecords } from "../../src/cache/lent-records.js";
@@ -31,7 +31,7 @@ export class ReachedPaths extends Set<Path> {
   readonly #largeRead = vi.spyOn(LentRecords.prototype, "note").mock;
   readonly #piece = vi.spyOn(BodyView.prototype, "verifyLocated").mock;
   readonly #renewal = vi.spyOn(Block.prototype, "with").mock;
-  readonly #rewrite = vi.spyOn(CompactionRewrite.prototype, "advance").mock;
+  readonly #rewrite = vi.spyOn(BodyExecutor.prototype, "run").mock;
   readonly #load = vi.spyOn(BlockFile.prototype, "load").mock;
   readonly #find = vi.spyOn(BlockFile.prototype, "find").mock;
 
@@ -55,7 +55,7 @@ export class ReachedPaths extends Set<Path> {
     if (this.#renewal.calls.length > 0) this.add("block renewal");
     if (this.#load.results.some(({ value }) => value)) this.add("range in a queued block");
     if (this.#find.results.some(({ value }) => value)) this.add("lookup in a queued block");
-    if (this.#rewrite.results.some(({ value }) => value?.kind === "complete")) this.add("compaction by rewrite");
+    if (this.#rewrite.results.some(({ value }) => value?.rewrite?.kind === "complete" && value.removed > 0)) this.add("compaction by rewrite");
     vi.clearAllMocks();
   }
 }

@@ -1,4 +1,5 @@
 import type { SpanContext } from "@quorate/common";
+import type { Caller } from "./core-link.js";
 import type { MessageCodec } from "@quorate/proto";
 import type { Fault } from "@quorate/state-machine";
 import type { AnswerHeaders } from "./answer-headers.js";
@@ -23,6 +24,7 @@ export type Rpcs = Readonly<Record<string, Rpc>>;
 /** A permitted call. The handler ends it through `Requests`, by its serial. */
 export type RpcCall<Request> = Readonly<{
   serial: number;
+  caller: Caller;
   request: Request;
   metadata: string | undefined;
   trace?: SpanContext | undefined;

@@ -1,11 +1,14 @@
 import type { Clock, Revision, Timer, Wait } from "@quorate/common";
-import { MvccError, isDamage } from "@quorate/mvcc";
+import { type Mvcc, MvccError, isDamage } from "@quorate/mvcc";
+import { internalsOf } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
 import type { Account, Queued, Scheduler } from "../schedule/scheduler.js";
 import { CostlyPlaces } from "./costly-places.js";
+import { describeClient } from "./describe-client.js";
 import type { ResponseMemory } from "./response-memory.js";
+import { SpillFile, type SpillRequest } from "./spill-file.js";
 
 /** A response that is produced in steps. */
 export interface PacedJob {
@@ -22,6 +25,8 @@ export interface PacedJob {
   suspend?(): void;
   /** How often it has been suspended after it had sent something. */
   readonly suspensions?: number;
+  /** Its client delays a compaction. @returns true if it moves its rest to a file, or is still trying to. */
+  spill?(open: (request: SpillRequest) => SpillFile): boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
   abort(fault: Fault): void;
@@ -45,15 +50,13 @@ const fullMsMax = 1000;
 const criticalMsMax = 5000;
 /** A costly response whose client takes nothing for this long lets another one go on. It has to read again what it has sent, so this doubles each time. */
 const placeIdleMsMax = 250;
-/** A client that takes nothing for this long loses its response, if that delays a compaction. */
-const stalledMsMax = 30_000;
 
 type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damaged">;
 
 /** Hands the next step of a large response to the scheduler when there is memory for it. */
 export class Pacer {
   readonly #memory: ResponseMemory;
-  readonly #store: Readonly<{ compactedRevision: Revision | undefined }>;
+  readonly #store: Mvcc;
   readonly #ports: PacerPorts;
   readonly #scheduler: Scheduler;
   /** Those whose next step is with the scheduler, and those whose next step waits for memory for a piece. */
@@ -68,13 +71,14 @@ export class Pacer {
   #placesLook: Timer | undefined;
   #fullSinceMs: number | undefined;
   #retry: Timer | undefined;
-  #sweep: Timer | undefined;
+  /** Those that keep a revision from compaction at the pace of clients, and what releases their claims. */
+  readonly #claims = new Map<PacedJob, () => void>();
 
   constructor(
     parts: {
       memory: ResponseMemory;
       scheduler: Scheduler;
-      mvcc: Readonly<{ compactedRevision: Revision | undefined }>;
+      mvcc: Mvcc;
     },
     ports: PacerPorts,
   ) {
@@ -103,6 +107,7 @@ export class Pacer {
       this.#placesLook ??= this.#ports.clock.after(placeIdleMsMax, () => this.#freeIdlePlaces());
     }
     if (!mayGoOn) {
+      this.#claimRevision(job);
       (job.isCostly === true ? this.#costly : this.#transactions).wait(job, () => this.schedule(job, { sends }));
       return;
     }
@@ -133,7 +138,14 @@ export class Pacer {
   /** The job goes on when its client has taken what was sent. */
   awaitClient(job: PacedJob): void {
     this.#stalled.set(job, this.#ports.clock.monotonicMs());
-    this.#sweep ??= this.#ports.clock.after(stalledMsMax / 6, () => this.#endStalled());
+    this.#claimRevision(job);
+  }
+
+  /** The job reads nothing more from the store. */
+  releaseRevision(job: PacedJob): void {
+    if (this.#claims.size === 0) return;
+    this.#claims.get(job)?.();
+    this.#claims.delete(job);
   }
 
   /** The job has ended. */
@@ -145,6 +157,7 @@ export class Pacer {
     this.#sending.delete(job);
     this.#stalled.delete(job);
     this.leavePlace(job);
+    this.releaseRevision(job);
   }
 
   stop(): void {
@@ -154,7 +167,6 @@ export class Pacer {
     }
     this.#placesLook?.cancel();
     this.#retry?.cancel();
-    this.#sweep?.cancel();
   }
 
   #enqueue(job: PacedJob, sends: boolean): void {
@@ -215,16 +227,18 @@ export class Pacer {
     this.#placesLook = isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
   }
 
-  #endStalled(): void {
-    const { clock } = this.#ports;
-    const compacted = this.#store.compactedRevision;
-    for (const [job, sinceMs] of this.#stalled) {
-      const { oldestRevision } = job;
-      if (compacted === undefined || oldestRevision === undefined || oldestRevision >= compacted) continue;
-      if (clock.monotonicMs() - sinceMs >= stalledMsMax) {
-        job.abort({ code: "mvcc/compacted", requested: oldestRevision, compacted });
-      }
-    }
-    this.#sweep = this.#stalled.size === 0 ? undefined : clock.after(stalledMsMax / 6, () => this.#endStalled());
+  /** Tells the owner of the database file whose job this is, so that it can bound the delay of a compaction. */
+  #claimRevision(job: PacedJob): void {
+    const revision = job.oldestRevision;
+    if (revision === undefined || this.#claims.has(job)) return;
+    const client = describeClient(job.account.flow);
+    const press = (pressure: "spill" | "end"): void => {
+      const isSpilling = job.spill?.((request) => new SpillFile(this.#store, { ...request, client })) === true;
+      // The member's own pace ends no response. A wait for a place is one for other clients.
+      const isAtWork = this.#scheduled.has(job) || this.#fetching.has(job);
+      if (pressure === "spill" || isAtWork || (isSpilling && (this.#stalled.has(job) || this.#sending.has(job)))) return;
+      job.abort({ code: "mvcc/compacted", requested: revision, compacted: this.#store.compactedRevision ?? revision });
+    };
+    this.#claims.set(job, internalsOf(this.#store).owner.hold({ kind: "reader", purpose: "client", client, revision, press }));
   }
 }

@@ -5,6 +5,7 @@ import { messageBytesMax } from "../contract/core-options.js";
 import type { Account } from "../schedule/scheduler.js";
 import { operationsCostlyFrom, type PacedJob, type Pacer } from "./pacer.js";
 import type { ResponseMemory } from "./response-memory.js";
+import type { SpillFile, SpillRequest } from "./spill-file.js";
 
 /** A response to a unary call, and what its request needs to know of it. */
 export type Response = Readonly<{
@@ -28,6 +29,7 @@ const keptPiecesMax = 64;
 /**
  * Sends a response of any size. It is read in steps, and kept while there is memory for it. One that
  * could not be kept has been measured, and is read again from its snapshot as its client takes it.
+ * If that delays a compaction, the rest is read into a file at once, and sent from there.
  */
 export function respond(parts: ResponseParts, response: Response): void {
   parts.pacer.run(new ResponseJob(parts, response));
@@ -55,6 +57,9 @@ class ResponseJob implements PacedJob, RequestOwner {
   #sentBytes = 0;
   /** After a suspension: bytes that are written again, and were sent before. */
   #repeatedBytes = 0;
+  /** The client has asked for a piece that has not been sent. */
+  #isPulled = false;
+  #spill: { readonly file: SpillFile; phase: "opening" | "refused" | "writing" | "reading" } | undefined;
 
   constructor(parts: ResponseParts, { serial, account, isApplied, read, body }: Response) {
     this.account = account;
@@ -77,12 +82,27 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#writer.wait = undefined;
     if (wait !== undefined) this.#parts.pacer.scheduleAfter(wait, this, { sends: this.#restBytes !== undefined });
     else if (this.#restBytes === undefined) this.#measure();
-    else if (this.#body === undefined) this.#sendKept();
-    else this.#sendNext();
+    else if (this.#body !== undefined) this.#sendNext();
+    else if (this.#kept.length === 0 && this.#spill !== undefined) this.#readSpilled(this.#spill.file);
+    else this.#sendKept();
   }
 
   pull(): void {
-    this.#parts.pacer.schedule(this, { sends: true });
+    this.#isPulled = true;
+    if (this.#spill?.phase !== "writing") this.#parts.pacer.schedule(this, { sends: true });
+  }
+
+  spill(open: (request: SpillRequest) => SpillFile): boolean {
+    if (this.#restBytes === undefined) return false;
+    if (this.#spill !== undefined) return this.#spill.phase !== "refused";
+    const file = open({ bytes: this.#restBytes, cancel: ({ fault }) => this.#spill && this.abort(fault) });
+    this.#spill = { file, phase: "opening" };
+    void file.opened.then((isOpen) => {
+      if (this.#spill === undefined) return;
+      this.#spill.phase = isOpen ? "writing" : "refused";
+      if (isOpen && !this.#isPulled) this.#parts.pacer.schedule(this, { sends: false });
+    });
+    return true;
   }
 
   suspend(): void {
@@ -183,9 +203,42 @@ class ResponseJob implements PacedJob, RequestOwner {
   #sendNext(): void {
     const step = this.#next();
     const piece = this.#withoutRepeated(this.#writer.take());
-    assert(step.done !== true || lengthOf(piece) === this.#restBytes, "a snapshot gives the same response twice");
-    if (piece.length > 0) this.#send(piece);
-    else this.#parts.pacer.schedule(this, { sends: true });
+    const spill = this.#spill?.phase === "writing" ? this.#spill : undefined;
+    const restBytes = (this.#restBytes as number) - (spill?.file.writtenBytes ?? 0) - lengthOf(piece);
+    assert(step.done === true ? restBytes === 0 : restBytes >= 0, "a snapshot gives the same response twice");
+    if (piece.length === 0) return this.#parts.pacer.schedule(this, { sends: spill === undefined });
+    if (spill === undefined) return this.#send(piece);
+    this.#hold(lengthOf(piece));
+    this.#parts.memory.allocated(this.#heldBytes);
+    this.#awaitFile(spill.file.append(piece, { isLast: restBytes === 0 }), () => {
+      this.#hold(0);
+      if (restBytes > 0) return;
+      this.#endReading();
+      this.#writer.wait = undefined;
+      spill.phase = "reading";
+    });
+  }
+
+  #readSpilled(file: SpillFile): void {
+    if (!this.#isPulled) return this.#parts.pacer.awaitClient(this);
+    this.#awaitFile(file.read(), (piece) => {
+      this.#kept = [piece];
+      this.#hold(piece.length);
+      this.#parts.memory.allocated(piece.length);
+    });
+  }
+
+  /** The next step follows `done`. */
+  #awaitFile<Result>(work: Promise<Result>, done: (result: Result) => void): void {
+    const wait = (resume: () => void): void =>
+      void work.then(
+        (result) => {
+          if (this.#spill !== undefined) done(result);
+          resume();
+        },
+        (error: Error) => this.#spill && this.abort({ code: "mvcc/io", path: "", reason: `the spill file of the response failed: ${error.message}` }),
+      );
+    this.#parts.pacer.scheduleAfter(wait, this, { sends: false });
   }
 
   #withoutRepeated(parts: Uint8Array[]): Uint8Array[] {
@@ -203,6 +256,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     assert(restBytes >= 0, "a snapshot gives the same response twice");
     this.#sentBytes += (this.#restBytes as number) - restBytes;
     this.#restBytes = restBytes;
+    this.#isPulled = false;
     if (restBytes === 0) this.#release();
     else pacer.awaitClient(this);
     requests.replyInPieces(this.#response.serial, piece, restBytes); // last: the front may ask for more before this returns
@@ -233,6 +287,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#steps = undefined;
     this.#body?.snapshot.close();
     this.#body = undefined;
+    this.#parts.pacer.releaseRevision(this);
     if (this.isCostly || this.operations > 0) this.#parts.pacer.leavePlace(this);
     this.isCostly = false;
     this.operations = 0;
@@ -240,6 +295,8 @@ class ResponseJob implements PacedJob, RequestOwner {
 
   #release(): void {
     this.#parts.pacer.forget(this);
+    this.#spill?.file.close();
+    this.#spill = undefined;
     this.#endReading();
     this.#hold(0);
   }

@@ -8,12 +8,12 @@ import {
   type SnapshotSink,
   formatGoBytes,
 } from "@quorate/common";
-import { inspectDatabase, type Mvcc } from "@quorate/mvcc";
+import { inspectDatabase, type Mvcc, MvccError, type MvccPorts } from "@quorate/mvcc";
+import { findShortage } from "@quorate/mvcc/internal";
 import type { CoreObserver, MemoryGauge } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
 import { CopyReceiver } from "./copy-receiver.js";
-import { checkSpaceForCopy, type MeasureFreeBytes } from "./copy-space.js";
 import { backgroundFileWork, blockingFileWork, type FileWork } from "./file-work.js";
 import { isReceived, receivedPath } from "./received-file.js";
 import { decodeSnapshotHeader, type SnapshotHeader } from "./snapshot-header.js";
@@ -45,7 +45,7 @@ export class SnapshotReceiver {
   readonly #gauge: MemoryGauge | undefined;
   readonly #work: FileWork;
   readonly #receiver: CopyReceiver;
-  readonly #measureFreeBytes: MeasureFreeBytes | undefined;
+  readonly #measureFreeBytes: MvccPorts["measureFreeBytes"];
   #uninstalled = 0;
   /** Completely received snapshots that the consensus core may still have installed, by path. */
   readonly #completed = new Map<string, LogIndex>();
@@ -62,7 +62,7 @@ export class SnapshotReceiver {
       logger: Logger;
       observe: Pick<CoreObserver, "snapshotSaved">;
       memoryGauge?: MemoryGauge | undefined;
-      measureFreeBytes?: MeasureFreeBytes | undefined;
+      measureFreeBytes?: MvccPorts["measureFreeBytes"];
     },
   ) {
     this.#parts = parts;
@@ -147,7 +147,8 @@ export class SnapshotReceiver {
 
   async #makeRoom(path: string, sizeBytes: number): Promise<void> {
     await this.#purge();
-    checkSpaceForCopy(path, { sizeBytes, freeBytes: await this.#measureFreeBytes?.() });
+    const reason = findShortage("copy", sizeBytes, await this.#measureFreeBytes?.());
+    if (reason !== undefined) throw new MvccError({ code: "mvcc/no-space", path, reason });
   }
 
   #check({ message }: SnapshotHeader, { part, path }: Readonly<{ part: string; path: string }>): void {

@@ -10,6 +10,7 @@ import { KeepNotes } from "./keep-notes.js";
 import { NoteTaker } from "./note-taker.js";
 import { RequestTraces } from "./request-traces.js";
 import { diagnosisRpcs } from "./rpcs.js";
+import { slowClientOf } from "./slow-clients.js";
 import { TraceAnswers } from "./trace-answers.js";
 
 type Kernel = KernelView<
@@ -38,6 +39,7 @@ export function openDiagnosis(
   const keepNotes = new KeepNotes(notes, ports);
   const changeAnswers = new ChangeAnswers({ ...kernel, notes, keepNotes }, ports);
   kernel.conditions.include(() => ({
+    ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
     expiringCertificates: selectExpiring(ports.certificates?.() ?? [], ports.clock.wallMs()),
   }));
   return {

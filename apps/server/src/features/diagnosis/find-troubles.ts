@@ -14,6 +14,7 @@ import { findLeaderless, findSilent, isAway } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage, isRoundTripCpuBound, isThrottled } from "./find-cpu-shortage.js";
+import { findSlowClients } from "./slow-clients.js";
 import { finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** What a diagnosis is made from. */
@@ -48,6 +49,7 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
     ...findCpuShortage(members, evidence.heartbeatMs),
     ...findLinks({ ...evidence, members }),
+    ...findSlowClients(members),
     ...findBackupTroubles(members),
     ...findExpiringCertificates(members, evidence.nowMs),
     ...findSlowLeader(members),

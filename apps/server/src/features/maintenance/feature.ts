@@ -7,6 +7,7 @@ import { CorruptionCheck } from "./corruption-check.js";
 import { FormatAgreement } from "./format-agreement.js";
 import { MaintenanceJobs } from "./maintenance-jobs.js";
 import { OriginCheck, type OriginRecord } from "./origin-check.js";
+import { describeClient } from "../../core/respond/describe-client.js";
 import { OrphanedAlarms } from "./orphaned-alarms.js";
 import { maintenanceRpcs } from "./rpcs.js";
 
@@ -22,7 +23,7 @@ type Kernel = KernelView<
   | "proposals"
   | "questions"
   | "others"
-  | "copies"
+  | "flows"
   | "gate"
 >;
 
@@ -48,7 +49,7 @@ export function openMaintenance(
       hash: ({ serial, trace }) => jobs.hash(serial, ifSampled(trace)),
       hashKv: ({ serial, request, trace }) => jobs.hashKv(serial, request.revision, ifSampled(trace)),
       defragment: ({ serial, trace }) => jobs.defragment(serial, ifSampled(trace)),
-      snapshot: ({ serial, metadata, trace }) => jobs.snapshot(serial, metadata ?? "etcd", trace),
+      snapshot: (call) => jobs.snapshot(call.serial, call.metadata ?? "etcd", describeClient(kernel.flows.of(call.caller)), call.trace),
     }),
     start() {
       autoCompaction.start();

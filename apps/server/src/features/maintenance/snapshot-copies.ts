@@ -1,6 +1,6 @@
 import { etcdCopy } from "@quorate/datadir";
 import type { Mvcc, StoreCopy } from "@quorate/mvcc";
-import type { CopyGate } from "../../core/snapshot/copy-gate.js";
+
 
 /** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
 export type SnapshotFormat = "etcd" | "sqlite";
@@ -10,7 +10,7 @@ const limitBytesPerStream = 256 * 1024 * 1024;
 const streamsMax = 4;
 const waitingMax = 64;
 
-type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream"> }; copies: CopyGate }>;
+type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy" | "backup"> } }>;
 
 /**
  * Bounds the memory of the copies for clients' snapshots. A few are streamed. The others are written
@@ -19,6 +19,7 @@ type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream"> }; copies: 
 export class SnapshotCopies {
   readonly #parts: Parts;
   #freeStreams: number;
+  #pendingFiles = 0;
 
   constructor(parts: Parts, options: Readonly<{ memory?: { limitBytes?: number } | undefined }>) {
     this.#parts = parts;
@@ -28,20 +29,22 @@ export class SnapshotCopies {
 
   /** True when a further request has to be refused. */
   get isFull(): boolean {
-    return this.#parts.copies.pendingClients > waitingMax;
+    return this.#pendingFiles > waitingMax;
   }
 
   /** @throws the signal's reason, and what the store throws. */
-  async open(format: SnapshotFormat, signal: AbortSignal): Promise<StoreCopy> {
-    if (format === "etcd" && this.#freeStreams > 0) return this.#stream(signal);
-    const { copies } = this.#parts;
-    return format === "etcd" ? copies.convert(etcdCopy, signal) : copies.backup("client", signal);
+  async open(format: SnapshotFormat, signal: AbortSignal, client?: string): Promise<StoreCopy> {
+    if (format === "etcd" && this.#freeStreams > 0) return this.#stream(signal, client);
+    const { mvcc } = this.#parts.state;
+    this.#pendingFiles++;
+    const copy = format === "etcd" ? mvcc.copy(etcdCopy, signal, client) : mvcc.backup(signal, { purpose: "client", client });
+    return copy.finally(() => this.#pendingFiles--);
   }
 
-  async #stream(signal: AbortSignal): Promise<StoreCopy> {
+  async #stream(signal: AbortSignal, client: string | undefined): Promise<StoreCopy> {
     this.#freeStreams--;
     try {
-      const copy = await this.#parts.state.mvcc.stream(etcdCopy, signal);
+      const copy = await this.#parts.state.mvcc.stream(etcdCopy, signal, client);
       let isClosed = false;
       return {
         sizeBytes: copy.sizeBytes,

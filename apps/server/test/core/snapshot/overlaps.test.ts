@@ -25,7 +25,7 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
   };
   const options = { path, storeThread: false, lock: false, cacheBytes: 100_000, compactionRewriteBytes: 0 };
   const mvcc = openMvcc({ ...options, compactionSleepMs: 0 }, ports);
-  const gate = new CopyGate({ state: { mvcc } }, { databasePath: path }, ports);
+  const gate = new CopyGate(mvcc, silentLogger);
   const apply = (change: (transaction: WriteTransaction) => void): void => {
     const transaction = mvcc.begin({ index: (mvcc.applied.index + 1) as LogIndex, term: 1 as Term });
     change(transaction);

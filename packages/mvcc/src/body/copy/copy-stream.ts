@@ -1,6 +1,6 @@
 import { parentPort } from "node:worker_threads";
 import { crc32c } from "@node-rs/crc32";
-import { assert, withCode } from "@quorate/common";
+import { assert } from "@quorate/common";
 import type { CopyRequest } from "../../mvcc.js";
 import { checkedPieceBytes, OverflowFile } from "../file/files.js";
 import { ThreadPace } from "../threads/thread-pace.js";
@@ -12,8 +12,8 @@ export const ring = {
   headerBytes: 8,
   /** How many pieces the reader has finished with. */
   takenAt: 0,
-  /** 1 once a compaction waits for the copy. */
-  isAwaitedAt: 1,
+  /** 1 once the rest may go to a file. */
+  maySpillAt: 1,
 } as const;
 
 /** From the thread that makes a streamed copy. `overflow`: all further bytes are in the file `to`. */
@@ -22,10 +22,6 @@ export type StreamMessage =
   | { kind: "piece"; bytes: number }
   | { kind: "overflow"; checksums: readonly number[] };
 
-/** A compaction is kept waiting for a slow reader this long. Then the rest of the copy goes to a file. */
-const awaitedMsMax = 2000;
-/** Without room for that file, a reader that takes nothing for so long while a compaction waits loses its copy. */
-const stalledMsMax = 30_000;
 const lookEveryMs = 200;
 
 /** Where the thread of a `CopyProgram` writes a copy that is streamed. Its methods block while the reader is behind. */
@@ -37,7 +33,6 @@ export class CopyOutput {
   #restBytes: number;
   #sent = 0;
   #filledBytes = 0;
-  #awaitedMs = 0;
   #overflow: OverflowFile | undefined;
   /** Of the pieces in that file. The last one is still growing. */
   readonly #checksums = [0];
@@ -85,21 +80,9 @@ export class CopyOutput {
 
   #awaitRoom(): void {
     const full = this.#sent - ring.pieces;
-    for (let stalledMs = 0; Atomics.load(this.#header, ring.takenAt) === full; ) {
-      const waitedMs = this.#pace.idle(() => Atomics.wait(this.#header, ring.takenAt, full, lookEveryMs));
-      if (Atomics.load(this.#header, ring.isAwaitedAt) === 0) continue;
-      this.#awaitedMs += waitedMs;
-      stalledMs += waitedMs;
-      if (this.#awaitedMs < awaitedMsMax) continue;
-      this.#awaitedMs = 0;
-      this.#overflow = OverflowFile.createIfRoom(this.#request.to, this.#restBytes);
-      if (this.#overflow !== undefined) return;
-      if (stalledMs >= stalledMsMax) {
-        throw withCode(
-          "mvcc/copy-stalled",
-          new Error("the client has stopped reading while a compaction waits, and the disk has no room for the rest"),
-        );
-      }
+    while (this.#overflow === undefined && Atomics.load(this.#header, ring.takenAt) === full) {
+      if (Atomics.load(this.#header, ring.maySpillAt) === 1) this.#overflow = new OverflowFile(this.#request.to);
+      else this.#pace.idle(() => Atomics.wait(this.#header, ring.takenAt, full, lookEveryMs));
     }
   }
 }

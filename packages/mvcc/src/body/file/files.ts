@@ -256,39 +256,23 @@ export class FileSyncer {
   }
 }
 
-/** An overflow file leaves this much of the disk free, and is synced after so many bytes. */
-const overflowFreeBytesMin = 1024 * 1024 * 1024;
 const overflowSyncBytes = 4 * 1024 * 1024;
 
 /** The rest of a streamed copy, written from start to end. */
 export class OverflowFile {
   readonly #file: number;
-  readonly #path: string;
   #unsyncedBytes = 0;
 
-  private constructor(path: string) {
-    this.#path = path;
+  constructor(path: string) {
     this.#file = openSync(path, "w", 0o600);
   }
 
-  /** @returns undefined when the disk has no room for so many bytes. */
-  static createIfRoom(path: string, bytes: number): OverflowFile | undefined {
-    return freeBytesBeside(path) < bytes + overflowFreeBytesMin ? undefined : new OverflowFile(path);
-  }
-
-  /** @throws when others have taken the room that there was at the start. */
   append(bytes: Uint8Array): void {
     for (let done = 0; done < bytes.length; ) done += writeSync(this.#file, bytes, done);
     this.#unsyncedBytes += bytes.length;
     if (this.#unsyncedBytes < overflowSyncBytes) return;
     fdatasyncSync(this.#file);
     this.#unsyncedBytes = 0;
-    if (freeBytesBeside(this.#path) < overflowFreeBytesMin / 2) {
-      throw withCode(
-        "mvcc/copy-stalled",
-        new Error("the client reads slowly while a compaction waits, and the disk has no room for the rest"),
-      );
-    }
   }
 
   close(): void {

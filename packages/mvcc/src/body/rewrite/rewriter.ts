@@ -3,18 +3,7 @@ import { holdFilesNow, isMountPoint, realPathOf, replaceFile, rewritePath } from
 import { type BodySize, inUseBytesOf, type RewriteState } from "../jobs.js";
 import { type OmittedRows, Rewrite } from "./rewrite.js";
 import type { Connection } from "../format/schema.js";
-
-const mebibyte = 1024 * 1024;
-
-/** The free space that a rewrite of this size leaves to the logs and to new data. An almost empty database needs next to none. */
-function reserveFor(bytes: number): number {
-  return bytes < mebibyte ? mebibyte : 16 * mebibyte + Math.ceil(bytes / 20);
-}
-
-/** A compaction can do without its rewrite, so it also leaves space for a backup or a snapshot, and for the logs to grow. */
-function compactionReserveFor(bytes: number): number {
-  return 128 * mebibyte + bytes + Math.ceil(bytes / 8);
-}
+import { reserveFor } from "../../owner/space.js";
 
 /**
  * Runs one `Rewrite` at a time, within the free space of the disk. Whatever goes wrong before
@@ -24,7 +13,6 @@ export class Rewriter {
   readonly #path: string;
   readonly #freeBytes: (path: string) => number;
   #running: Readonly<{ rewrite: Rewrite; target: string; reserveBytes: number }> | undefined;
-  #hasGivenUp = false;
   #closeOldFiles: (() => void) | undefined;
 
   constructor(path: string, freeBytes: (path: string) => number) {
@@ -32,14 +20,32 @@ export class Rewriter {
     this.#freeBytes = freeBytes;
   }
 
-  /** Begins, or copies the next slice. */
-  advance(db: Connection, size: BodySize, omitted?: OmittedRows): RewriteState {
-    return this.#attempt(db, size, (rewrite) => ({ kind: rewrite.advance() ? "copied" : "copying" }), omitted);
+  /** Creates the new file, and copies the first slice. */
+  begin(db: Connection, size: BodySize, omitted: OmittedRows | undefined): RewriteState {
+    this.end();
+    const bytes = inUseBytesOf(size);
+    const reserveBytes = reserveFor(omitted === undefined ? "rewrite" : "compaction-rewrite", bytes);
+    try {
+      const target = realPathOf(this.#path);
+      // The rename would tell too late: SQLite's log is gone by then.
+      if (isMountPoint(target)) return { kind: "mount-point" };
+      if (this.#freeBytes(target) < bytes + reserveBytes) return this.#giveUp(size);
+      const rewrite = new Rewrite(db, { from: target, to: rewritePath(target) }, omitted);
+      this.#running = { rewrite, target, reserveBytes };
+    } catch (error) {
+      return this.#giveUp(size, error);
+    }
+    return this.advance(size);
+  }
+
+  /** Copies the next slice. */
+  advance(size: BodySize): RewriteState {
+    return this.#attempt(size, (rewrite) => ({ kind: rewrite.advance() ? "copied" : "copying" }));
   }
 
   /** Copies what has changed since. If that was all and `mayFinish`, the new file is "complete", and `replace` must follow at once. */
-  catchUp(db: Connection, size: BodySize, mayFinish: boolean): RewriteState {
-    return this.#attempt(db, size, (rewrite) => {
+  catchUp(size: BodySize, mayFinish: boolean): RewriteState {
+    return this.#attempt(size, (rewrite) => {
       if (!rewrite.catchUp()) return { kind: "copied" };
       if (!mayFinish) return { kind: "busy" };
       rewrite.finish();
@@ -57,18 +63,10 @@ export class Rewriter {
     this.#running = undefined;
   }
 
-  /** Removes an unfinished file, because the disk is full. The next slice reports that. */
-  giveUp(): void {
-    if (this.#running === undefined) return;
-    this.end();
-    this.#hasGivenUp = true;
-  }
-
-  /** Frees the space of an unfinished file, or of the replaced one's log. */
+  /** Frees the space of an unfinished file, or of the replaced one's log. A further slice reports a lack of space. */
   end(): void {
     const [running, closeOldFiles] = [this.#running, this.#closeOldFiles];
     this.#running = this.#closeOldFiles = undefined;
-    this.#hasGivenUp = false;
     closeOldFiles?.();
     try {
       running?.rewrite.discard();
@@ -77,35 +75,21 @@ export class Rewriter {
     }
   }
 
-  #attempt(
-    db: Connection,
-    size: BodySize,
-    step: (rewrite: Rewrite) => RewriteState,
-    omitted?: OmittedRows,
-  ): RewriteState {
-    const bytes = inUseBytesOf(size);
-    const reserveBytes =
-      this.#running?.reserveBytes ?? (omitted === undefined ? reserveFor(bytes) : compactionReserveFor(bytes));
-    const noSpace = { kind: "no-space", neededBytes: bytes + reserveBytes } as const;
+  #attempt(size: BodySize, step: (rewrite: Rewrite) => RewriteState): RewriteState {
+    const running = this.#running;
     try {
-      const target = this.#running?.target ?? realPathOf(this.#path);
-      // The rename would tell too late: SQLite's log is gone by then.
-      if (this.#running === undefined && isMountPoint(target)) return { kind: "mount-point" };
-      const neededBytes = this.#running === undefined ? noSpace.neededBytes : reserveBytes;
-      if (this.#hasGivenUp || this.#freeBytes(target) < neededBytes) {
-        this.end();
-        return noSpace;
-      }
-      this.#running ??= {
-        rewrite: new Rewrite(db, { from: target, to: rewritePath(target) }, omitted),
-        target,
-        reserveBytes,
-      };
-      return step(this.#running.rewrite);
+      const hasSpace = running !== undefined && this.#freeBytes(running.target) >= running.reserveBytes;
+      return hasSpace ? step(running.rewrite) : this.#giveUp(size);
     } catch (error) {
-      const cause = withSystemCause(this.#path, error);
-      this.end();
-      return failureKindOf(cause) === "no-space" ? noSpace : { kind: "failed", fault: failureFault(this.#path, cause) };
+      return this.#giveUp(size, error);
     }
+  }
+
+  #giveUp(size: BodySize, error?: unknown): RewriteState {
+    const [bytes, cause] = [inUseBytesOf(size), withSystemCause(this.#path, error)];
+    this.end();
+    return cause === undefined || failureKindOf(cause) === "no-space"
+      ? { kind: "no-space", neededBytes: bytes + reserveFor("rewrite", bytes) }
+      : { kind: "failed", fault: failureFault(this.#path, cause) };
   }
 }

@@ -26,12 +26,10 @@ export class ThreadPace {
     this.#sliceFromMs = performance.now();
   }
 
-  /** Waits for something that is not work. @returns how long it took. */
-  idle(wait: () => void): number {
+  /** Waits for something that is not work. */
+  idle(wait: () => void): void {
     const fromMs = performance.now();
     wait();
-    const waitedMs = performance.now() - fromMs;
-    this.#sliceFromMs += waitedMs;
-    return waitedMs;
+    this.#sliceFromMs += performance.now() - fromMs;
   }
 }

@@ -6,19 +6,11 @@ import { rowSqlOf } from "../format/row-checksums.js";
 import { noSavings, type Savings, savingsSql } from "../format/savings.js";
 import { type Connection, formatOf, givenLimit, rowKind } from "../format/schema.js";
 import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "../read/seq-search.js";
+import type { Removal } from "../jobs.js";
 import { SeqSet } from "./seq-set.js";
 
 /** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
-
-/** All rows that a compaction has to remove. Their sizes are estimated from the rows that supersede them. */
-export type Removal = Readonly<{
-  to: number;
-  rows: Pick<SeqSet, "has">;
-  bytes: number;
-  /** Without overflow pages, which are freed without being written. */
-  leafBytes: number;
-}>;
 
 /** What a row takes beside its record, about. */
 const rowOverheadBytes = 24;
@@ -116,10 +108,9 @@ export class Compactor {
   }
 
   /** What is left to remove, between the slice that has found the last row and the next one. */
-  removalOf(slice: CompactionSlice): Removal | undefined {
+  rowsToRemove(to: number): SeqSet | undefined {
     const walk = this.#walk;
-    if (walk?.to !== slice.to || !walk.isOver || walk.doomed !== undefined) return undefined;
-    return { to: walk.to, rows: walk.found, bytes: walk.bytes, leafBytes: walk.leafBytes };
+    return walk?.to === to && walk.isOver && walk.doomed === undefined ? walk.found : undefined;
   }
 
   /**
@@ -130,14 +121,15 @@ export class Compactor {
     slice: CompactionSlice,
     end: HistoryEnd,
     file: Readonly<{ hasCompressed: boolean; rewriteBytesMin?: number | undefined }>,
-  ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings } {
+  ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings; removal?: Removal } {
     const walk = this.#walkOf(slice, end);
     let [rows, gone] = [0, { removed: 0, savings: noSavings }];
     if (walk.doomed === undefined) {
       if (!walk.isOver) {
         rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
         const mayRewrite = walk.isOver && walk.leafBytes >= (file.rewriteBytesMin ?? Number.POSITIVE_INFINITY);
-        if (mayRewrite) return { afterSeq: walk.afterSeq, rows, ...gone };
+        const removal = { bytes: walk.bytes, leafBytes: walk.leafBytes };
+        if (mayRewrite) return { afterSeq: walk.afterSeq, rows, removal, ...gone };
       }
       if (walk.isOver || walk.found.bytes >= this.#foundBytesMax) {
         const rest = walk.found.ascending();

@@ -1,0 +1,74 @@
+import { crc32 } from "node:zlib";
+import type { Mvcc, MvccError } from "@quorate/mvcc";
+import { type Claim, internalsOf, openScratch, SharedFile } from "@quorate/mvcc/internal";
+import { lengthOf } from "@quorate/state-machine";
+
+/** Dirty pages would count against a container's memory, and delay the syncs of the WAL. */
+const syncEveryBytes = 4 * 1024 * 1024;
+
+export type SpillRequest = Readonly<{ bytes: number; cancel(error: MvccError): void }>;
+
+/** The rest of a response, in a file without a name. It is written to its end and then read once, one call at a time. */
+export class SpillFile {
+  /** Resolves to false if the owner of the database file refuses the space. */
+  readonly opened: Promise<boolean>;
+  readonly #store: ReturnType<typeof internalsOf>;
+  readonly #claim: Claim;
+  readonly #closing = new AbortController();
+  readonly #pieces: Readonly<{ position: number; length: number; checksum: number }>[] = [];
+  #file: SharedFile | undefined;
+  #writtenBytes = 0;
+  #syncedBytes = 0;
+  #readPieces = 0;
+
+  constructor(mvcc: Mvcc, request: SpillRequest & Readonly<{ client: string }>) {
+    this.#store = internalsOf(mvcc);
+    this.#claim = { ...request, kind: "spill", purpose: "client" };
+    this.opened = this.#open();
+  }
+
+  get writtenBytes(): number {
+    return this.#writtenBytes;
+  }
+
+  async append(parts: readonly Uint8Array[], { isLast }: { isLast: boolean }): Promise<void> {
+    const [position, length] = [this.#writtenBytes, lengthOf(parts)];
+    const bytes = Buffer.concat(parts, length);
+    this.#pieces.push({ position, length, checksum: crc32(bytes) });
+    this.#writtenBytes += length;
+    await this.#file?.use(async (files, file) => {
+      if ((await files.write(file, [bytes], position)) < length) throw new Error("the disk is full");
+      if (this.#writtenBytes - this.#syncedBytes < syncEveryBytes) return;
+      this.#syncedBytes = this.#writtenBytes;
+      await files.sync(file);
+    });
+    if (isLast) this.#store.owner.written(this.#claim);
+  }
+
+  /** Reads and verifies what the next call of `append` has written. */
+  async read(): Promise<Uint8Array> {
+    const { position = 0, length = 0, checksum } = this.#pieces[this.#readPieces++] ?? {};
+    const bytes = Buffer.allocUnsafeSlow(length);
+    if ((await this.#file?.read(bytes, position)) === length && crc32(bytes) === checksum) return bytes;
+    throw new Error("the file has been corrupted on disk");
+  }
+
+  close(): void {
+    this.#closing.abort();
+    void this.opened.then(() => this.#file?.close()).then(() => this.#store.owner.release(this.#claim));
+  }
+
+  async #open(): Promise<boolean> {
+    const { owner, files, temporaryPath } = this.#store;
+    try {
+      await owner.acquire(this.#claim, this.#closing.signal);
+      const opening = openScratch(files, temporaryPath());
+      this.#file = new SharedFile(files, opening);
+      await opening;
+      return true;
+    } catch {
+      owner.release(this.#claim);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,28 @@
+import type { Mvcc } from "@quorate/mvcc";
+import { internalsOf } from "@quorate/mvcc/internal";
+import { type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { finding } from "../../core/condition/finding.js";
+import { microseconds } from "../../core/tracing/microseconds.js";
+import { duration } from "./explain-request.js";
+
+const mentionedMs = 600_000;
+const currentUs = 1_000_000;
+
+/** @param nowMs on the monotonic clock. */
+export function slowClientOf(mvcc: Mvcc, nowMs: number): Partial<MemberCondition> {
+  const slow = internalsOf(mvcc).owner.slowClient;
+  if (slow === undefined || nowMs - slow.atMs > mentionedMs) return {};
+  return { slowClient: slow.client, slowClientDelayUs: microseconds(slow.delayMs), slowClientAgeUs: microseconds(nowMs - slow.atMs) };
+}
+
+/** Names the clients that compactions or defragmentations have had to wait for. */
+export function findSlowClients(members: readonly MemberCondition[]): Finding[] {
+  return members
+    .filter(({ slowClient }) => slowClient !== "")
+    .map(({ memberId, memberName: member, slowClient: client, slowClientDelayUs: delayUs, slowClientAgeUs: ageUs }) => {
+      const [severity, when] = ageUs < currentUs ? [Severity.WARNING, "so far"] : [Severity.NOTE, `until ${duration(Number(ageUs) / 1000)} ago`];
+      const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${duration(Number(delayUs) / 1000)} ${when}, with a large response or a snapshot.`;
+      const advice = "The member bounds this delay. If it recurs, check that client's network, or have it read in pages.";
+      return finding({ severity, kind: "slow-client", sentence, advice, about: [memberId] }, { member, client, delayUs });
+    });
+}

@@ -1,0 +1,230 @@
+import { formatGoDuration, type Timer } from "@quorate/common";
+import type { MvccPorts } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import * as rules from "./rules.js";
+import { findShortage } from "./space.js";
+
+/** One use of the file, from its request until its release. */
+export type Claim = rules.Use &
+  Readonly<{
+    /** For the log and for `diagnose`. */
+    client?: string | undefined;
+    /** The owner's `delayed` when the work was requested, if that was before it first asked. */
+    since?: Delayed;
+    /** It has to end and be released soon. This and `press` may be called repeatedly. */
+    cancel?(error: MvccError): void;
+    press?(pressure: "spill" | "end"): void;
+  }>;
+
+/** For how long copies and clients have delayed maintenance in all, and how much the database has grown meanwhile. */
+type Delayed = Readonly<{ ms: number; bytes: number }>;
+type Request = { since: Delayed; blockers: readonly Claim[]; blockedAtMs: number; logged?: Claim };
+
+/** A client that has delayed maintenance. `atMs` is when it last did. */
+type SlowClient = Readonly<{ client: string; delayMs: number; atMs: number }>;
+
+/** `fileBytes` includes the write buffer. `wake` makes the work that uses `mayRun` ask again. */
+type OwnedStore = Readonly<{ usedBytes(): number; fileBytes(): number; wake(): void }>;
+type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes(): Promise<number | undefined> }>;
+
+/** While anyone waits or has a temporary file, delays and free space are checked this often. */
+const reviewMs = 250;
+
+/** Knows who uses the database file and who waits for it, and applies the rules. It outlives an installed snapshot. */
+export class FileOwner {
+  slowClient: SlowClient | undefined;
+  readonly #options: Readonly<{ path: string; quotaBytes?: number | undefined }>;
+  readonly #ports: Ports;
+  readonly #holders = new Set<Claim>();
+  readonly #queue = new Map<Claim, Request>();
+  readonly #cancelled = new WeakSet<Claim>();
+  #store: OwnedStore | undefined;
+  #change = Promise.withResolvers<void>();
+  #timer: Timer | undefined;
+  #isMeasuring = false;
+  #delayed: Delayed = { ms: 0, bytes: 0 };
+  /** Delays up to here no longer count. */
+  #forgiven = this.#delayed;
+  /** The time and the used bytes at the last count, while maintenance is being delayed. */
+  #counted: Delayed | undefined;
+
+  constructor(options: Readonly<{ path: string; quotaBytes?: number | undefined }>, ports: Ports) {
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  /** The previous store has stopped. Of its claims, only temporary files remain. */
+  attach(store: OwnedStore | undefined): void {
+    for (const claim of this.claims) {
+      if (!rules.isTemporaryFile(claim) && !this.#holders.delete(claim)) this.#queue.delete(claim);
+    }
+    this.#store = store;
+    this.#timer?.cancel();
+    this.#timer = this.#counted = undefined;
+    this.#watch();
+  }
+
+  get claims(): Claim[] {
+    return [...this.#holders, ...this.#queue.keys()];
+  }
+
+  get delayed(): Delayed {
+    return this.#delayed;
+  }
+
+  /** For a reader, which nothing keeps from starting, and for a rewrite that `mayRun`. @returns what releases it. */
+  hold(claim: Claim): () => void {
+    this.#holders.add(claim);
+    return () => this.release(claim);
+  }
+
+  /** For work in slices, before each one. Its claim stays in the queue until it is released. */
+  mayRun(claim: Claim): boolean {
+    return this.#decide(claim, undefined).action === "start";
+  }
+
+  /** Resolves when the claim is held. @throws MvccError "mvcc/no-space" for a refusal; the signal's reason. */
+  async acquire(claim: Claim, signal: AbortSignal): Promise<void> {
+    signal.addEventListener("abort", this.#notify);
+    try {
+      for (let freedBytes = 0; ; ) {
+        signal.throwIfAborted();
+        let { promise: changed } = this.#change;
+        let decision = this.#decide(claim, undefined);
+        if (decision.action === "start" && rules.isTemporaryFile(claim)) {
+          // The measurement may not show the space of removed files yet.
+          const freeBytes = Math.max(freedBytes, (await this.#ports.measureFreeBytes()) ?? Infinity);
+          signal.throwIfAborted();
+          changed = this.#change.promise;
+          decision = this.#decide(claim, freeBytes);
+          if (decision.action === "cancel") freedBytes ||= freeBytes + rules.bytesOf(decision.others.filter((one) => one.isWritten));
+        }
+        if (decision.action === "refuse") throw this.#noSpace(decision.reason);
+        if (decision.action === "start") return void this.#holders.add(claim);
+        await changed;
+      }
+    } finally {
+      signal.removeEventListener("abort", this.#notify);
+      this.#queue.delete(claim);
+      this.#notify();
+      this.#watch();
+    }
+  }
+
+  /** The claim's temporary file is complete. */
+  written(claim: Claim, bytes = claim.bytes): void {
+    Object.assign(claim, { isWritten: true, bytes });
+    this.#notify();
+    this.#store?.wake();
+  }
+
+  /** Calling it again does nothing. */
+  release(claim: Claim): void {
+    if (!this.#holders.delete(claim) && !this.#queue.delete(claim)) return;
+    if (claim.kind !== "reader") this.#notify();
+    this.#store?.wake();
+  }
+
+  /** @throws MvccError "mvcc/no-space" if a copy for a peer would not fit, even in the place of all other files. */
+  async checkSpaceForPeer(bytes: number): Promise<void> {
+    const takenBytes = rules.bytesOf([...this.#holders].filter(rules.isTemporaryFile));
+    const shortage = findShortage("copy", bytes, ((await this.#ports.measureFreeBytes()) ?? Infinity) + takenBytes);
+    if (shortage !== undefined) throw this.#noSpace(shortage);
+  }
+
+  #decide(claim: Claim, freeBytes: number | undefined): rules.Decision<Claim> {
+    const request = this.#queue.get(claim) ?? { since: claim.since ?? this.#delayed, blockers: [], blockedAtMs: 0 };
+    this.#queue.set(claim, request);
+    const queue = Array.from(this.#queue, ([use, { since, blockers }]) => ({
+      use,
+      isBlocked: blockers.length > 0,
+      delay: this.#delaySince(since),
+    }));
+    const decision = rules.decide(claim, { holders: [...this.#holders], queue, freeBytes });
+    if (request.blockers.length === 0) request.blockedAtMs = this.#ports.clock.monotonicMs();
+    else if (decision.action === "start" && claim.kind === "defragmentation") this.#notify();
+    request.blockers = decision.others;
+    if (decision.action === "cancel") for (const other of decision.others) this.#cancel(other, decision.reason);
+    this.#watch();
+    return decision;
+  }
+
+  readonly #notify = (): void => {
+    this.#change.resolve();
+    this.#change = Promise.withResolvers();
+  };
+
+  /** Counts the delay up to now, and keeps the reviews going while they are needed. */
+  #watch(): void {
+    if (this.#store === undefined) return;
+    const [last, now] = [this.#counted, { ms: this.#ports.clock.monotonicMs(), bytes: this.#store.usedBytes() }];
+    const { ms, bytes } = this.#delayed;
+    if (last !== undefined) this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
+    const waits = this.#waits();
+    const isDelaying = waits.some(({ claim, blockers }) => !claim.purpose && blockers.some(({ purpose }) => purpose));
+    this.#counted = isDelaying ? now : undefined;
+    if (waits.length > 0 || this.#usesSpace()) this.#timer ??= this.#ports.clock.after(reviewMs, () => this.#review());
+  }
+
+  #review(): void {
+    this.#timer = undefined;
+    this.#store?.wake();
+    this.#watch();
+    const atMs = this.#ports.clock.monotonicMs();
+    for (const { claim, request, blockers } of this.#waits()) {
+      const [delay, waitedMs] = [this.#delaySince(request.since), atMs - request.blockedAtMs];
+      const pressed = blockers.filter((one) => !claim.purpose && one.press && rules.pressureOn(one, delay));
+      if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
+      const holder = blockers.find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
+      const { client, purpose } = holder;
+      if (client !== undefined && !claim.purpose) this.slowClient = { client, delayMs: waitedMs, atMs };
+      if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
+        const fields = { waiter: claim.kind, holder: holder.kind, purpose, client, waited: formatGoDuration(waitedMs) };
+        this.#ports.logger[client === undefined ? "info" : "warn"](`a ${claim.kind} waits for the database file`, fields);
+        request.logged = holder;
+      }
+      for (const one of pressed) if (this.#holders.has(one)) one.press?.(rules.pressureOn(one, delay) ?? "spill");
+      // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
+      if (claim.purpose && !purpose && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
+    }
+    this.#notify();
+    if (!this.#isMeasuring && this.#usesSpace()) void this.#reviewSpace();
+  }
+
+  async #reviewSpace(): Promise<void> {
+    this.#isMeasuring = true;
+    const freeBytes = (await this.#ports.measureFreeBytes()) ?? Infinity;
+    this.#isMeasuring = false;
+    const evicted = this.#store && rules.findEvicted([...this.#holders], freeBytes, this.#store.fileBytes());
+    if (evicted !== undefined) this.#cancel(evicted, "the disk is nearly full");
+  }
+
+  #usesSpace(): boolean {
+    return [...this.#holders].some((one) => one.kind === "live" || rules.isTemporaryFile(one));
+  }
+
+  #waits(): { claim: Claim; request: Request; blockers: Claim[] }[] {
+    const isThere = (one: Claim): boolean => this.#queue.has(one) || (this.#holders.has(one) && !one.isWritten);
+    const all = Array.from(this.#queue, ([claim, request]) => ({ claim, request, blockers: request.blockers.filter(isThere) }));
+    return all.filter(({ blockers }) => blockers.length > 0);
+  }
+
+  #delaySince(since: Delayed): rules.Delay {
+    const added = (part: keyof Delayed): number => this.#delayed[part] - Math.max(since[part], this.#forgiven[part]);
+    const bytesMax = rules.growthBytesMax(this.#store?.usedBytes() ?? 0, this.#options.quotaBytes ?? Infinity);
+    return { ms: added("ms"), growth: added("bytes") / bytesMax };
+  }
+
+  #cancel(claim: Claim, cause: string): void {
+    const { kind, purpose, client } = claim;
+    if (!this.#cancelled.has(claim) && kind !== "compaction-rewrite") {
+      this.#ports.logger.warn("gave up a copy of the database to free its space", { kind, purpose, client, cause });
+    }
+    this.#cancelled.add(claim);
+    claim.cancel?.(this.#noSpace(`the copy was given up to free its space, because ${cause}`));
+  }
+
+  #noSpace(reason: string): MvccError {
+    return new MvccError({ code: "mvcc/no-space", path: this.#options.path, reason });
+  }
+}

@@ -1,0 +1,151 @@
+// Who may use the database file, and who waits for whom. These functions are pure; `FileOwner` carries their decisions out.
+import type { CopyPurpose } from "../mvcc.js";
+import { findShortage, floorBytes } from "./space.js";
+
+export type Kind =
+  /** Reads the history at `revision`. */
+  | "reader"
+  /** These open the file by its name. All but the scrub need its rows to stay as they are. */
+  | "scrub"
+  | "copy"
+  | "stream"
+  | "live"
+  /** The rest of a slow client's response or stream, in a temporary file. */
+  | "spill"
+  /** These ask before each slice, and hold nothing in between. */
+  | "compaction"
+  | "conversion"
+  | "defragmentation"
+  /** The new file of a defragmentation, and that of a compaction. */
+  | "rewrite"
+  | "compaction-rewrite";
+
+export type Use = Readonly<{
+  kind: Kind;
+  /** Absent for the member's own work. */
+  purpose?: CopyPurpose;
+  revision?: number;
+  /** The size of what it writes or sends. */
+  bytes?: number;
+  /** Its temporary file is complete, so it holds only disk space. */
+  isWritten?: boolean;
+}>;
+
+/** What copies and clients have cost a request so far. `growth` is that of the database, as a share of `growthBytesMax`. */
+export type Delay = Readonly<{ ms: number; growth: number }>;
+
+export type Situation<U> = Readonly<{
+  holders: readonly U[];
+  /** The requests in their order. `isBlocked`: it was last told to wait. */
+  queue: readonly Readonly<{ use: U; isBlocked: boolean; delay: Delay }>[];
+  freeBytes: number | undefined;
+}>;
+
+/** `others` are in the way. After "cancel" they are ended, and the request is decided again when they are gone. */
+export type Decision<U> = Readonly<{ action: "start" | Conflict; others: readonly U[]; reason: string }>;
+type Conflict = "wait" | "refuse" | "cancel";
+
+/** After this delay, the rest of a slow client's response goes to a spill file. */
+export const spillAfterMs = 2000;
+/** A transfer may hold the file this long, and for the time that its size takes at 10 MB/s. */
+const heldMsMin = 30_000;
+/** After this delay, new copies for clients wait for the delayed work, but at most for `turnMsMax`. */
+const starvedMs = 60_000;
+export const turnMsMax = 300_000;
+/** No further spill file is begun beyond either of these. */
+const spillsMax = 256;
+const spilledBytesMax = 2 * 1024 * 1024 * 1024;
+
+const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
+const dispensable = { "compaction-rewrite": "cancel" } as const;
+
+/** What a request does about each kind of holder. All other pairs run side by side. */
+const conflicts: Readonly<Partial<Record<Kind, Partial<Record<Kind, Conflict>>>>> = {
+  scrub: dispensable,
+  stream: dispensable,
+  copy: { ...dispensable, copy: "wait" },
+  live: { ...dispensable, live: "refuse" },
+  compaction: { ...copies("wait"), rewrite: "wait", reader: "wait" },
+  conversion: { ...copies("wait"), rewrite: "wait", "compaction-rewrite": "wait" },
+  defragmentation: { ...copies("wait"), scrub: "wait", ...dispensable },
+  "compaction-rewrite": { ...copies("refuse"), scrub: "refuse", rewrite: "refuse", "compaction-rewrite": "refuse" },
+};
+
+export function decide<U extends Use>(request: U, situation: Situation<U>): Decision<U> {
+  const holding = (conflict: Conflict) => situation.holders.filter((one) => conflictOf(request, one) === conflict);
+  const decisions: Decision<U>[] = [
+    { action: "refuse", others: holding("refuse"), reason: "the file is in use" },
+    { action: "wait", others: holding("wait"), reason: "the file is in use" },
+    { action: "wait", others: requestsAhead(request, situation), reason: "other requests come first" },
+    { action: "cancel", others: holding("cancel"), reason: `a ${request.kind} needs the file` },
+  ];
+  return decisions.find(({ others }) => others.length > 0) ?? decideSpace(request, situation);
+}
+
+function conflictOf(request: Use, holder: Use): Conflict | undefined {
+  if (holder.isWritten === true) return undefined;
+  if (holder.kind === "reader" && (holder.revision ?? 0) >= (request.revision ?? 0)) return undefined;
+  // A quorum may depend on a peer's copy.
+  if (holder.kind === "copy" && request.purpose === "peer" && holder.purpose !== "peer") return undefined;
+  return conflicts[request.kind]?.[holder.kind];
+}
+
+function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<U>): U[] {
+  const isClientCopy = request.purpose === "client" && (request.kind === "copy" || request.kind === "stream");
+  const place = queue.findIndex(({ use }) => use === request);
+  const ahead = queue.filter(({ use, isBlocked, delay }, at) => {
+    if (use.kind === "copy" && request.kind === "copy") {
+      return (use.purpose === "peer") === (request.purpose === "peer") ? at < place : use.purpose === "peer";
+    }
+    // Neither readers in a row nor overlapping ones may starve maintenance.
+    const isNext = use.kind === "defragmentation" && isBlocked && !holders.some((one) => conflictOf(use, one));
+    const isStarved = ["compaction", "defragmentation"].includes(use.kind) && (delay.ms >= starvedMs || delay.growth >= 1);
+    return isClientCopy ? isNext || isStarved : isNext && request.kind === "scrub";
+  });
+  return ahead.map(({ use }) => use);
+}
+
+/** A rewrite applies `reserveFor` in the store thread instead, before each slice. */
+function decideSpace<U extends Use>(request: U, { holders, freeBytes = Infinity }: Situation<U>): Decision<U> {
+  const { kind, purpose, bytes = 0 } = request;
+  const start = { action: "start", others: [], reason: "nothing is in the way" } as const;
+  if (kind !== "copy" && kind !== "spill") return start;
+  const spills = holders.filter((one) => one.kind === "spill");
+  if (kind === "spill" && (spills.length >= spillsMax || bytesOf(spills) >= spilledBytesMax)) {
+    return { action: "refuse", others: spills, reason: "there are too many spill files" };
+  }
+  const promisedBytes = bytesOf(holders.filter((one) => isTemporaryFile(one) && one.isWritten !== true));
+  const shortage = findShortage(kind, bytes, freeBytes - promisedBytes);
+  if (shortage === undefined) return start;
+  const others = holders.filter((one) => purpose === "peer" && one.purpose !== "peer" && takesSpace(one));
+  return others.length > 0 && findShortage(kind, bytes, freeBytes + bytesOf(others)) === undefined
+    ? { action: "cancel", others, reason: "another member needs a copy of the database" }
+    : { action: "refuse", others: [], reason: shortage };
+}
+
+/** The holder that is given up next, because estimates were too low or others have filled the disk. A peer's copy is the last. */
+export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: number, fileBytes: number): U | undefined {
+  const short = holders.filter(({ kind, bytes = 0 }) => {
+    if (kind !== "live") return (kind === "copy" || kind === "spill") && freeBytes < floorBytes[kind];
+    // New pages pile up in SQLite's log, and the next checkpoint needs their space again. As much is left for further writes.
+    return fileBytes > bytes && freeBytes < floorBytes.copy + 2 * (fileBytes - bytes);
+  });
+  return short.findLast(({ kind }) => kind !== "copy") ?? short.findLast(({ purpose }) => purpose !== "peer") ?? short.at(-1);
+}
+
+/** What a holder that waits for its client has to do about the delay that it causes. "end" applies if it cannot spill. */
+export function pressureOn({ bytes = 0 }: Use, { ms, growth }: Delay): "spill" | "end" | undefined {
+  if (ms >= heldMsMax(bytes) || growth >= 1) return "end";
+  return ms >= spillAfterMs || growth >= 0.5 ? "spill" : undefined;
+}
+
+export const heldMsMax = (bytes: number): number => heldMsMin + bytes / 10_000;
+
+/** How much the database may grow while clients delay a compaction: 64 MiB or a quarter, but only half of the quota's rest. */
+export function growthBytesMax(usedBytes: number, quotaBytes: number): number {
+  return Math.max(2 ** 20, Math.min(Math.max(2 ** 26, usedBytes / 4), (quotaBytes - usedBytes) / 2));
+}
+
+export const isTemporaryFile = ({ kind }: Use): boolean => kind === "copy" || kind === "spill";
+export const takesSpace = ({ kind }: Use): boolean => kind in floorBytes;
+export const bytesOf = (uses: readonly Use[]): number => uses.reduce((sum, { bytes = 0 }) => sum + bytes, 0);

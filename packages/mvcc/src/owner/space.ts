@@ -1,0 +1,33 @@
+import { formatGoBytes } from "@quorate/common";
+
+const mebibyte = 1024 * 1024;
+
+/** The free space that each kind of temporary file leaves. The more dispensable it is, the earlier it yields. */
+export const floorBytes = {
+  /** Twice the amount below which a member refuses writes. */
+  copy: 16 * mebibyte,
+  rewrite: 16 * mebibyte,
+  "compaction-rewrite": 256 * mebibyte,
+  spill: 256 * mebibyte,
+  cache: 1024 * mebibyte,
+} as const;
+
+/** The free space that must remain beside a new file. A larger one takes longer, so it leaves more for the writes meanwhile. */
+export function reserveFor(kind: keyof typeof floorBytes, bytes: number): number {
+  // An almost empty database must be able to give its space back on a full disk.
+  if (kind === "rewrite" && bytes < mebibyte) return mebibyte;
+  return floorBytes[kind] + Math.ceil(Math.min(bytes / 8, 128 * mebibyte));
+}
+
+/** The free space that a copy of the database needs, whether it is made or received. */
+export function spaceForCopy(bytes: number): number {
+  return bytes + reserveFor("copy", bytes);
+}
+
+/** @returns why a new file does not fit, if it does not. Unknown free space counts as enough. */
+export function findShortage(kind: "copy" | "spill", bytes: number, freeBytes = Infinity): string | undefined {
+  const neededBytes = Math.ceil(bytes + reserveFor(kind, bytes));
+  if (freeBytes >= neededBytes) return undefined;
+  const what = kind === "copy" ? "a copy of the database" : "a spill file";
+  return `${what} needs ${formatGoBytes(neededBytes)} of free space, and the disk has ${formatGoBytes(Math.max(0, freeBytes))}`;
+}

@@ -1,0 +1,107 @@
+import { expect, it } from "vitest";
+import { type Decision, decide, findEvicted, growthBytesMax, type Situation, type Use } from "../../src/owner/rules.js";
+
+const mebibyte = 2 ** 20;
+const bytes = 80 * mebibyte;
+const copyFor = (purpose: "peer" | "backup" | "client"): Use => ({ kind: "copy", purpose, bytes });
+const holdable: Use[] = [
+  { kind: "reader", revision: 4, purpose: "client" },
+  { kind: "reader", revision: 5 },
+  { kind: "scrub" },
+  copyFor("peer"),
+  copyFor("backup"),
+  copyFor("client"),
+  { ...copyFor("client"), isWritten: true },
+  { kind: "stream", purpose: "client" },
+  { kind: "live", purpose: "peer", bytes },
+  { kind: "spill", purpose: "client", bytes },
+  { kind: "compaction-rewrite", bytes },
+  { kind: "rewrite", bytes },
+];
+const maintenance: Use[] = [{ kind: "compaction", revision: 5 }, { kind: "defragmentation" }, { kind: "conversion" }];
+// The request for a rewrite is that of its defragmentation.
+const requests = [...holdable.filter((use) => !use.isWritten && use.kind !== "rewrite"), ...maintenance].map((use) => ({ ...use }));
+const queued = (use: Use, ms = 0) => ({ use, isBlocked: true, delay: { ms, growth: 0 } });
+const queues = [
+  [],
+  [queued(copyFor("client"))],
+  [queued(copyFor("peer"))],
+  [queued({ kind: "defragmentation" })],
+  [queued({ kind: "compaction" }, 60_000)],
+];
+const holderSets = Array.from({ length: 2 ** holdable.length }, (_, bits) => holdable.filter((_, at) => bits & (1 << at)))
+  .filter((holders) => process.env.QUORATE_TESTS !== "quick" || holders.length <= 3);
+
+type Case = Situation<Use> & Decision<Use> & { request: Use; starts: boolean; freeBytes: number };
+const among = (kinds: string) => {
+  const set = new Set(kinds.split(" "));
+  return (use: Use): boolean => set.has(use.kind) && use.isWritten !== true;
+};
+const needsRows = among("copy stream live rewrite");
+const opensFile = among("copy stream live scrub");
+const changesRows = among("compaction conversion compaction-rewrite");
+const replacesFile = among("defragmentation compaction-rewrite");
+const writesFile = among("copy spill");
+const isMaintenance = among("compaction conversion defragmentation");
+const isOptional = among("compaction-rewrite spill");
+
+/** Each returns true for a violation. */
+const violations: Record<string, (one: Case) => boolean> = {
+  "rows change under a copy": (c) => c.starts && changesRows(c.request) && c.holders.some(needsRows),
+  "a compaction overtakes a reader": (c) => c.starts && c.request.kind === "compaction" && c.holders.some(({ revision }) => revision === 4),
+  "an open file is replaced": (c) => c.starts && replacesFile(c.request) && c.holders.some(opensFile),
+  "a compaction's rewrite does not yield": (c) =>
+    c.starts && (opensFile(c.request) || replacesFile(c.request)) && c.holders.some(({ kind }) => kind === "compaction-rewrite"),
+  "a reader does not start": (c) => c.request.kind === "reader" && !c.starts,
+  "a current reader is in the way": (c) => c.others.some(({ revision }) => revision === 5),
+  "a peer waits for anyone but a peer": (c) => c.request.purpose === "peer" && c.action === "wait" && c.others.some(({ purpose }) => purpose !== "peer"),
+  "a peer is cancelled": (c) => c.action === "cancel" && c.others.some(({ purpose }) => purpose === "peer"),
+  "anyone but a peer cancels needed work": (c) => c.action === "cancel" && c.request.purpose !== "peer" && !c.others.every(isOptional),
+  "a peer lacks space that a client has": (c) =>
+    c.action === "refuse" && c.request.kind === "copy" && c.request.purpose === "peer" && c.freeBytes >= 26 * mebibyte &&
+    c.holders.some((use) => use.purpose === "client" && use.bytes !== undefined),
+  "space is promised twice": (c) =>
+    c.starts && writesFile(c.request) && c.freeBytes < bytes * (1 + c.holders.filter(writesFile).length) + 16 * mebibyte,
+  "maintenance is refused": (c) => isMaintenance(c.request) && c.action === "refuse",
+  "maintenance waits for a request, which could close a cycle": (c) => isMaintenance(c.request) && c.others.some((use) => !c.holders.includes(use)),
+  "optional work waits": (c) => isOptional(c.request) && c.action === "wait",
+  "a client's copy passes a starved compaction": (c) =>
+    c.starts && opensFile(c.request) && c.request.purpose === "client" && c.queue.some(({ delay }) => delay.ms > 0),
+  "it waits for nobody, or for itself": (c) => c.action === "wait" && (c.others.length === 0 || c.others.includes(c.request)),
+  "it does not start alone": (c) => !c.starts && c.holders.length + c.queue.length === 1 && c.freeBytes > 5 * bytes,
+};
+
+it.each([1, 50, 110, 400, 10_000])("keeps the invariants for all holders and requests with %i MiB free", (free) => {
+  const [freeBytes, actions, checks] = [free * mebibyte, new Set<string>(), Object.entries(violations)];
+  for (const request of requests) {
+    for (const ahead of queues) {
+      const queue = [...ahead, queued(request)];
+      for (const holders of holderSets) {
+        const { action, others, reason } = decide(request, { holders, queue, freeBytes });
+        const one = { request, holders, queue, freeBytes, action, others, reason, starts: action === "start" };
+        for (const [name, isViolated] of checks) if (isViolated(one)) expect.fail(`${name}: ${JSON.stringify(one)}`);
+        actions.add(action);
+      }
+    }
+  }
+  expect([...actions].sort()).toEqual(["cancel", "refuse", "start", "wait"]);
+});
+
+it("limits the number and the size of spill files", () => {
+  const spill = (size: number): Use => ({ kind: "spill", bytes: size });
+  const beside = (holders: Use[]) => decide(spill(1), { holders, queue: [], freeBytes: undefined }).action;
+  const cases = [Array(255).fill(spill(1)), Array(256).fill(spill(1)), [spill(2 ** 31)]];
+  expect(cases.map(beside)).toEqual(["start", "refuse", "refuse"]);
+});
+
+it("ends a transfer of the live file while the delayed checkpoint still fits, but not while nothing is written", () => {
+  const live: Use = { kind: "live", purpose: "peer", bytes };
+  expect(findEvicted([live], 200 * mebibyte, 2 * bytes)).toBeUndefined();
+  expect(findEvicted([live], 170 * mebibyte, 2 * bytes)).toBe(live);
+  expect(findEvicted([live], 5 * mebibyte, bytes)).toBeUndefined();
+});
+
+it("allows less growth near the quota", () => {
+  const allowed = [10, 1000, 1900, 3000].map((used) => growthBytesMax(used * mebibyte, 2000 * mebibyte) / mebibyte);
+  expect(allowed).toEqual([64, 250, 50, 1]);
+});

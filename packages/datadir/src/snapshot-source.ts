@@ -1,6 +1,7 @@
 import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findDamage } from "@quorate/mvcc";
+import { hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
@@ -8,16 +9,19 @@ import { isOpenInSqlite, lockEtcd } from "./member-locks.js";
 
 /**
  * A path at which a database file can be opened. SQLite creates companion files beside a database
- * even to read it, so one of ours in a read-only place is copied, with its `-wal` file.
+ * even to read it, so one of ours in a read-only place is copied, with its `-wal` file. One whose `-wal`
+ * file does not belong to it is copied alone.
  * @param scratch gives a directory for the copy, which the caller removes.
  * @throws DatadirError.
  */
 export function readablePath(path: string, scratch: () => string): string {
-  if (!isOwnDatabase(path) || isWritable(dirname(path)) || isOpenInSqlite(path)) return path;
+  if (!isOwnDatabase(path)) return path;
+  const isForeign = hasForeignLog(path);
+  if ((!isForeign && isWritable(dirname(path))) || isOpenInSqlite(path)) return path;
   const copy = join(scratch(), "source.db");
   try {
     copyFileSync(path, copy);
-    if (existsSync(`${path}-wal`)) copyFileSync(`${path}-wal`, `${copy}-wal`);
+    if (!isForeign && existsSync(`${path}-wal`)) copyFileSync(`${path}-wal`, `${copy}-wal`);
   } catch (error) {
     throw asDatadirError(error, path);
   }
@@ -86,6 +90,6 @@ export function lacksCompanion(path: string): boolean {
   return (
     isOwnDatabase(path) &&
     !endsWithDigest(path) &&
-    (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0
+    ((statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0 || hasForeignLog(path))
   );
 }

@@ -10,6 +10,7 @@ import { BodyReader } from "./body/read/reader.js";
 import { aroundCheckpoints, behind } from "./body/threads/barriers.js";
 import { removeStaleBackups } from "./body/file/files.js";
 import { setForeignLogAside } from "./body/file/foreign-log.js";
+import { exemptLogIndexFromCopyOnWrite } from "./body/file/log-index.js";
 import { openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
@@ -67,6 +68,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
   const owner = new FileOwner(options, { ...ports, measureFreeBytes });
   const backups = new Backups({ path, owner, runtime, telemetry, ports });
   withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
+  exemptLogIndexFromCopyOnWrite(path);
   const store = new ReplaceableStore(path, {
     open: (found) => {
       current = openStore(options, ports, { runtime, owner, telemetry, backups, fatal, ...found });

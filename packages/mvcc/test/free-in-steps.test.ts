@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { closeSync, fstatSync, linkSync, openSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, ftruncateSync, linkSync, openSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { Clock } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
 import { DatabaseFile } from "../src/body/file/database-file.js";
-import { freedStepBytes, freeInSteps, reopenRemoved } from "../src/body/file/free-in-steps.js";
+import { freedStepBytes, freeInSteps, reopenRemoved, safeFileSystems } from "../src/body/file/free-in-steps.js";
 import { realClock, removeScratch, scratchDirectory } from "./support/open.js";
 
 afterEach(removeScratch);
@@ -27,8 +27,16 @@ const noting = (waited: () => void): Clock => ({
   },
 });
 
-// Only Linux can tell that nobody else has a file open, and not on overlayfs.
-describe.runIf(process.platform === "linux" && statfsSync(tmpdir()).type !== 0x794c7630)(
+it.runIf(process.platform === "linux")("does not reopen a file on a file system that is not known to be safe", async () => {
+  const path = `/dev/shm/quorate-${process.pid}`;
+  const descriptor = openSync(path, "wx");
+  rmSync(path);
+  ftruncateSync(descriptor, fileBytes);
+  expect(await reopenRemoved(descriptor)).toBeUndefined();
+  closeSync(descriptor);
+});
+
+describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSync(tmpdir()).type))(
   "a replaced database file",
   () => {
     it("shrinks in steps, with a rest after each", async () => {

@@ -30,7 +30,7 @@ export async function adoptReceived(
       replaceDatabase({ path: databasePath, by: path });
     }
   }
-  purgeReceived(databasePath);
+  purgeReceived(databasePath, ports.logger);
 }
 
 /**

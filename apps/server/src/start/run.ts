@@ -1,6 +1,7 @@
 import { assert, type LogIndex } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
+import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { restartingMark, restoreAdvice } from "../features/integrity/damage-response.js";
 import { loadMigration } from "../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";
@@ -102,6 +103,7 @@ class Start {
         return "done";
       case "lock":
         await host.lock();
+        setForeignLogAside(settings.databasePath, ports.logger);
         await this.#dropForceAfterRestart();
         return "done";
       case "ask":

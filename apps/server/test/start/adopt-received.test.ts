@@ -76,9 +76,10 @@ describe("a start after a crash in the middle of an install", () => {
     const { directory, recover, receive, finished } = await buildInterrupted();
     await receive(40);
     writeFileSync(`${directory}/0000000000000050.snap.db.part`, "half");
+    writeFileSync(`${directory}/monday.snap.db`, "an operator's snapshot");
     const member = await recover();
     expect([member.state.mvcc.applied, member.core.facts().commit]).toEqual([{ index: 40, term }, 40]);
-    expect(readdirSync(directory).filter((name) => name.includes("snap.db"))).toEqual([]);
+    expect(readdirSync(directory).filter((name) => name.includes("snap.db"))).toEqual(["monday.snap.db"]);
     await finished(member.stop());
   });
 

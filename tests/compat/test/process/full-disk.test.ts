@@ -1,5 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { closeSync, openSync, rmSync, writeSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
@@ -8,7 +10,7 @@ import { mountDisk } from "./mount-disk.js";
 const etcdctl = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 
 function fill(path: string): void {
-  const file = openSync(path, "w");
+  const file = openSync(path, "a");
   try {
     for (const piece = new Uint8Array(4096); ; ) writeSync(file, piece);
   } catch (error) {
@@ -18,9 +20,12 @@ function fill(path: string): void {
   }
 }
 
-it("a member whose disk is full starts, serves reads, refuses writes, and takes them when there is room", async (context) => {
-  const disk = mountDisk();
-  if (disk === undefined) return context.skip("only root can make a small disk");
+const fileSystems = ["tmpfs", "btrfs", "xfs"];
+const needs = (type: string): string => `only root can make a small ${type}, with its mkfs and a loop device`;
+
+it.for(fileSystems)("a member whose %s is full starts, serves reads, refuses writes, and takes them when there is room", async (type, context) => {
+  const disk = mountDisk(type);
+  if (disk === undefined) return context.skip(needs(type));
   await using member = await MemberProcess.launch({
     flags: [`--data-dir=${disk}/data`],
     explained: [/the disk is full/],
@@ -46,7 +51,7 @@ it("a member whose disk is full starts, serves reads, refuses writes, and takes 
     expect(ctl("get", "a")).toBe("a\n1\n");
     expect(ctl("put", "b", "2")).toContain("etcdserver: mvcc: database space exceeded");
     const full = "the disk is full; writes are refused until there is room";
-    while (member.log.split(full).length <= starts) await new Promise((resolve) => setTimeout(resolve, 10));
+    while (member.log.split(full).length <= starts) await setTimeout(10);
     rmSync(`${disk}/others`);
     while (ctl("put", "b", "2") !== "OK\n") expect(member.isRunning).toBe(true);
     // The next start keeps spare room again.
@@ -54,6 +59,30 @@ it("a member whose disk is full starts, serves reads, refuses writes, and takes 
     member.start();
     await member.waitForPort(member.clientPort);
     expect(ctl("get", "b")).toBe("b\n2\n");
+  }
+});
+
+it.for(fileSystems)("a member outlasts another program that keeps its %s full", async (type, context) => {
+  const disk = mountDisk(type);
+  if (disk === undefined) return context.skip(needs(type));
+  await using member = await MemberProcess.launch({ flags: [`--data-dir=${disk}/data`], explained: [/the disk is full/] });
+  const call = async (path: string, body: object): Promise<boolean> =>
+    (await fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).ok;
+  const put = () => call("kv/put", { key: "aw==", value: randomBytes(30_000).toString("base64") });
+  // The second round has the files that a defragmentation has made.
+  for (const _ of [1, 2]) {
+    if (type === "btrfs") expect(String(execFileSync("lsattr", [`${disk}/data/member/snap/db-shm`]))).toMatch(/^\S*C/);
+    expect(await put()).toBe(true);
+    for (let turn = 0; turn < 16; turn++) {
+      fill(`${disk}/others`);
+      spawnSync("sync", ["-f", disk]); // After that, a change to a mapped page needs space again.
+      await setTimeout(250);
+    }
+    expect(await call("kv/range", { key: "aw==", serializable: true })).toBe(true);
+    rmSync(`${disk}/others`);
+    spawnSync("sync", ["-f", disk]);
+    while (!(await put())) await setTimeout(100);
+    expect(await call("maintenance/defragment", {})).toBe(true);
   }
 });
 

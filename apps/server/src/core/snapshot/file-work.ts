@@ -53,15 +53,11 @@ export const blockingFileWork: FileWork = {
     }
   },
   remove: async (path) => rmSync(path, { force: true }),
-  removeAll: async (directory, isUnwanted) => removeAllNow(directory, isUnwanted),
+  async removeAll(directory, isUnwanted) {
+    const paths = readdirSync(directory).map((name) => join(directory, name));
+    for (const path of paths.filter(isUnwanted)) rmSync(path, { force: true });
+  },
 };
-
-/** Removes files of a directory in this thread. */
-export function removeAllNow(directory: string, isUnwanted: (path: string) => boolean): void {
-  for (const name of readdirSync(directory)) {
-    if (isUnwanted(join(directory, name))) rmSync(join(directory, name), { force: true });
-  }
-}
 
 /** Operations run in Node's thread pool, one after the other. Only `close` waits for a sync. */
 export function backgroundFileWork(): FileWork {

@@ -1,7 +1,7 @@
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { free, type LogIndex } from "@quorate/common";
-import { type FileWork, removeAllNow } from "./file-work.js";
+import { existsSync, readdirSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { free, type Logger, type LogIndex } from "@quorate/common";
+import type { FileWork } from "./file-work.js";
 
 /**
  * Bytes that are written between two syncs: the last sync is short then, and so is the wait of
@@ -21,13 +21,16 @@ export function receivedPath(databasePath: string, index: LogIndex): string {
 
 /** Whether a file is a received database, complete or not. */
 export function isReceived(path: string): boolean {
-  return path.endsWith(suffix) || path.endsWith(partSuffix);
+  return /^[\da-f]{16}\.snap\.db(\.part)?$/.test(basename(path));
 }
 
 /** Removes the received databases beside this member's own, at a start. */
-export function purgeReceived(databasePath: string): void {
+export function purgeReceived(databasePath: string, logger: Logger): void {
   const directory = dirname(databasePath);
-  if (existsSync(directory)) removeAllNow(directory, isReceived);
+  for (const name of existsSync(directory) ? readdirSync(directory).filter(isReceived) : []) {
+    rmSync(join(directory, name), { force: true });
+    logger.info("removed a temporary file of an earlier process", { path: join(directory, name) });
+  }
 }
 
 /**

@@ -26,6 +26,7 @@ import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 import { type FileCalls, openScratch, SharedFile } from "./file-calls.js";
+import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 
 // Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.
 
@@ -335,6 +336,7 @@ export function replaceFile({ path, by }: { path: string; by: string }): void {
   letGo(old);
   syncDirectoryOf(path);
   if (dirname(by) !== dirname(path)) syncDirectoryOf(by);
+  exemptLogIndexFromCopyOnWrite(path);
 }
 
 /** Waits until a file that nobody has open is on disk, its name included. */

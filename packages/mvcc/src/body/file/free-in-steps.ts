@@ -2,7 +2,7 @@ import { fstatSync } from "node:fs";
 import { type FileHandle, open, statfs } from "node:fs/promises";
 import { constants } from "node:os";
 import type { Clock } from "@quorate/common";
-import { loadSystemCalls, type SystemCall } from "@quorate/common/internal";
+import { loadSystemCalls } from "@quorate/common/internal";
 
 /** Freed at a time. The disk then has this many times as long for other work. */
 export const freedStepBytes = 16 * 1024 * 1024;
@@ -11,20 +11,23 @@ const restFactor = 2;
 const closing = { waitMs: 100, waitsMax: 20 };
 /** Linux's `F_SETSIG`, `F_SETLEASE`, `F_WRLCK` and `F_UNLCK`. */
 const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
-/** A lease on overlayfs does not see mappings, or programs that have opened the file in the upper directory. */
-const overlayFileSystem = 0x794c7630;
-
-let fcntl: SystemCall | undefined;
+/**
+ * ext4, XFS and btrfs. Elsewhere a lease may miss other readers (overlayfs, NFS), or a descriptor may be reopened
+ * by its name, which is now that of the new database (FUSE, 9p).
+ */
+export const safeFileSystems: readonly number[] = [0xef53, 0x58465342, 0x9123683e];
 
 /** @returns a writable handle if this is a large file that has lost its last name, and `freeInSteps` can work. */
 export async function reopenRemoved(descriptor: number): Promise<FileHandle | undefined> {
   try {
-    const { nlink, size } = fstatSync(descriptor);
+    const { nlink, size, dev, ino } = fstatSync(descriptor);
     if (nlink > 0 || size <= freedStepBytes) return undefined;
     const path = `/proc/self/fd/${descriptor}`;
-    if ((await statfs(path)).type === overlayFileSystem) return undefined;
-    fcntl ??= loadSystemCalls(import.meta.url).call("int fcntl(int, int, int)");
-    return await open(path, "r+");
+    if (!safeFileSystems.includes((await statfs(path)).type >>> 0)) return undefined;
+    loadSystemCalls(import.meta.url);
+    const file = await open(path, "r+");
+    const reopened = await file.stat();
+    return reopened.nlink === 0 && reopened.dev === dev && reopened.ino === ino ? file : void (await file.close());
   } catch {
     return undefined; // This is not Linux, or the optional package is missing.
   }
@@ -51,14 +54,18 @@ export async function freeInSteps(file: FileHandle, clock: Clock): Promise<void>
   }
 }
 
-/** Linux grants a write lease only to a file's single opener. The signal for its loss must be one that is ignored. */
-function isOnlyOpener(descriptor: number): boolean {
+/**
+ * Linux grants a write lease only to a file's single opener. The signal for its loss must be one that is ignored.
+ * @param meanwhile runs while nobody else can open the file.
+ */
+export function isOnlyOpener(descriptor: number, meanwhile?: () => void): boolean {
   try {
-    return (
-      fcntl?.(descriptor, control.setSignal, constants.signals.SIGURG) === 0 &&
-      fcntl(descriptor, control.setLease, control.exclusive) === 0 &&
-      fcntl(descriptor, control.setLease, control.release) === 0
-    );
+    const fcntl = loadSystemCalls(import.meta.url).call("int fcntl(int, int, int)");
+    fcntl(descriptor, control.setSignal, constants.signals.SIGURG);
+    fcntl(descriptor, control.setLease, control.exclusive);
+    meanwhile?.();
+    fcntl(descriptor, control.setLease, control.release);
+    return true;
   } catch {
     return false;
   }

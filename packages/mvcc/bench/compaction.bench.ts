@@ -14,14 +14,18 @@ const [warmCycles, cycles, checkpointsPerCycle] = [2, 3, 5];
 /** Megabytes written, write operations, and CPU milliseconds. */
 function counters(): number[] {
   const { dev } = statSync(root);
-  const stat = readFileSync(`/sys/dev/block/${(dev >> 8) & 0xfff}:${dev & 0xff}/stat`, "utf8").trim().split(/\s+/);
+  const stat = readFileSync(`/sys/dev/block/${(dev >> 8) & 0xfff}:${dev & 0xff}/stat`, "utf8")
+    .trim()
+    .split(/\s+/);
   const { user, system } = process.cpuUsage();
   return [(Number(stat[6]) * 512) / 1e6, Number(stat[4]), (user + system) / 1000];
 }
 
 async function measure(name: string, options: Partial<MvccOptions>): Promise<void> {
   const [directory, data] = [mkdtempSync(`${root}/quorate-bench-`), new DataGenerator(1)];
-  const values = Array.from({ length: 100 }, () => data.value({ bytes: data.int(2000, 5000), kind: kind as ValueKind }));
+  const values = Array.from({ length: 100 }, () =>
+    data.value({ bytes: data.int(2000, 5000), kind: kind as ValueKind }),
+  );
   // Timers would make the counts depend on the speed of the machine.
   const store = openMvcc({ path: `${directory}/db`, checkpointIntervalMs: 1e9, compactionSleepMs: 0, ...options });
   const apply = (change: (transaction: WriteTransaction) => void): void => {
@@ -29,7 +33,8 @@ async function measure(name: string, options: Partial<MvccOptions>): Promise<voi
     change(transaction);
     transaction.commit();
   };
-  const put = (n: number) => apply((one) => one.put({ key: Buffer.from(`/pods/${n}`), value: data.pick(values), lease: undefined }));
+  const put = (n: number) =>
+    apply((one) => one.put({ key: Buffer.from(`/pods/${n}`), value: data.pick(values), lease: undefined }));
   for (let n = 0; n < Number(keys); n++) put(n);
   const sums = { writes: [0, 0, 0], compaction: [0, 0, 0] };
   for (let cycle = -warmCycles; cycle < cycles; cycle++) {
@@ -41,7 +46,8 @@ async function measure(name: string, options: Partial<MvccOptions>): Promise<voi
       last = now;
     };
     for (let part = 0; part < checkpointsPerCycle; part++) {
-      for (let n = 0; n < (Number(keys) * Number(overwrites)) / checkpointsPerCycle; n++) put(order === "same" ? next++ % Number(keys) : data.int(0, Number(keys) - 1));
+      for (let n = 0; n < (Number(keys) * Number(overwrites)) / checkpointsPerCycle; n++)
+        put(order === "same" ? next++ % Number(keys) : data.int(0, Number(keys) - 1));
       await charge("writes");
     }
     apply((one) => one.compact(store.revision));

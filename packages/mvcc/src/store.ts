@@ -263,7 +263,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const lock = new HashLock();
     const shared = { scheduler: this.#scheduler, owner, telemetry: this.#telemetry, lock };
     this.#surveys = new SizeSurveys(this.#scheduler, () => this.#size);
-    const rewriting = { ...shared, surveys: this.#surveys, path: parts.path, guard: parts.guard, size: () => this.#size };
+    const rewriting = {
+      ...shared,
+      surveys: this.#surveys,
+      path: parts.path,
+      guard: parts.guard,
+      size: () => this.#size,
+    };
     const finishedOne = (): void => {
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
@@ -426,7 +432,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   openSnapshot({ oldest = this.#revision, memory = unboundedMemory }: SnapshotOptions = {}): Snapshot {
     const { bounds } = this;
     checkReadable(oldest, bounds);
-    return new StoreSnapshot(this, bounds, { oldest, release: this.#parts.owner.hold({ kind: "reader", revision: oldest }) }, memory);
+    return new StoreSnapshot(
+      this,
+      bounds,
+      { oldest, release: this.#parts.owner.hold({ kind: "reader", revision: oldest }) },
+      memory,
+    );
   }
 
   readAt(revision: Revision): Revision | undefined {
@@ -572,7 +583,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup> {
     await this.flush();
     const { mayWait, purpose = mayWait === true ? "client" : "peer", client } = options ?? {};
-    return this.#backups.make({ ...this.#order(signal, client), purpose, bytes: this.size().inUseBytes + this.head.bytes });
+    return this.#backups.make({
+      ...this.#order(signal, client),
+      purpose,
+      bytes: this.size().inUseBytes + this.head.bytes,
+    });
   }
 
   async liveBackup(): Promise<LiveBackup | undefined> {

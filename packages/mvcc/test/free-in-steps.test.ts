@@ -1,5 +1,15 @@
 import { randomBytes } from "node:crypto";
-import { closeSync, fstatSync, ftruncateSync, linkSync, openSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  fstatSync,
+  ftruncateSync,
+  linkSync,
+  openSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import type { Clock } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
@@ -27,14 +37,17 @@ const noting = (waited: () => void): Clock => ({
   },
 });
 
-it.runIf(process.platform === "linux")("does not reopen a file on a file system that is not known to be safe", async () => {
-  const path = `/dev/shm/quorate-${process.pid}`;
-  const descriptor = openSync(path, "wx");
-  rmSync(path);
-  ftruncateSync(descriptor, fileBytes);
-  expect(await reopenRemoved(descriptor)).toBeUndefined();
-  closeSync(descriptor);
-});
+it.runIf(process.platform === "linux")(
+  "does not reopen a file on a file system that is not known to be safe",
+  async () => {
+    const path = `/dev/shm/quorate-${process.pid}`;
+    const descriptor = openSync(path, "wx");
+    rmSync(path);
+    ftruncateSync(descriptor, fileBytes);
+    expect(await reopenRemoved(descriptor)).toBeUndefined();
+    closeSync(descriptor);
+  },
+);
 
 describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSync(tmpdir()).type))(
   "a replaced database file",

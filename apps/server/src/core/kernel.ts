@@ -204,6 +204,6 @@ export function openKernel(
     leaseExpiry,
     witness,
     conditions,
-    copies: new CopyGate({ state }, options, ports),
+    copies: new CopyGate(state.mvcc, ports.logger),
   };
 }

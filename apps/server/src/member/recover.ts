@@ -56,7 +56,7 @@ export async function recoverMember(
   const { wal, recovered } = await openLog(settings, ports, { isWhole: readsWholeLog });
   try {
     const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
-    purgeReceived(settings.databasePath);
+    purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, mark }, ports);
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
     const mvcc = openMvcc(

@@ -1,3 +1,4 @@
+import { internalsOf } from "@quorate/mvcc/internal";
 import { HeldTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import type { MemoryOptions } from "../../src/core/contract/core-options.js";
@@ -17,7 +18,7 @@ const small = { responseBytes: 400_000, rangeBytes: 100_000, pieceBytes: 20_000,
 /** A member with 2 MB of values, whose clients' unread bytes count against its memory. */
 async function begin(shares: Partial<MemoryOptions> = {}) {
   const calls: (FakeUnary | FakeStream)[] = [];
-  const world = { pressure: "none" as MemoryPressure, turnMs: 0, unsentBytes: 0, mayDrop: false };
+  const world = { pressure: "none" as MemoryPressure, turnMs: 0, unsentBytes: 0, mayDrop: false, freeBytes: 1e12 };
   const unsentBytes = () => calls.reduce((sum, call) => sum + (call.isOver ? 0 : call.queuedBytes), world.unsentBytes);
   const stalled: number[] = [];
   /** As a listener does when `world.mayDrop`: the client with unread bytes is gone. */
@@ -30,6 +31,7 @@ async function begin(shares: Partial<MemoryOptions> = {}) {
   const harness = await mustStart({
     options: { memory: memoryWith({ ...small, ...shares }), heapShareBytes: 10_000 },
     memoryGauge: { pressure: () => world.pressure, unsentBytes, allocated() {}, dropStalled },
+    freeDiskBytes: () => world.freeBytes,
     turnMs: () => world.turnMs,
   });
   for (let i = 0; i < 200; i++) await harness.must("KV/Put", { key: keyOf(i), value });
@@ -98,8 +100,49 @@ describe("a response that is larger than its memory", () => {
     pieces.mockRestore();
   });
 
+  it.each([{}, { sortOrder: 2, sortTarget: 3, limit: 60n }])(
+    "is finished from a file when it delays a compaction (%o)",
+    async (order) => {
+      const { harness, paused, heldBytes } = await begin();
+      const request = { ...everything, ...order };
+      const prompt = harness.begin("KV/Range", request);
+      const slow = Array.from({ length: 6 }, () => paused("KV/Range", request));
+      await harness.advance(100);
+      for (const call of slow) call.drain();
+      await harness.must("KV/DeleteRange", everything);
+      const compaction = harness.begin("KV/Compact", { revision: 202n, physical: true });
+      await harness.advance(6000);
+      expect([compaction.status?.code, slow.some(({ isOver }) => isOver)]).toEqual([0, false]);
+      const { findings } = await harness.must("Insight/Diagnose", {});
+      expect(findings).toMatchObject([
+        { kind: "slow-client", sentence: expect.stringContaining(prompt.peer.remoteAddress) },
+      ]);
+      await harness.advance(60_000);
+      while (!slow.every(({ isOver }) => isOver)) {
+        for (const call of slow) call.drain();
+        await harness.advance(10);
+      }
+      for (const call of slow) expect(answerOf("KV/Range", call)).toEqual(answerOf("KV/Range", prompt));
+      expect([heldBytes(), internalsOf(harness.member.state.mvcc).owner.claims]).toEqual([0, []]);
+    },
+  );
+
+  it("loses its spill file when the disk fills", async () => {
+    const { harness, world, paused } = await begin();
+    const deleting = paused("KV/DeleteRange", { ...everything, prevKv: true });
+    await harness.advance(100);
+    await harness.must("KV/Compact", { revision: 202n });
+    await harness.advance(40_000);
+    expect(deleting.isOver).toBe(false);
+    world.freeBytes = 100_000_000;
+    await harness.advance(1000);
+    expect(deleting.status?.message).toMatch(/^etcdserver: the request was applied, but .*no space/);
+    expect(internalsOf(harness.member.state.mvcc).owner.claims).toEqual([]);
+  });
+
   it("says that its write was applied when it has to give way to a compaction", async () => {
-    const { harness, paused } = await begin();
+    const { harness, world, paused } = await begin();
+    world.freeBytes = 100_000_000;
     const deleting = paused("KV/DeleteRange", { ...everything, prevKv: true });
     await harness.advance(100);
     const compaction = harness.begin("KV/Compact", { revision: 202n, physical: true });

@@ -150,9 +150,11 @@ export class Compactions implements BackgroundTask {
     } else if (this.#stage.kind !== "finish") {
       this.#parts.telemetry.countCompactionSlice(result);
       this.#removed += result.removed ?? 0;
-      const stage = this.#stage.kind === "rows" ? this.#afterRows(request, result) : this.#afterRewrite(this.#stage, result);
+      const stage =
+        this.#stage.kind === "rows" ? this.#afterRows(request, result) : this.#afterRewrite(this.#stage, result);
       this.#stage = stage;
-      if (stage.kind !== "finish" && result.rewrite?.kind !== "complete") this.#sleep.begin(this.#parts.settings.compactionSleepMs);
+      if (stage.kind !== "finish" && result.rewrite?.kind !== "complete")
+        this.#sleep.begin(this.#parts.settings.compactionSleepMs);
     } else this.#finish(request, result);
     return false;
   }

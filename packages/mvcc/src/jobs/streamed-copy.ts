@@ -67,7 +67,13 @@ export class StreamedCopy implements StoreCopy {
     }
     if (this.#spill !== undefined) return;
     const bytes = this.sizeBytes - this.#receivedBytes;
-    this.#spill = { kind: "spill", purpose: "client", client: this.#client, bytes, cancel: (error) => this.#stop(error) };
+    this.#spill = {
+      kind: "spill",
+      purpose: "client",
+      client: this.#client,
+      bytes,
+      cancel: (error) => this.#stop(error),
+    };
     this.#owner.acquire(this.#spill, this.signal).then(
       () => Atomics.store(this.#header, ring.maySpillAt, 1),
       (error: Error) => {

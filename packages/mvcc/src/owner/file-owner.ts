@@ -97,7 +97,8 @@ export class FileOwner {
           signal.throwIfAborted();
           changed = this.#change.promise;
           decision = this.#decide(claim, freeBytes);
-          if (decision.action === "cancel") freedBytes ||= freeBytes + rules.bytesOf(decision.others.filter((one) => one.isWritten));
+          if (decision.action === "cancel")
+            freedBytes ||= freeBytes + rules.bytesOf(decision.others.filter((one) => one.isWritten));
         }
         if (decision.action === "refuse") throw this.#noSpace(decision.reason);
         if (decision.action === "start") return void this.#holders.add(claim);
@@ -159,7 +160,8 @@ export class FileOwner {
     if (this.#store === undefined) return;
     const [last, now] = [this.#counted, { ms: this.#ports.clock.monotonicMs(), bytes: this.#store.usedBytes() }];
     const { ms, bytes } = this.#delayed;
-    if (last !== undefined) this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
+    if (last !== undefined)
+      this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
     const waits = this.#waits();
     const isDelaying = waits.some(({ claim, blockers }) => !claim.purpose && blockers.some(({ purpose }) => purpose));
     this.#counted = isDelaying ? now : undefined;
@@ -180,7 +182,10 @@ export class FileOwner {
       if (client !== undefined && !claim.purpose) this.slowClient = { client, delayMs: waitedMs, atMs };
       if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
         const fields = { waiter: claim.kind, holder: holder.kind, purpose, client, waited: formatGoDuration(waitedMs) };
-        this.#ports.logger[client === undefined ? "info" : "warn"](`a ${claim.kind} waits for the database file`, fields);
+        this.#ports.logger[client === undefined ? "info" : "warn"](
+          `a ${claim.kind} waits for the database file`,
+          fields,
+        );
         request.logged = holder;
       }
       for (const one of pressed) if (this.#holders.has(one)) one.press?.(rules.pressureOn(one, delay) ?? "spill");
@@ -205,7 +210,11 @@ export class FileOwner {
 
   #waits(): { claim: Claim; request: Request; blockers: Claim[] }[] {
     const isThere = (one: Claim): boolean => this.#queue.has(one) || (this.#holders.has(one) && !one.isWritten);
-    const all = Array.from(this.#queue, ([claim, request]) => ({ claim, request, blockers: request.blockers.filter(isThere) }));
+    const all = Array.from(this.#queue, ([claim, request]) => ({
+      claim,
+      request,
+      blockers: request.blockers.filter(isThere),
+    }));
     return all.filter(({ blockers }) => blockers.length > 0);
   }
 

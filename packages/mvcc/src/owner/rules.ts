@@ -99,7 +99,8 @@ function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<
     }
     // Neither readers in a row nor overlapping ones may starve maintenance.
     const isNext = use.kind === "defragmentation" && isBlocked && !holders.some((one) => conflictOf(use, one));
-    const isStarved = ["compaction", "defragmentation"].includes(use.kind) && (delay.ms >= starvedMs || delay.growth >= 1);
+    const isStarved =
+      ["compaction", "defragmentation"].includes(use.kind) && (delay.ms >= starvedMs || delay.growth >= 1);
     return isClientCopy ? isNext || isStarved : isNext && request.kind === "scrub";
   });
   return ahead.map(({ use }) => use);
@@ -130,7 +131,9 @@ export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: num
     // New pages pile up in SQLite's log, and the next checkpoint needs their space again. As much is left for further writes.
     return fileBytes > bytes && freeBytes < floorBytes.copy + 2 * (fileBytes - bytes);
   });
-  return short.findLast(({ kind }) => kind !== "copy") ?? short.findLast(({ purpose }) => purpose !== "peer") ?? short.at(-1);
+  return (
+    short.findLast(({ kind }) => kind !== "copy") ?? short.findLast(({ purpose }) => purpose !== "peer") ?? short.at(-1)
+  );
 }
 
 /** What a holder that waits for its client has to do about the delay that it causes. "end" applies if it cannot spill. */

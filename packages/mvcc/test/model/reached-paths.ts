@@ -55,7 +55,8 @@ export class ReachedPaths extends Set<Path> {
     if (this.#renewal.calls.length > 0) this.add("block renewal");
     if (this.#load.results.some(({ value }) => value)) this.add("range in a queued block");
     if (this.#find.results.some(({ value }) => value)) this.add("lookup in a queued block");
-    if (this.#rewrite.results.some(({ value }) => value?.rewrite?.kind === "complete" && value.removed > 0)) this.add("compaction by rewrite");
+    if (this.#rewrite.results.some(({ value }) => value?.rewrite?.kind === "complete" && value.removed > 0))
+      this.add("compaction by rewrite");
     vi.clearAllMocks();
   }
 }

@@ -2,7 +2,7 @@ import { setImmediate as settle } from "node:timers/promises";
 import { silentLogger } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { CopyPurpose } from "../../src/index.js";
-import { type Claim, FileOwner, } from "../../src/owner/file-owner.js";
+import { type Claim, FileOwner } from "../../src/owner/file-owner.js";
 import { internalsOf } from "../../src/replaceable-store.js";
 import { filesBeside } from "../support/fragment.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "../support/open.js";
@@ -17,7 +17,8 @@ const bytes = 80 * mebibyte;
 function open(freeMiB = 1000) {
   const [clock, warn, world] = [new ManualClock(), vi.fn(), { freeMiB, usedBytes: bytes }];
   const states: string[] = [];
-  const measureFreeBytes = async () => world.freeMiB * mebibyte - states.filter((state) => state === "held").length * bytes;
+  const measureFreeBytes = async () =>
+    world.freeMiB * mebibyte - states.filter((state) => state === "held").length * bytes;
   const owner = new FileOwner({ path: "db" }, { clock, logger: { ...silentLogger, warn }, measureFreeBytes });
   owner.attach({ usedBytes: () => world.usedBytes, fileBytes: () => bytes, wake() {} });
   const ask = async (purpose: CopyPurpose, signal = new AbortController().signal): Promise<Claim> => {
@@ -28,7 +29,10 @@ function open(freeMiB = 1000) {
       owner.release(claim);
     };
     const claim: Claim = { kind: "copy", purpose, bytes, cancel };
-    owner.acquire(claim, signal).then(() => become("held"), () => become("refused"));
+    owner.acquire(claim, signal).then(
+      () => become("held"),
+      () => become("refused"),
+    );
     await settle();
     return claim;
   };
@@ -92,20 +96,23 @@ describe("copies", () => {
   it.each([
     [5000, "held"],
     [60_000, "waiting"],
-  ])("for clients, after a compaction was delayed by %i ms, are %s, but wait five minutes at most", async (ms, state) => {
-    const { owner, ask, after, slowReader, compaction } = open();
-    const reader = slowReader(1);
-    owner.mayRun(compaction(2));
-    await after(ms);
-    reader.release();
-    await after(600_000); // The time in which it runs does not count.
-    const copy = await ask("client");
-    expect(await after(299_000)).toBe(state);
-    expect(await after(1250)).toBe("held");
-    owner.written(copy);
-    await ask("client");
-    expect(await after(0)).toBe("held,held");
-  });
+  ])(
+    "for clients, after a compaction was delayed by %i ms, are %s, but wait five minutes at most",
+    async (ms, state) => {
+      const { owner, ask, after, slowReader, compaction } = open();
+      const reader = slowReader(1);
+      owner.mayRun(compaction(2));
+      await after(ms);
+      reader.release();
+      await after(600_000); // The time in which it runs does not count.
+      const copy = await ask("client");
+      expect(await after(299_000)).toBe(state);
+      expect(await after(1250)).toBe("held");
+      owner.written(copy);
+      await ask("client");
+      expect(await after(0)).toBe("held,held");
+    },
+  );
 
   it("in a program's format count with their uncompressed size", async () => {
     const store = mustOpen({}, buildPorts({ freeBytes: () => 17 * mebibyte }));
@@ -159,8 +166,23 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     compact(store, store.revision);
     const copy = (purpose: CopyPurpose) => store.backup(undefined, { purpose }).then((made) => made.close());
     const live = store.liveBackup().then((file) => file?.verified.then(() => file.close()));
-    const jobs = [copy("client"), copy("backup"), copy("peer"), live, store.scrub(), store.defragment(), store.whenCompacted()];
-    const outcomes = Promise.all(jobs.map((job) => job.then(() => [], ({ fault }) => [fault.code])));
+    const jobs = [
+      copy("client"),
+      copy("backup"),
+      copy("peer"),
+      live,
+      store.scrub(),
+      store.defragment(),
+      store.whenCompacted(),
+    ];
+    const outcomes = Promise.all(
+      jobs.map((job) =>
+        job.then(
+          () => [],
+          ({ fault }) => [fault.code],
+        ),
+      ),
+    );
     let closing: Promise<void> | undefined;
     for (let ms = 0; ms < stopAtMs + 10; ms++, clock.advance(1)) {
       if (ms === stopAtMs) closing = store.close();

@@ -20,7 +20,9 @@ const holdable: Use[] = [
 ];
 const maintenance: Use[] = [{ kind: "compaction", revision: 5 }, { kind: "defragmentation" }, { kind: "conversion" }];
 // The request for a rewrite is that of its defragmentation.
-const requests = [...holdable.filter((use) => !use.isWritten && use.kind !== "rewrite"), ...maintenance].map((use) => ({ ...use }));
+const requests = [...holdable.filter((use) => !use.isWritten && use.kind !== "rewrite"), ...maintenance].map((use) => ({
+  ...use,
+}));
 const queued = (use: Use, ms = 0) => ({ use, isBlocked: true, delay: { ms, growth: 0 } });
 const queues = [
   [],
@@ -29,8 +31,9 @@ const queues = [
   [queued({ kind: "defragmentation" })],
   [queued({ kind: "compaction" }, 60_000)],
 ];
-const holderSets = Array.from({ length: 2 ** holdable.length }, (_, bits) => holdable.filter((_, at) => bits & (1 << at)))
-  .filter((holders) => process.env.QUORATE_TESTS !== "quick" || holders.length <= 3);
+const holderSets = Array.from({ length: 2 ** holdable.length }, (_, bits) =>
+  holdable.filter((_, at) => bits & (1 << at)),
+).filter((holders) => process.env.QUORATE_TESTS !== "quick" || holders.length <= 3);
 
 type Case = Situation<Use> & Decision<Use> & { request: Use; starts: boolean; freeBytes: number };
 const among = (kinds: string) => {
@@ -48,26 +51,38 @@ const isOptional = among("compaction-rewrite spill");
 /** Each returns true for a violation. */
 const violations: Record<string, (one: Case) => boolean> = {
   "rows change under a copy": (c) => c.starts && changesRows(c.request) && c.holders.some(needsRows),
-  "a compaction overtakes a reader": (c) => c.starts && c.request.kind === "compaction" && c.holders.some(({ revision }) => revision === 4),
+  "a compaction overtakes a reader": (c) =>
+    c.starts && c.request.kind === "compaction" && c.holders.some(({ revision }) => revision === 4),
   "an open file is replaced": (c) => c.starts && replacesFile(c.request) && c.holders.some(opensFile),
   "a compaction's rewrite does not yield": (c) =>
-    c.starts && (opensFile(c.request) || replacesFile(c.request)) && c.holders.some(({ kind }) => kind === "compaction-rewrite"),
+    c.starts &&
+    (opensFile(c.request) || replacesFile(c.request)) &&
+    c.holders.some(({ kind }) => kind === "compaction-rewrite"),
   "a reader does not start": (c) => c.request.kind === "reader" && !c.starts,
   "a current reader is in the way": (c) => c.others.some(({ revision }) => revision === 5),
-  "a peer waits for anyone but a peer": (c) => c.request.purpose === "peer" && c.action === "wait" && c.others.some(({ purpose }) => purpose !== "peer"),
+  "a peer waits for anyone but a peer": (c) =>
+    c.request.purpose === "peer" && c.action === "wait" && c.others.some(({ purpose }) => purpose !== "peer"),
   "a peer is cancelled": (c) => c.action === "cancel" && c.others.some(({ purpose }) => purpose === "peer"),
-  "anyone but a peer cancels needed work": (c) => c.action === "cancel" && c.request.purpose !== "peer" && !c.others.every(isOptional),
+  "anyone but a peer cancels needed work": (c) =>
+    c.action === "cancel" && c.request.purpose !== "peer" && !c.others.every(isOptional),
   "a peer lacks space that a client has": (c) =>
-    c.action === "refuse" && c.request.kind === "copy" && c.request.purpose === "peer" && c.freeBytes >= 26 * mebibyte &&
+    c.action === "refuse" &&
+    c.request.kind === "copy" &&
+    c.request.purpose === "peer" &&
+    c.freeBytes >= 26 * mebibyte &&
     c.holders.some((use) => use.purpose === "client" && use.bytes !== undefined),
   "space is promised twice": (c) =>
-    c.starts && writesFile(c.request) && c.freeBytes < bytes * (1 + c.holders.filter(writesFile).length) + 16 * mebibyte,
+    c.starts &&
+    writesFile(c.request) &&
+    c.freeBytes < bytes * (1 + c.holders.filter(writesFile).length) + 16 * mebibyte,
   "maintenance is refused": (c) => isMaintenance(c.request) && c.action === "refuse",
-  "maintenance waits for a request, which could close a cycle": (c) => isMaintenance(c.request) && c.others.some((use) => !c.holders.includes(use)),
+  "maintenance waits for a request, which could close a cycle": (c) =>
+    isMaintenance(c.request) && c.others.some((use) => !c.holders.includes(use)),
   "optional work waits": (c) => isOptional(c.request) && c.action === "wait",
   "a client's copy passes a starved compaction": (c) =>
     c.starts && opensFile(c.request) && c.request.purpose === "client" && c.queue.some(({ delay }) => delay.ms > 0),
-  "it waits for nobody, or for itself": (c) => c.action === "wait" && (c.others.length === 0 || c.others.includes(c.request)),
+  "it waits for nobody, or for itself": (c) =>
+    c.action === "wait" && (c.others.length === 0 || c.others.includes(c.request)),
   "it does not start alone": (c) => !c.starts && c.holders.length + c.queue.length === 1 && c.freeBytes > 5 * bytes,
 };
 

@@ -23,49 +23,55 @@ function fill(path: string): void {
 const fileSystems = ["tmpfs", "btrfs", "xfs"];
 const needs = (type: string): string => `only root can make a small ${type}, with its mkfs and a loop device`;
 
-it.for(fileSystems)("a member whose %s is full starts, serves reads, refuses writes, and takes them when there is room", async (type, context) => {
+it.for(fileSystems)(
+  "a member whose %s is full starts, serves reads, refuses writes, and takes them when there is room",
+  async (type, context) => {
+    const disk = mountDisk(type);
+    if (disk === undefined) return context.skip(needs(type));
+    await using member = await MemberProcess.launch({
+      flags: [`--data-dir=${disk}/data`],
+      explained: [/the disk is full/],
+    });
+    const ctl = (...words: string[]): string => {
+      const { stdout, stderr } = spawnSync(
+        etcdctl,
+        [`--endpoints=${member.clientUrl}`, "--command-timeout=60s", ...words],
+        {
+          encoding: "utf8",
+        },
+      );
+      return stdout + stderr;
+    };
+    expect(ctl("put", "a", "1")).toBe("OK\n");
+    let starts = 0;
+    for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+      starts += 1;
+      await member.stop(signal);
+      fill(`${disk}/others`);
+      member.start();
+      await member.waitForPort(member.clientPort);
+      expect(ctl("get", "a")).toBe("a\n1\n");
+      expect(ctl("put", "b", "2")).toContain("etcdserver: mvcc: database space exceeded");
+      const full = "the disk is full; writes are refused until there is room";
+      while (member.log.split(full).length <= starts) await setTimeout(10);
+      rmSync(`${disk}/others`);
+      while (ctl("put", "b", "2") !== "OK\n") expect(member.isRunning).toBe(true);
+      // The next start keeps spare room again.
+      await member.stop();
+      member.start();
+      await member.waitForPort(member.clientPort);
+      expect(ctl("get", "b")).toBe("b\n2\n");
+    }
+  },
+);
+
+it.for(fileSystems)("a member outlasts another program that keeps its %s full", async (type, context) => {
   const disk = mountDisk(type);
   if (disk === undefined) return context.skip(needs(type));
   await using member = await MemberProcess.launch({
     flags: [`--data-dir=${disk}/data`],
     explained: [/the disk is full/],
   });
-  const ctl = (...words: string[]): string => {
-    const { stdout, stderr } = spawnSync(
-      etcdctl,
-      [`--endpoints=${member.clientUrl}`, "--command-timeout=60s", ...words],
-      {
-        encoding: "utf8",
-      },
-    );
-    return stdout + stderr;
-  };
-  expect(ctl("put", "a", "1")).toBe("OK\n");
-  let starts = 0;
-  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    starts += 1;
-    await member.stop(signal);
-    fill(`${disk}/others`);
-    member.start();
-    await member.waitForPort(member.clientPort);
-    expect(ctl("get", "a")).toBe("a\n1\n");
-    expect(ctl("put", "b", "2")).toContain("etcdserver: mvcc: database space exceeded");
-    const full = "the disk is full; writes are refused until there is room";
-    while (member.log.split(full).length <= starts) await setTimeout(10);
-    rmSync(`${disk}/others`);
-    while (ctl("put", "b", "2") !== "OK\n") expect(member.isRunning).toBe(true);
-    // The next start keeps spare room again.
-    await member.stop();
-    member.start();
-    await member.waitForPort(member.clientPort);
-    expect(ctl("get", "b")).toBe("b\n2\n");
-  }
-});
-
-it.for(fileSystems)("a member outlasts another program that keeps its %s full", async (type, context) => {
-  const disk = mountDisk(type);
-  if (disk === undefined) return context.skip(needs(type));
-  await using member = await MemberProcess.launch({ flags: [`--data-dir=${disk}/data`], explained: [/the disk is full/] });
   const call = async (path: string, body: object): Promise<boolean> =>
     (await fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).ok;
   const put = () => call("kv/put", { key: "aw==", value: randomBytes(30_000).toString("base64") });

@@ -236,9 +236,13 @@ export class Pacer {
       const isSpilling = job.spill?.((request) => new SpillFile(this.#store, { ...request, client })) === true;
       // The member's own pace ends no response. A wait for a place is one for other clients.
       const isAtWork = this.#scheduled.has(job) || this.#fetching.has(job);
-      if (pressure === "spill" || isAtWork || (isSpilling && (this.#stalled.has(job) || this.#sending.has(job)))) return;
+      if (pressure === "spill" || isAtWork || (isSpilling && (this.#stalled.has(job) || this.#sending.has(job))))
+        return;
       job.abort({ code: "mvcc/compacted", requested: revision, compacted: this.#store.compactedRevision ?? revision });
     };
-    this.#claims.set(job, internalsOf(this.#store).owner.hold({ kind: "reader", purpose: "client", client, revision, press }));
+    this.#claims.set(
+      job,
+      internalsOf(this.#store).owner.hold({ kind: "reader", purpose: "client", client, revision, press }),
+    );
   }
 }

@@ -236,7 +236,9 @@ class ResponseJob implements PacedJob, RequestOwner {
           if (this.#spill !== undefined) done(result);
           resume();
         },
-        (error: Error) => this.#spill && this.abort({ code: "mvcc/io", path: "", reason: `the spill file of the response failed: ${error.message}` }),
+        (error: Error) =>
+          this.#spill &&
+          this.abort({ code: "mvcc/io", path: "", reason: `the spill file of the response failed: ${error.message}` }),
       );
     this.#parts.pacer.scheduleAfter(wait, this, { sends: false });
   }

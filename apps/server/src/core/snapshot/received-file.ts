@@ -9,7 +9,6 @@ import type { FileWork } from "./file-work.js";
  */
 const syncEveryBytes = 4_194_304;
 const suffix = ".snap.db";
-const partSuffix = `${suffix}.part`;
 
 /**
  * Where a received database waits until it replaces this member's own: `<index>.snap.db` beside it,

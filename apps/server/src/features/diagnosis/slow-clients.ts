@@ -12,7 +12,11 @@ const currentUs = 1_000_000;
 export function slowClientOf(mvcc: Mvcc, nowMs: number): Partial<MemberCondition> {
   const slow = internalsOf(mvcc).owner.slowClient;
   if (slow === undefined || nowMs - slow.atMs > mentionedMs) return {};
-  return { slowClient: slow.client, slowClientDelayUs: microseconds(slow.delayMs), slowClientAgeUs: microseconds(nowMs - slow.atMs) };
+  return {
+    slowClient: slow.client,
+    slowClientDelayUs: microseconds(slow.delayMs),
+    slowClientAgeUs: microseconds(nowMs - slow.atMs),
+  };
 }
 
 /** Names the clients that compactions or defragmentations have had to wait for. */
@@ -20,9 +24,16 @@ export function findSlowClients(members: readonly MemberCondition[]): Finding[] 
   return members
     .filter(({ slowClient }) => slowClient !== "")
     .map(({ memberId, memberName: member, slowClient: client, slowClientDelayUs: delayUs, slowClientAgeUs: ageUs }) => {
-      const [severity, when] = ageUs < currentUs ? [Severity.WARNING, "so far"] : [Severity.NOTE, `until ${duration(Number(ageUs) / 1000)} ago`];
+      const [severity, when] =
+        ageUs < currentUs
+          ? [Severity.WARNING, "so far"]
+          : [Severity.NOTE, `until ${duration(Number(ageUs) / 1000)} ago`];
       const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${duration(Number(delayUs) / 1000)} ${when}, with a large response or a snapshot.`;
-      const advice = "The member bounds this delay. If it recurs, check that client's network, or have it read in pages.";
-      return finding({ severity, kind: "slow-client", sentence, advice, about: [memberId] }, { member, client, delayUs });
+      const advice =
+        "The member bounds this delay. If it recurs, check that client's network, or have it read in pages.";
+      return finding(
+        { severity, kind: "slow-client", sentence, advice, about: [memberId] },
+        { member, client, delayUs },
+      );
     });
 }

@@ -49,7 +49,8 @@ export function openMaintenance(
       hash: ({ serial, trace }) => jobs.hash(serial, ifSampled(trace)),
       hashKv: ({ serial, request, trace }) => jobs.hashKv(serial, request.revision, ifSampled(trace)),
       defragment: ({ serial, trace }) => jobs.defragment(serial, ifSampled(trace)),
-      snapshot: (call) => jobs.snapshot(call.serial, call.metadata ?? "etcd", describeClient(kernel.flows.of(call.caller)), call.trace),
+      snapshot: (call) =>
+        jobs.snapshot(call.serial, call.metadata ?? "etcd", describeClient(kernel.flows.of(call.caller)), call.trace),
     }),
     start() {
       autoCompaction.start();

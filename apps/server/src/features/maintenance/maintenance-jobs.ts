@@ -16,7 +16,6 @@ import type { Requests, RequestOwner } from "../../core/contract/requests.js";
 import type { FrontReport } from "../../core/lead/front-report.js";
 import type { Leadership } from "../../core/lead/leadership.js";
 import type { ReadGate, WaitingRead } from "../../core/lead/read-gate.js";
-import type { CopyGate } from "../../core/snapshot/copy-gate.js";
 import type { Turn } from "../../ports/turn.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
@@ -36,7 +35,6 @@ type MaintenanceParts = Readonly<{
   leadership: Leadership;
   report: FrontReport;
   gate: ReadGate;
-  copies: CopyGate;
 }>;
 type Options = Readonly<{
   version: string;
@@ -102,11 +100,11 @@ export class MaintenanceJobs implements RequestOwner {
     this.#run(serial, () => this.#defragment(serial, trace));
   }
 
-  snapshot(serial: number, format: string, trace?: SpanContext): void {
+  snapshot(serial: number, format: string, client: string, trace?: SpanContext): void {
     const { requests } = this.#parts;
     if (format !== "etcd" && format !== "sqlite") requests.fail(serial, { code: "server/unknown-snapshot-format" });
     else if (this.#copies.isFull) requests.fail(serial, { code: "server/too-many-requests" });
-    else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format, trace));
+    else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format, client, trace));
   }
 
   /** Sends the next piece of a backup. */
@@ -231,12 +229,12 @@ export class MaintenanceJobs implements RequestOwner {
     }
   }
 
-  async #openSnapshot(serial: number, format: SnapshotFormat, trace?: SpanContext): Promise<void> {
+  async #openSnapshot(serial: number, format: SnapshotFormat, client: string, trace?: SpanContext): Promise<void> {
     this.#parts.requests.enter(serial, this);
     const making = new AbortController();
     this.#snapshots.set(serial, making);
     const span = startChildSpan(this.#tracer, "core.snapshot", trace);
-    const backup = await this.#copies.open(format, making.signal).finally(() => span?.end());
+    const backup = await this.#copies.open(format, making.signal, client).finally(() => span?.end());
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
     const { compatibility, membership } = this.#parts.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;

@@ -1,7 +1,6 @@
 import { etcdCopy } from "@quorate/datadir";
 import type { Mvcc, StoreCopy } from "@quorate/mvcc";
 
-
 /** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
 export type SnapshotFormat = "etcd" | "sqlite";
 
@@ -37,7 +36,8 @@ export class SnapshotCopies {
     if (format === "etcd" && this.#freeStreams > 0) return this.#stream(signal, client);
     const { mvcc } = this.#parts.state;
     this.#pendingFiles++;
-    const copy = format === "etcd" ? mvcc.copy(etcdCopy, signal, client) : mvcc.backup(signal, { purpose: "client", client });
+    const copy =
+      format === "etcd" ? mvcc.copy(etcdCopy, signal, client) : mvcc.backup(signal, { purpose: "client", client });
     return copy.finally(() => this.#pendingFiles--);
   }
 

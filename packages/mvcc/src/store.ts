@@ -654,6 +654,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   releasePages(): void {
     if (this.#failure !== undefined) return;
     this.head.releaseMemory();
+    this.recent.shrink();
     this.#parts.reader.releasePages();
     this.#scheduler.add({ nextJob: () => ({ kind: "release-pages" }), take: () => true, fail: () => {} });
   }

@@ -624,9 +624,15 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../../packages/client
       '@quorate/proto':
         specifier: workspace:*
         version: link:../../packages/proto
+      '@quorate/tests-data':
+        specifier: workspace:*
+        version: link:../data
       '@quorate/tests-harness':
         specifier: workspace:*
         version: link:../harness
@@ -634,9 +640,6 @@ importers:
         specifier: 1.1.2
         version: 1.1.2
     devDependencies:
-      '@quorate/client':
-        specifier: workspace:*
-        version: link:../../packages/client
       '@quorate/ctl':
         specifier: workspace:*
         version: link:../../apps/ctl

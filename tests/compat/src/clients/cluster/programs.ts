@@ -4,39 +4,39 @@ import { join } from "node:path";
 import { type ClientDriver, isInstalled, mustRun, type Preparation, preparePython, root } from "../drivers.js";
 
 /** The first of `tools` that is not installed, as a reason to leave a client out. */
-function missing(tools: readonly string[]): Preparation | undefined {
+export function missing(tools: readonly string[]): Preparation | undefined {
   const tool = tools.find((one) => !isInstalled(one));
   return tool === undefined ? undefined : { kind: "missing", reason: `${tool} is not installed` };
 }
 
-function prepareGo(): Preparation {
-  const program = join(root, ".go/cluster");
+export function prepareGo(name = "cluster"): Preparation {
+  const program = join(root, ".go", name);
   const refusal = missing(["go"]);
   if (refusal !== undefined) return refusal;
-  mustRun("go", ["build", "-o", program, "./cluster"], join(root, "go"));
+  mustRun("go", ["build", "-o", program, `./${name}`], join(root, "go"));
   return { kind: "ready", command: [program] };
 }
 
 /** The crates are compiled once for all checkouts of a user: cargo itself knows when one has to be built again. */
-function prepareRust(): Preparation {
+export function prepareRust(name = "quorate-tests-compat"): Preparation {
   const refusal = missing(["cargo", "protoc"]);
   if (refusal !== undefined) return refusal;
   const target = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "quorate/cargo");
   mustRun("cargo", ["build", "--locked", "--quiet"], join(root, "rust"), { CARGO_TARGET_DIR: target });
-  const program = join(root, ".rust/cluster");
+  const program = join(root, ".rust", name);
   mkdirSync(join(root, ".rust"), { recursive: true });
-  copyFileSync(join(target, "debug/quorate-tests-compat"), program);
+  copyFileSync(join(target, "debug", name), program);
   return { kind: "ready", command: [program] };
 }
 
-function prepareJava(): Preparation {
+export function prepareJava(mainClass = "Cluster"): Preparation {
   const refusal = missing(["java", "javac", "mvn"]);
   if (refusal !== undefined) return refusal;
   const directory = join(root, "java");
   const libraries = ["dependency:copy-dependencies", "-DoutputDirectory=target/lib"];
   mustRun("mvn", ["--quiet", "--batch-mode", "compile", ...libraries], directory);
   const classes = `${join(directory, "target/classes")}:${join(directory, "target/lib/*")}`;
-  return { kind: "ready", command: ["java", "-XX:TieredStopAtLevel=1", "-cp", classes, "Cluster"] };
+  return { kind: "ready", command: ["java", "-XX:TieredStopAtLevel=1", "-cp", classes, mainClass] };
 }
 
 /** The clients that run against a secure cluster. Their names are those of their users there. */

@@ -8,7 +8,11 @@ import { type Certificates, makeCertificates } from "./certificates.js";
 const ready = "ready to serve client requests";
 
 /** `users` are names; each one's password is its name with "-password" after it. */
-type SecureOptions = { readonly users: readonly string[]; readonly tokenTtlSeconds?: number };
+type SecureOptions = {
+  readonly users: readonly string[];
+  readonly tokenTtlSeconds?: number;
+  readonly jwtTtlSeconds?: number;
+};
 
 /**
  * Three members with TLS towards clients and each other. With users, auth is on and `user` may read and write below `user/`;
@@ -18,7 +22,7 @@ export class SecureCluster extends Cluster {
   readonly certificates: Certificates;
   readonly #directory: string;
 
-  private constructor({ users, tokenTtlSeconds }: SecureOptions, directory: string) {
+  private constructor({ users, tokenTtlSeconds, jwtTtlSeconds }: SecureOptions, directory: string) {
     const certificates = makeCertificates(directory);
     const { ca, cert, key } = certificates;
     const flags = [
@@ -26,6 +30,9 @@ export class SecureCluster extends Cluster {
       ...[`--peer-cert-file=${cert}`, `--peer-key-file=${key}`, `--peer-trusted-ca-file=${ca}`],
       "--peer-client-cert-auth",
       ...(tokenTtlSeconds === undefined ? [] : [`--auth-token-ttl=${tokenTtlSeconds}`]),
+      ...(jwtTtlSeconds === undefined
+        ? []
+        : [`--auth-token=jwt,sign-method=ES256,priv-key=${key},ttl=${jwtTtlSeconds}s`]),
       ...(users.length === 0 ? ["--client-cert-auth", `--trusted-ca-file=${ca}`] : ["--bcrypt-cost=4"]),
     ];
     super({ size: 3, scheme: "https", peerScheme: "https", flags });

@@ -9,14 +9,24 @@ import type { Subject } from "../subject.js";
 /** So many certificate errors in the members' logs mean that they refuse each other. */
 const refusalsMin = 2;
 
+/** The last probe of each program. If many clusters start at once, their handshakes time out and are repeated without end. */
+const queues = new Map<string | undefined, Promise<void>>();
+
 /** Whether two members form a cluster. The third is a TLS server that records the chain with which they dial. */
-export async function probeFormation(subject: Subject, program: MemberOptions): Promise<void> {
+export function probeFormation(subject: Subject, program: MemberOptions): Promise<void> {
+  const done = Promise.allSettled([queues.get(program.binary)]).then(() => formCluster(subject, program));
+  queues.set(program.binary, done);
+  return done;
+}
+
+async function formCluster(subject: Subject, program: MemberOptions): Promise<void> {
   const { setup, pki } = subject;
   let dialedWith: string | undefined;
   await using third = createServer({ ...pki.identity("member"), requestCert: true }, (socket) => {
     dialedWith ??= chainOf(socket);
     socket.destroy();
   });
+  third.on("connection", (socket) => dialedWith !== undefined && socket.destroy());
   await once(third.listen(0, "127.0.0.1"), "listening");
   const options = peerOptions(setup, pki);
   const ports = [await findFreePort(), await findFreePort(), (third.address() as AddressInfo).port];
@@ -27,10 +37,10 @@ export async function probeFormation(subject: Subject, program: MemberOptions): 
   const outcome = async (): Promise<string | undefined> => {
     const log = cluster.members.map((member) => member.log).join("");
     const refusals = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
-    const request = { method: "POST", body: '{"key":"YQ=="}', signal: AbortSignal.timeout(2000) };
-    const put = await fetch(`${cluster.members[0]?.clientUrl}/v3/kv/put`, request).catch(() => undefined);
-    if (put?.ok) return "forms";
-    return refusals.length >= refusalsMin ? "the members refuse each other" : undefined;
+    if (refusals.length >= refusalsMin) return "the members refuse each other";
+    if (!log.includes("published local member")) return undefined;
+    const request = { method: "POST", body: '{"key":"YQ=="}', signal: AbortSignal.timeout(30_000) };
+    return (await fetch(`${cluster.members[0]?.clientUrl}/v3/kv/put`, request)).ok ? "forms" : undefined;
   };
   const formed = await until(() => `a cluster or a refusal:\n${cluster.logs}`, outcome);
   const hasChain = formed === "forms" && setup.peerTls !== "none";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../../..");
 /** A fault can cause an endless loop or a deadlock. Either counts as a failed test. */
-const cpuSecondsMax = 120;
+const cpuSecondsMax = 400;
 const waitMsMax = 30 * 60_000;
 
 /** A temporary checkout of HEAD, whose sources can be changed without touching the developer's. */

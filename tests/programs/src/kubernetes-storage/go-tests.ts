@@ -54,9 +54,18 @@ function checkCoverage(source: string): void {
   console.log(`${go("list", "-m", "k8s.io/apiserver")} exports ${exported.length} storage tests`);
 }
 
-/** Runs a test in a process of its own. @throws if it panics or hangs. */
-export function runTest({ name, program, directory }: GoTest, serviceUrl: string): Promise<GoRun> {
-  const words = ["-test.v", `-test.run=^${name}$`, "-test.timeout=30m", "-test.parallel=8"];
+/**
+ * Runs a test in a process of its own.
+ * @param parts its name, or the full names of some subtests.
+ * @throws if it panics or hangs.
+ */
+export function runTest(
+  { name, program, directory }: GoTest,
+  parts: readonly string[],
+  serviceUrl: string,
+): Promise<GoRun> {
+  const pattern = parts.map((part) => part.replace(/[^/]+/g, (level) => `^\\Q${level}\\E$`)).join("|");
+  const words = ["-test.v", `-test.run=${pattern}`, "-test.timeout=30m", "-test.parallel=4"];
   const options = { cwd: directory, env: { ...process.env, CLUSTER_SERVICE_URL: serviceUrl }, maxBuffer: 2 ** 28 };
   return new Promise((resolve, reject) => {
     execFile(program, words, options, (error, output, log) => {

@@ -19,27 +19,37 @@ const { values } = parseArgs({
 
 /** Some tests race with Kubernetes' own timers, and occasionally fail on either store. Every repetition is reported. */
 const attemptsMax = 3;
+/** In these long tests, each subtest whose name has this many levels has its own cluster, and can be repeated alone. */
+const independentLevels: Readonly<Record<string, number>> = { "etcd3/TestWatch": 2, "cacher/TestWatch": 4 };
+
+const nameOf = (outcome: string): string => outcome.slice(outcome.indexOf(" ") + 1);
+const onlyIn = (run: GoRun, other: GoRun): string[] => [...run.outcomes].filter((line) => !other.outcomes.has(line));
 
 /** @returns the outcomes, which are the same on both stores. */
-async function compare(test: GoTest, size: number): Promise<ReadonlySet<string>> {
-  const runOn = (etcd?: string) => withClusterService({ etcd, size }, (url) => runTest(test, url));
+async function compare(test: GoTest, size: number): Promise<Iterable<string>> {
+  const outcomes = new Map<string, string>();
+  let parts = [test.name];
+  const runOn = (etcd?: string) => withClusterService({ etcd, size }, (url) => runTest(test, parts, url));
   for (let attempt = 1; ; attempt++) {
     const [quorate, etcd] = await Promise.all([runOn(), runOn(values.peer)]);
-    const difference = describeDifference(quorate, etcd);
-    if (difference === undefined) return quorate.outcomes;
-    if (attempt === attemptsMax) throw new Error(difference);
-    console.log(`repeating ${test.title}, cluster of ${size}: ${difference}`);
+    const ran = new Set(Array.from(quorate.outcomes, nameOf));
+    if (!parts.every((part) => ran.has(part))) throw new Error(`not all of these ran: ${parts.join(", ")}`);
+    for (const outcome of quorate.outcomes) outcomes.set(nameOf(outcome), outcome);
+    const differing = [...onlyIn(quorate, etcd), ...onlyIn(etcd, quorate)].map(nameOf);
+    if (differing.length === 0) return outcomes.values();
+    if (attempt === attemptsMax) throw new Error(describeDifference(quorate, etcd));
+    console.log(`repeating ${test.title}, cluster of ${size}: ${describeDifference(quorate, etcd)}`);
+    const innermost = differing.filter((name) => !differing.some((other) => other.startsWith(`${name}/`)));
+    parts = [...new Set(innermost.map((name) => name.split("/", independentLevels[test.title] ?? 1).join("/")))];
   }
 }
 
-function describeDifference(quorate: GoRun, etcd: GoRun): string | undefined {
-  const only = (store: string, run: GoRun, other: GoRun) =>
-    [...run.outcomes].filter((line) => !other.outcomes.has(line)).map((line) => `  only on ${store}: ${line}`);
-  const lines = [...only("Quorate", quorate, etcd).slice(0, 10), ...only("etcd", etcd, quorate).slice(0, 10)];
-  if (lines.length === 0) return undefined;
+function describeDifference(quorate: GoRun, etcd: GoRun): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-kubernetes-storage-"));
   writeFileSync(join(directory, "quorate.log"), quorate.output);
   writeFileSync(join(directory, "etcd.log"), etcd.output);
+  const list = (store: string, lines: string[]) => lines.slice(0, 10).map((line) => `  only on ${store}: ${line}`);
+  const lines = [...list("Quorate", onlyIn(quorate, etcd)), ...list("etcd", onlyIn(etcd, quorate))];
   return [`the outcomes differ; the logs are in ${directory}`, ...lines].join("\n");
 }
 

@@ -216,11 +216,11 @@ describe("a watch stream", () => {
 
 describe("more watchers than a member has memory for", () => {
   it.each([
-    ["none", 1000],
-    ["high", 500],
+    ["none", 2000],
+    ["high", 1000],
   ] as const)("are refused to the client that leaks them, and not to others (pressure: %s)", async (level, share) => {
     const memoryGauge = { pressure: () => level, unsentBytes: () => 0, allocated() {} };
-    const harness = await mustStart({ options: { heapShareBytes: 801_000 }, memoryGauge });
+    const harness = await mustStart({ options: { heapShareBytes: 1_602_000 }, memoryGauge });
     const streams: FakeStream[] = [];
     /** @returns how many watchers a new connection gets. */
     const create = async (remoteAddress: string, count: number): Promise<number> => {
@@ -232,10 +232,15 @@ describe("more watchers than a member has memory for", () => {
       return messagesOf(stream).filter(({ canceled }) => !canceled).length;
     };
     for (let round = 0; round < 2; round++) {
-      expect(await create("10.0.0.2", 1200)).toBe(share + 4);
-      expect(await create("10.0.0.2", 3)).toBe(3);
-      for (let i = 0; i < 60; i++) await create("10.0.0.2", 5);
-      expect([await create("10.0.0.2", 1), await create("10.0.0.3", 2)]).toEqual([0, 2]);
+      // The stream takes the memory of four watchers, and the reserve adds eight.
+      expect(await create("10.0.0.2", 2100)).toBe(share - 4 + 8);
+      expect(await create("10.0.0.2", 2)).toBe(2);
+      for (let i = 0; i < 60; i++) await create("10.0.0.2", 1);
+      expect([await create("10.0.0.2", 1), await create("10.0.0.3", 1)]).toEqual([0, 1]);
+      expect(streams.slice(-2).map(({ status }) => status?.message)).toEqual([
+        "etcdserver: too many requests",
+        undefined,
+      ]);
       for (const stream of streams) stream.cancel();
     }
   });

@@ -56,16 +56,20 @@ export class WatcherIndex<Item extends Indexed> {
 
   add(item: Item): void {
     assert(item.place === undefined, "a watcher is in one index only");
-    const members = this.#membersFor(item.interest);
-    item.place = members.length;
-    members.push(item);
+    const { interest } = item;
+    const members = this.#membersOf(interest);
+    item.place = members?.length ?? 0;
+    // A push onto an empty array would reserve 17 places, and most ranges have one watcher.
+    if (members !== undefined) members.push(item);
+    else if (interest.kind === "key") this.#keys.set(interest.key, [item]);
+    else this.#spans.add({ start: interest.start, end: interest.end, members: [item] });
     this.#size += 1;
   }
 
   /** Takes out a member: the last one of its group takes its place. */
   remove(item: Item): void {
     const { interest, place } = item;
-    const members = interest.kind === "key" ? this.#keys.get(interest.key) : this.#spans.find(interest)?.members;
+    const members = this.#membersOf(interest);
     assert(place !== undefined && members?.[place] === item, "a watcher is in its index, at its place");
     item.place = undefined;
     this.#size -= 1;
@@ -96,18 +100,7 @@ export class WatcherIndex<Item extends Indexed> {
     return all;
   }
 
-  #membersFor(interest: Interest): Item[] {
-    if (interest.kind === "key") {
-      const known = this.#keys.get(interest.key);
-      if (known !== undefined) return known;
-      const members: Item[] = [];
-      this.#keys.set(interest.key, members);
-      return members;
-    }
-    const known = this.#spans.find(interest);
-    if (known !== undefined) return known.members;
-    const group = { start: interest.start, end: interest.end, members: [] };
-    this.#spans.add(group);
-    return group.members;
+  #membersOf(interest: Interest): Item[] | undefined {
+    return interest.kind === "key" ? this.#keys.get(interest.key) : this.#spans.find(interest)?.members;
   }
 }

@@ -374,14 +374,8 @@ export class WatchStreams {
       return undefined;
     });
     if ("reason" in plan) return this.#refuse(stream, plan.reason);
-    const allotment = this.#heap.take(stream.flow, plan.range);
-    if (allotment === undefined) {
-      const { watchers } = this.#hub.stats();
-      const advice = "cancel unused ones, spread watchers over more members, or raise --memory-limit";
-      const reason = `too many watchers: this member has ${watchers} and no memory for more; ${advice}`;
-      this.#refusals.add(reason);
-      return this.#refuse(stream, reason);
-    }
+    const allotment = this.#heap.take(stream.flow, plan.range, { isFirst: stream.watches.size === 0 });
+    if (allotment === undefined) return this.#refuseForMemory(stream);
     const id = this.#chooseId(stream, request.watchId);
     if (id === undefined) {
       this.#heap.release(stream.flow, allotment);
@@ -414,6 +408,18 @@ export class WatchStreams {
       previous: plan.previous,
       sink: stream.sink,
     });
+  }
+
+  /** A stream without watchers ends too, because a client that leaks streams would keep it open. */
+  #refuseForMemory(stream: Stream): void {
+    const { watchers } = this.#hub.stats();
+    const advice = "cancel unused ones, spread watchers over more members, or raise --memory-limit";
+    const reason = `too many watchers: this member has ${watchers} and no memory for more; ${advice}`;
+    this.#refusals.add(reason);
+    this.#refuse(stream, reason);
+    if (stream.watches.size > 0 || !this.#streams.has(stream.id)) return;
+    this.#close(stream.id);
+    this.#emit({ kind: "fail", serial: stream.id, fault: { code: "server/too-many-requests" } });
   }
 
   #refuse(stream: Stream, reason: string): void {

@@ -4,6 +4,9 @@ import type { Flow } from "../schedule/flows.js";
 
 /** What a watcher takes in the heap beside its keys. */
 const watcherBytes = 800;
+/** What a range takes in the interval tree, and what a stream takes here and in the transport. */
+const spanBytes = 200;
+const streamBytes = 4000;
 /** The size of the reserve, as a fraction of the share. */
 const reserveFraction = 1 / 8;
 /** A connection may use this fraction of what is left of the reserve for its client. */
@@ -19,7 +22,10 @@ export type Allotment = Readonly<{ bytes: number; isFromReserve: boolean }>;
  */
 export class WatcherMemory {
   readonly #shareBytes: number;
+  readonly #countMax: number;
+  readonly #reserveBytes: number;
   readonly #gauge: MemoryGauge | undefined;
+  #sharedCount = 0;
   #sharedBytes = 0;
   #reservedBytes = 0;
   /** Bytes of the reserve by client, and by connection. */
@@ -28,16 +34,20 @@ export class WatcherMemory {
 
   constructor(limits: Pick<Limits, "watchersMax" | "heapShareBytes">, ports: Pick<CorePorts, "memoryGauge">) {
     const { watchersMax = Number.POSITIVE_INFINITY, heapShareBytes = Number.POSITIVE_INFINITY } = limits;
-    this.#shareBytes = Math.min(heapShareBytes, watchersMax * watcherBytes);
+    this.#shareBytes = heapShareBytes;
+    this.#countMax = watchersMax;
+    this.#reserveBytes = Math.min(heapShareBytes, watchersMax * watcherBytes) * reserveFraction;
     this.#gauge = ports.memoryGauge;
   }
 
-  /** @returns undefined when the watcher is refused. */
-  take(flow: Flow, range: KeyRange): Allotment | undefined {
-    const keyBytes = range.kind === "key" ? range.key.length : range.start.length + (range.end?.length ?? 0);
-    const bytes = watcherBytes + keyBytes;
+  /** The first watcher of a stream also pays for the stream. @returns undefined when the watcher is refused. */
+  take(flow: Flow, range: KeyRange, { isFirst }: { isFirst: boolean }): Allotment | undefined {
+    const keyBytes =
+      range.kind === "key" ? range.key.length : spanBytes + range.start.length + (range.end?.length ?? 0);
+    const bytes = watcherBytes + keyBytes + (isFirst ? streamBytes : 0);
     const hasPressure = (this.#gauge?.pressure() ?? "none") !== "none";
-    const isFromReserve = this.#sharedBytes >= (hasPressure ? this.#shareBytes / 2 : this.#shareBytes);
+    const shareBytes = hasPressure ? this.#shareBytes / 2 : this.#shareBytes;
+    const isFromReserve = this.#sharedBytes >= shareBytes || this.#sharedCount >= this.#countMax;
     if (isFromReserve && bytes > this.#reserveLeftFor(flow)) return undefined;
     this.#count(flow, bytes, isFromReserve);
     return { bytes, isFromReserve };
@@ -48,7 +58,7 @@ export class WatcherMemory {
   }
 
   #reserveLeftFor(flow: Flow): number {
-    const left = this.#shareBytes * reserveFraction - this.#reservedBytes;
+    const left = this.#reserveBytes - this.#reservedBytes;
     const leftForClient = left - (this.#byClient.get(flow.client) ?? 0);
     return leftForClient - (this.#byConnection.get(connectionOf(flow)) ?? 0) / connectionFraction;
   }
@@ -58,7 +68,10 @@ export class WatcherMemory {
       this.#reservedBytes += bytes;
       addTo(this.#byClient, flow.client, bytes);
       addTo(this.#byConnection, connectionOf(flow), bytes);
-    } else this.#sharedBytes += bytes;
+    } else {
+      this.#sharedBytes += bytes;
+      this.#sharedCount += Math.sign(bytes);
+    }
   }
 }
 

@@ -229,7 +229,7 @@ class ServingMember implements RunningMember {
       ...this.#ports,
       logger: this.#context.logger,
       meter: createMeter(metrics),
-      observe: observeCore(metrics.etcd, prefixes),
+      observe: observeCore(metrics, prefixes),
       tracer,
       verboseTracer: config.tracing?.isVerbose === true ? tracer : undefined,
       tracerOf: this.#context.tracing?.tracer,

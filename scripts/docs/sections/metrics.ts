@@ -5,6 +5,7 @@ import { collectIntegrity } from "../../../apps/server/dist/metrics/collect-inte
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
+import { observeCore } from "../../../apps/server/dist/metrics/observe-core.js";
 import { WatchedPrefixes } from "../../../apps/server/dist/metrics/watched-prefixes.js";
 import { MvccTelemetry } from "../../../packages/mvcc/dist/jobs/telemetry.js";
 import { createMeter, createMetrics } from "../../../packages/telemetry/dist/index.js";
@@ -64,7 +65,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });
-  new WatchedPrefixes([], metrics);
+  observeCore(metrics, new WatchedPrefixes([], metrics));
   new MvccTelemetry(undefined, meter);
   new LimitLog({ clock: unused, logger: unused, meter });
   new PeerMetrics(meter);

@@ -1,6 +1,6 @@
 import type { Committed } from "@quorate/mvcc";
 import { EntryField } from "@quorate/state-machine";
-import type { EtcdMetrics } from "@quorate/telemetry";
+import type { EtcdMetrics, Metrics } from "@quorate/telemetry";
 import type { CoreObserver } from "../core/contract/core-options.js";
 import type { WatchedPrefixes } from "./watched-prefixes.js";
 
@@ -23,7 +23,8 @@ const operationNames: Readonly<Record<number, string>> = {
  * Counts what the core does under etcd's names. Series are looked up once, so that counting is
  * adding.
  */
-export function observeCore(etcd: EtcdMetrics, prefixes?: WatchedPrefixes): CoreObserver {
+export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreObserver {
+  const { etcd } = metrics;
   const doneDurations = new Map<number, { observe(seconds: number): void }>();
   const refusedDurations = new Map<number, { observe(seconds: number): void }>();
   const applyDuration = (field: number, isDone: boolean): { observe(seconds: number): void } => {

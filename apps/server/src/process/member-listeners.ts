@@ -49,7 +49,7 @@ type Served = Readonly<{
 
 /** The peer, client and metrics ports of a member. They open before its directory does. */
 export class MemberListeners {
-  readonly peerServices = new GrpcServices();
+  readonly peerServices = new GrpcServices({ borrowsMessages: true });
   readonly clients: ClientSide;
   readonly threads: FrontThreads;
   readonly certificates: CertificateInventory;

@@ -157,7 +157,7 @@ class FrontThread {
         isOpenToAll: () => !front.state.needsCallers,
         isTraced: (serial) => front.isTraced(serial),
         hasMemory: () => (this.#clients?.unsentBytes() ?? 0) < unsentBytesMax,
-        ranged: observeCore(this.#metrics.etcd).ranged,
+        ranged: observeCore(this.#metrics).ranged,
         served: new ThreadLoad(this.#clock, (period) => this.#post({ kind: "load", period })).served,
       },
       config.memory.replicaCacheBytes,

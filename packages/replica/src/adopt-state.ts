@@ -18,7 +18,13 @@ export async function adoptState(parts: Parts, name: string, signal: Signal): Pr
   try {
     while (adoption !== undefined && driver.applier.adoption === adoption) {
       // A large state may take any time. The read ends the wait if the majority is lost.
-      if (adoption.end === undefined) await driver.read(() => {}, signal);
+      if (adoption.end === undefined)
+        await driver
+          .read(() => {}, signal)
+          .catch((error) => {
+            // A read also waits for the restore that follows the last entry.
+            if (adoption.end === undefined) throw error;
+          });
       await nextTick(parts, signal);
     }
   } catch (cause) {

@@ -1,8 +1,9 @@
+import { calmNetwork } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { fill, fillPastSnapshots, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
 
-type Behavior = { recordMs: number; isBroken: boolean };
+type Behavior = { recordMs: number; isBroken: boolean; restoreMs?: number };
 
 /** Each member stores its own name for the command "name". Its snapshot is a stream over the live state. */
 async function startApart(behavior: Behavior = { recordMs: 0, isBroken: false }, names?: string[]): Promise<ListWorld> {
@@ -21,6 +22,7 @@ async function startApart(behavior: Behavior = { recordMs: 0, isBroken: false },
       },
       async restoreStream(items: AsyncIterable<string>) {
         state.items = [];
+        await new Promise<void>((resolve) => clock.after(behavior.restoreMs ?? 0, resolve));
         for await (const item of items) state.items.push(item);
       },
     };
@@ -89,6 +91,17 @@ describe("adoptState", () => {
     behavior.recordMs = 3000;
     await world.cluster.finished(world.get("a").replica.adoptState("c"), 120_000);
     expect((await readList(world, "b"))[5] === large).toBe(true);
+  });
+
+  it("waits for a restore that takes longer than a request may", async () => {
+    const behavior = { recordMs: 0, isBroken: false, restoreMs: 0 };
+    await using world = await startApart(behavior);
+    const [leader, follower] = await world.roles();
+    behavior.restoreMs = 11_000;
+    // The caller's read is still under way when the last entry arrives.
+    world.cluster.network.setFaults({ ...calmNetwork, delayMsMin: 100, delayMsMax: 100 });
+    await world.run(world.get(follower).replica.adoptState(leader));
+    await expectAdopted(world, leader, 5);
   });
 
   it("runs concurrent calls and a membership change one after the other", async () => {

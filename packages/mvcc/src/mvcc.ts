@@ -31,7 +31,7 @@ export type MvccOptions = Readonly<{
   transactionBytes?: number;
   /** Size of a run that is worth a flush of its own; smaller ones wait for `flushDelayMs`. 16 MiB. */
   flushBytes?: number;
-  /** How long a change may stay in memory only while others keep coming, in milliseconds. Without others it stays there for 100. 2000. */
+  /** How long a change may stay in memory only while others keep coming, in milliseconds. After an idle checkpoint interval, a lone change stays for 100. 2000. */
   flushDelayMs?: number;
   /**
    * Memory for reading and writing the file: a quarter as page cache of the writing connection, an eighth of the reading

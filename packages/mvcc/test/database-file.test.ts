@@ -45,6 +45,20 @@ describe("the database file by itself", () => {
     await store.close();
   });
 
+  it("is as current under light writes, without a flush for each of them", async () => {
+    const clock = new ManualClock();
+    const store = mustOpen({ checkpointIntervalMs: 3000 }, buildPorts({ clock }));
+    let flushes = 0;
+    for (let count = 1; count <= 60; count++) {
+      put(store, `key${count}`, "1");
+      clock.advance(500);
+      if (store.headBytes() === 0) flushes++;
+      expect(count - store.durable.index).toBeLessThanOrEqual(6);
+    }
+    expect(flushes).toBe(20);
+    await store.close();
+  });
+
   it("is kept up to date by default when there is a store thread", async () => {
     const clock = new ManualClock();
     const store = mustOpen({ storeThread: true }, buildPorts({ clock }));

@@ -23,7 +23,12 @@ const lookEveryMs = 250;
 /** V8 rejects code that is cached after a flag has changed, so this is later than `run-bundled.ts` saves it. */
 const firstLookMs = 700;
 /** A light load stays below these rates, apart from a burst such as the start of an API server. */
-const light = { entries: { perMs: 0.2, burst: 400 }, cpuMs: { perMs: 0.5, burst: 600 } };
+const light = {
+  entries: { perMs: 0.2, burst: 400 },
+  cpuMs: { perMs: 0.5, burst: 600 },
+  // A member that gets little CPU time is saturated without reaching the other two.
+  activeMs: { perMs: 0.8, burst: 4000 },
+};
 const heavyLastsMs = 15_000;
 const spareCoreFromMillicores = 1500;
 
@@ -36,8 +41,8 @@ export function tuneRuntime(load: Load): void {
     for (const [name, values] of Object.entries(thresholds)) setFlagsFromString(`--${name}=${values[load]}`);
 }
 
-/** Totals since any fixed moment. */
-type Work = Readonly<{ entries: number; cpuMs: number }>;
+/** Totals since any fixed moment. `activeMs` is the elapsed time in which the main thread had work. */
+type Work = Readonly<{ entries: number; cpuMs: number; activeMs: number }>;
 
 export type LoadWatch = Timer & Readonly<{ isLight(): boolean }>;
 
@@ -49,11 +54,11 @@ export function watchLoad(
   let last = { atMs: clock.monotonicMs(), ...work() };
   let heavyUntilMs = Number.NEGATIVE_INFINITY;
   let load: Load | undefined;
-  const excess = { entries: 0, cpuMs: 0 };
+  const excess = { entries: 0, cpuMs: 0, activeMs: 0 };
   const look = (): void => {
     timer = clock.after(lookEveryMs, look, "coarse");
     const now = { atMs: clock.monotonicMs(), ...work() };
-    for (const name of ["entries", "cpuMs"] as const) {
+    for (const name of ["entries", "cpuMs", "activeMs"] as const) {
       const { perMs, burst } = light[name];
       const added = now[name] - last[name] - perMs * (now.atMs - last.atMs);
       excess[name] = Math.min(Math.max(excess[name] + added, 0), burst);

@@ -66,7 +66,11 @@ export function followLoad(
 ): LoadWatch {
   const work = () => {
     const { user, system } = process.cpuUsage();
-    return { entries: mvcc.applied.index, cpuMs: (user + system) / 1000 };
+    return {
+      entries: mvcc.applied.index,
+      cpuMs: (user + system) / 1000,
+      activeMs: performance.eventLoopUtilization().active,
+    };
   };
   const changed = (load: Load): void => tuneRuntime(limitBytes < tunedFromBytes ? "light" : load);
   const load = watchLoad({ work, millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, changed }, clock);

@@ -8,12 +8,14 @@ it.each([
   ["one client that writes without pause", { entries: 800, cpuMs: 300, seconds: 1 }, Infinity, ["heavy", "light"]],
   ["many reads", { entries: 0, cpuMs: 1000, seconds: 60 }, 2000, ["heavy", "light"]],
   ["many writes under a CPU limit", { entries: 800, cpuMs: 500, seconds: 60 }, 500, ["heavy-limited", "light"]],
+  ["a saturated member under a low limit", { entries: 90, cpuMs: 100, seconds: 60 }, 100, ["heavy-limited", "light"]],
 ])("classifies %s", async (_, rates, millicores, expected) => {
   const clock = new SimulatedClock();
   const fromMs = clock.monotonicMs() + 5000;
   const work = () => {
     const seconds = Math.min(Math.max(clock.monotonicMs() - fromMs, 0) / 1000, rates.seconds);
-    return { entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
+    const activeMs = (1000 * rates.cpuMs * seconds) / Math.min(millicores, 1000);
+    return { activeMs, entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
   };
   const loads: string[] = [];
   watchLoad({ work, millicores, changed: (load) => loads.push(load) }, clock);

@@ -45,10 +45,17 @@ const toJson = (type: string, bytes: Uint8Array): string =>
   jsonCodecOf(type).format(codecOf(type).decode(bytes) as object);
 const jsonOf = (method: Method, request: object): string => toJson(typeOf(method, "Request"), encode(method, request));
 
+/** The largest message fits, so it takes no round trips. */
+const windowBytes = 2 ** 24;
+
 function openStream(target: Target, headers: OutgoingHttpHeaders) {
   const inbox = new Inbox();
   const socket = dial(target, "h2");
-  const session = connect(urlOf(target), { createConnection: () => socket }).on("error", () => {});
+  const session = connect(urlOf(target), {
+    createConnection: () => socket,
+    settings: { initialWindowSize: windowBytes },
+  });
+  session.on("error", () => {}).on("connect", () => session.destroyed || session.setLocalWindowSize(windowBytes));
   const stream = session.request({ ":method": "POST", ...headers }).on("error", () => {});
   const received: IncomingHttpHeaders = {};
   for (const event of ["response", "trailers"]) stream.on(event, (fields) => Object.assign(received, fields));

@@ -14,7 +14,7 @@ export function anonymousBytes(): number {
   if (reported !== undefined) return reported;
   // The resident size includes mapped files, and in gVisor also pages that were never touched.
   const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
-  return Math.min(readMemoryUsage().rss, heap + buffers + unseenBytes);
+  return Math.min(readMemoryUsage().rss || Number.POSITIVE_INFINITY, heap + buffers + unseenBytes);
 }
 
 /** Undefined outside Linux, in gVisor, and when no file descriptor is left. */

@@ -8,7 +8,7 @@ describe("ownMemory", () => {
     });
     onTestFinished(() => failing.mockRestore());
     const memory = ownMemory(() => {});
-    expect(memory.residentBytes()).toBe(0);
+    expect(memory.usedBytes()).toBeGreaterThan(0);
     expect(memory.bufferBytes()).toBeGreaterThan(0);
   });
 });

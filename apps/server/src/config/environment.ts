@@ -3,7 +3,7 @@ import type { Given } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
 import { strayCharacter } from "./stray-characters.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
-import { withoutSecret } from "./secrets.js";
+import { withoutSecret, withoutUserInfo } from "./secrets.js";
 
 /** Variables of a process, in their order. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -44,7 +44,9 @@ export function parseEnvironment(environment: Environment, flags: Given): Parsed
     used.add(variable);
     const parsed = syntaxOf(name).parse(text);
     if (parsed.kind === "invalid") {
-      errors.unshift(`invalid value ${JSON.stringify(text)} for ${variable}: ${parsed.reason}${strayCharacter(text)}`);
+      errors.unshift(
+        `invalid value ${JSON.stringify(withoutUserInfo(text))} for ${variable}: ${parsed.reason}${strayCharacter(text)}`,
+      );
       continue;
     }
     given.set(name, parsed.value);

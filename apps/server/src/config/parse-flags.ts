@@ -2,6 +2,7 @@ import { strayCharacter } from "./stray-characters.js";
 import { nearestName } from "./nearest-name.js";
 import { type AcceptedName, acceptedNames, isFormerName, syntaxOf } from "./former-settings.js";
 import { ignoredFlags, settings } from "./settings.js";
+import { withoutUserInfo } from "./secrets.js";
 
 /** Values that were given, by setting. */
 export type Given = ReadonlyMap<AcceptedName, unknown>;
@@ -72,6 +73,6 @@ function take(
   }
   const what = setting.isBoolean
     ? `invalid boolean value ${JSON.stringify(text)} for -${name}`
-    : `invalid value ${JSON.stringify(text)} for flag -${name}`;
+    : `invalid value ${JSON.stringify(withoutUserInfo(text))} for flag -${name}`;
   return `${what}: ${parsed.reason}${strayCharacter(text)}`;
 }

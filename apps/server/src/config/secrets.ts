@@ -8,7 +8,7 @@ const hidden = "***";
  */
 export function withoutSecret(name: string, value: string): string {
   if (name.endsWith("password") && value !== "") return hidden;
-  if (name === "discovery-user") return value.replace(/:.+/s, `:${hidden}`);
+  if (name.endsWith("-user")) return value.replace(/:.+/s, `:${hidden}`);
   // An access key is hidden like its secret, which may contain slashes, and so is a signed query.
   if (name === "backup-url" || name === "backup-s3-endpoint") {
     return value.replace(/^(\w+:\/\/)?(?!\/).*@/s, `$1${hidden}@`).replace(/([?#]).*/s, `$1${hidden}`);
@@ -24,4 +24,9 @@ export function withoutSecrets(argv: readonly string[]): string[] {
     const [, flag, name = "", value = ""] = /^(--?([^=]+)=)(.*)$/s.exec(shown) ?? [];
     return flag === undefined ? shown : flag + withoutSecret(name, value);
   });
+}
+
+/** A value that could not be parsed, so that it is unknown where a password in it ends. */
+export function withoutUserInfo(value: string): string {
+  return value.replace(/:(?!\/\/).*@/s, `:${hidden}@`);
 }

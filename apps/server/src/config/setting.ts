@@ -1,5 +1,6 @@
 import { type GoIntegerType, parseGoBool, parseGoDuration, parseGoInteger, quoteGoText } from "@quorate/common";
 import { type MemberUrl, parseUrls } from "@quorate/datadir";
+import { withoutUserInfo } from "./secrets.js";
 
 /** A value, or why the text is none. */
 export type Parsed<Value> = { kind: "value"; value: Value } | { kind: "invalid"; reason: string };
@@ -170,7 +171,7 @@ export function urls(fallback: readonly string[], help: string): Setting<readonl
   const parse = (given: string): Parsed<readonly MemberUrl[]> => {
     if (given === "") return standard;
     const parsed = parseUrls(given.split(","));
-    return parsed.kind === "urls" ? value(withoutRepeats(parsed.urls)) : invalid(parsed.reason);
+    return parsed.kind === "urls" ? value(withoutRepeats(parsed.urls)) : invalid(urlProblem(given, parsed.reason));
   };
   const standard = fallback.length === 0 ? value([]) : parse(fallback.join(","));
   const read = (json: unknown): Parsed<readonly MemberUrl[]> | undefined => {
@@ -193,7 +194,9 @@ export function origins(help: string): Setting<readonly string[]> {
   const parse = (given: string): Parsed<readonly string[]> => {
     if (given === "*" || given === "") return value(all);
     const parsed = parseUrls(given.split(","));
-    return parsed.kind === "urls" ? value(parsed.urls.map((url) => url.text)) : invalid(parsed.reason);
+    return parsed.kind === "urls"
+      ? value(parsed.urls.map((url) => url.text))
+      : invalid(urlProblem(given, parsed.reason));
   };
   const read = (json: unknown): Parsed<readonly string[]> | undefined => {
     const given = readString(json);
@@ -204,4 +207,11 @@ export function origins(help: string): Setting<readonly string[]> {
 
 function withoutRepeats(list: readonly MemberUrl[]): readonly MemberUrl[] {
   return list.filter((url, index) => list.findIndex((other) => other.text === url.text) === index);
+}
+
+/** The parser's reason quotes parts of the URL, which may be parts of a password. */
+function urlProblem(given: string, reason: string): string {
+  return withoutUserInfo(given) === given
+    ? reason
+    : "a URL must have the form scheme://host:port; remove the user and password";
 }

@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 
 const password = randomBytes(12).toString("hex");
 
-it.each(["", "/not-allowed"])("the output has no password of a --join URL with the path '%s'", async (path) => {
-  const url = `http://root:${password}@127.0.0.1:${await findFreePort()}${path}`;
+it.each(["", "/x"])("the output has no password of a --join URL that ends in '%s'", async (ending) => {
+  const url = `http://root:${password}${ending}@127.0.0.1:${await findFreePort()}`;
   await using member = await MemberProcess.prepare({
     flags: [`--join=${url}`, "--initial-cluster="],
     explained: ["exit", /^/],

@@ -120,7 +120,7 @@ export function openRequestParts(
     ports,
   );
   const leaseRequests = new LeaseRequests(
-    { state, progress, requests, headers, leaseForwarding, access, responses, flows },
+    { state, progress, requests, headers, leaseForwarding, access, responses, flows, barrier: proposals.barrier },
     ports,
   );
   const watches = new WatchStreams(

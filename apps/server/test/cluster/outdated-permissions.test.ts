@@ -29,6 +29,7 @@ async function prepare() {
   const forUsers: [string, PlainMessage][] = [
     ["Lease/LeaseGrant", { ID: 8n, TTL: 600n }],
     ["Lease/LeaseRevoke", { ID: 7n }],
+    ["Lease/LeaseTimeToLive", { ID: 7n, keys: true }],
   ];
   const begin = (requests: [string, PlainMessage][], options?: CallOptions) =>
     requests.map(([method, request]) => harness.begin(outdated, method, request, options));
@@ -54,7 +55,7 @@ describe("a request whose permission apply does not check", () => {
     for (const member of [other, leader]) await harness.cluster.finished(harness.cluster.stop(member));
     await harness.cluster.finished(harness.cluster.start(outdated));
     await harness.cluster.advance(3000);
-    const calls = begin([...forAdmins, ...forUsers, ["Lease/LeaseTimeToLive", { ID: 7n, keys: true }]]);
+    const calls = begin([...forAdmins, ...forUsers, ["Lease/LeaseTimeToLive", { ID: 7n }]]);
     const renewal = harness.stream(outdated, pathOf("Lease/LeaseKeepAlive"));
     renewal.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
     await harness.start(leader, other);

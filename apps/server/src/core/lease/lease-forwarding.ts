@@ -92,7 +92,7 @@ export class LeaseForwarding {
   readonly #parts: ForwardingParts;
   readonly #network: PeerNetwork | undefined;
   readonly #clock: Clock;
-  readonly #timeoutMs: number;
+  readonly timeoutMs: number;
   readonly #onRenewed: () => void;
   readonly #errands = new Set<Errand>();
   #retry: Timer | undefined;
@@ -108,7 +108,7 @@ export class LeaseForwarding {
     this.#network = ports.network;
     this.#clock = ports.clock;
     this.#onRenewed = () => ports.observe.leaseRenewed();
-    this.#timeoutMs = options.requestTimeoutMs;
+    this.timeoutMs = options.requestTimeoutMs;
     const account = { flow: parts.flows.internal, request: undefined };
     parts.questions.register(PeerQuestion.leaseRenew, (body) =>
       this.#answer("renew", body, (tell) => this.#renewHere(decodeLeaseQuestion(body).lease, tell)),
@@ -118,6 +118,10 @@ export class LeaseForwarding {
         this.#timeToLiveHere({ ...decodeLeaseQuestion(body), account }, tell),
       ),
     );
+  }
+
+  get timeoutFault(): Fault {
+    return { code: this.#parts.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
   }
 
   /** Questions on their way. */
@@ -193,7 +197,7 @@ export class LeaseForwarding {
   }
 
   #send(errand: Omit<Errand, "untilMs" | "askedOf">, sinceMs = this.#clock.monotonicMs()): void {
-    const sent: Errand = { ...errand, untilMs: sinceMs + this.#timeoutMs, askedOf: undefined };
+    const sent: Errand = { ...errand, untilMs: sinceMs + this.timeoutMs, askedOf: undefined };
     this.#errands.add(sent);
     this.#try(sent);
   }
@@ -206,10 +210,7 @@ export class LeaseForwarding {
     if (fault !== undefined) return this.#end(errand, { fault });
     // A member that has started without a quorum first learns what has happened to users and roles.
     const leader = this.#parts.publishMember.isReady ? leadership.leader : undefined;
-    if (leftMs <= 0) {
-      const code = leader === undefined ? "server/no-leader" : "server/timed-out";
-      return this.#end(errand, { fault: { code } });
-    }
+    if (leftMs <= 0) return this.#end(errand, { fault: this.timeoutFault });
     this.#retryLater();
     errand.askedOf = leader;
     if (leader === undefined) return;

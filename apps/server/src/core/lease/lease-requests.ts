@@ -5,6 +5,7 @@ import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { Caller, ToCore } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
+import type { PermissionBarrier } from "../propose/permission-barrier.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { ResponseParts } from "../respond/responses.js";
 import type { Pacer } from "../respond/pacer.js";
@@ -33,6 +34,7 @@ export class LeaseRequests {
   readonly #headers: AnswerHeaders;
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
+  readonly #barrier: PermissionBarrier;
   readonly #keyLists: KeyListQueue;
   /** These need no leader, so they must not queue behind lists that wait for one. */
   readonly #leaseLists: KeyListQueue;
@@ -48,6 +50,7 @@ export class LeaseRequests {
       headers: AnswerHeaders;
       leaseForwarding: LeaseForwarding;
       access: Access;
+      barrier: PermissionBarrier;
       responses: ResponseParts;
       flows: Flows;
     },
@@ -64,6 +67,7 @@ export class LeaseRequests {
     this.#headers = parts.headers;
     this.#forwarding = parts.leaseForwarding;
     this.#access = parts.access;
+    this.#barrier = parts.barrier;
   }
 
   take(request: LeaseRequest): void {
@@ -71,7 +75,7 @@ export class LeaseRequests {
       case "lease-renew":
         return this.#renew(request);
       case "lease-time-to-live":
-        return request.keys ? this.#listKeys(request) : this.#timeToLive(request);
+        return request.keys ? this.#listKeysWhenCurrent(request) : this.#timeToLive(request);
       case "lease-list":
         return this.#listLeases(request);
     }
@@ -120,9 +124,20 @@ export class LeaseRequests {
     });
   }
 
-  #listKeys(request: TimeToLiveRequest): void {
-    const { serial, caller, lease, trace } = request;
+  /** The leader's keys must not be checked against outdated permissions. */
+  #listKeysWhenCurrent(request: TimeToLiveRequest): void {
     const sinceMs = this.#clock.monotonicMs();
+    const deadline = this.#clock.after(this.#forwarding.timeoutMs, () => {
+      if (this.#barrier.cancel(request.serial)) this.#requests.fail(request.serial, this.#forwarding.timeoutFault);
+    });
+    this.#barrier.pass(request.serial, () => {
+      deadline.cancel();
+      this.#listKeys(request, sinceMs);
+    });
+  }
+
+  #listKeys(request: TimeToLiveRequest, sinceMs: number): void {
+    const { serial, caller, lease, trace } = request;
     this.#queue(request, (account, done) => {
       this.#forwarding.timeToLive({ serial, lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (answer) => {
         if ("fault" in answer) done(answer);

@@ -218,6 +218,11 @@ export class AuthStore {
     return this.#tokens.isShared;
   }
 
+  /** False if tokens can only be verified, so that every `login` fails. */
+  get issuesTokens(): boolean {
+    return this.#tokens.isVerifyOnly !== true;
+  }
+
   /** Whom a token speaks for. @returns undefined when it is not valid, or this member has not applied `entryOfToken` yet. */
   identify(token: string): Identity | undefined {
     return this.#tokens.identify(token, this.#revision);

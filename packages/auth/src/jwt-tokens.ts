@@ -45,6 +45,10 @@ export class JwtTokens implements TokenProvider {
     this.#verified.clear();
   }
 
+  get isVerifyOnly(): boolean {
+    return this.#sign === undefined;
+  }
+
   issue({ user, revision }: Pick<Login, "user" | "revision">): string {
     if (this.#sign === undefined) throw new AuthError({ code: "auth/cannot-sign" });
     const exp = Math.floor((this.#clock.wallMs() + this.#options.ttlMs) / 1000);

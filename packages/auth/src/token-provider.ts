@@ -15,6 +15,8 @@ export type Login = Readonly<{
 export interface TokenProvider {
   /** True: a member knows a token only when it has issued the same one itself, so each has to carry out every login. */
   readonly isShared: boolean;
+  /** True: all tokens come from an outside issuer. */
+  readonly isVerifyOnly?: boolean;
   /** @throws AuthError "auth/cannot-sign", "auth/no-tokens". */
   issue(login: Login): string;
   /** @param current the revision that a token stands for which names none. @returns undefined for a token that is not valid (any more). */

@@ -61,6 +61,7 @@ function refreshed(
   };
   return {
     isShared: tokens.isShared,
+    isVerifyOnly: tokens.isVerifyOnly,
     issue: (login) => {
       refresh();
       return tokens.issue(login);

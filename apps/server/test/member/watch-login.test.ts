@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { JwtTokens } from "@quorate/auth";
 import { Code, Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
@@ -37,7 +38,8 @@ describe("a watch stream of the Go client", () => {
     const { stream, responses } = await watch(fromGo());
     await guard(must, ann);
     await must("KV/Put", { key: "k" }, await logIn(must, "root"));
-    expect([stream.status?.code, responses()]).toEqual([Code.Unavailable, []]);
+    // Without the progress notification, the client would resume with the event before its watch.
+    expect([stream.status?.code, responses()]).toMatchObject([Code.Unavailable, [{ canceled: false, events: [] }]]);
   });
 
   it("ends when it adds a watcher with an expired token, while that of another client keeps its watchers", async () => {
@@ -45,6 +47,8 @@ describe("a watch stream of the Go client", () => {
     await guard(must, ann);
     const token = await logIn(must, "ann");
     const [go, other] = [await watch(fromGo(token)), await watch(token)];
+    await must("KV/Put", { key: "k" }, await logIn(must, "root"));
+    for (const { responses } of [go, other]) expect(responses()).toHaveLength(1);
     await harness.advance(tokenTtlMs);
     expect([await go.create(), go.stream.status?.code]).toEqual([[], Code.Unavailable]);
     expect(await other.create()).toMatchObject([{ cancelReason: expect.stringContaining("invalid auth token") }]);
@@ -55,7 +59,8 @@ describe("a watch stream of the Go client", () => {
   it("is first told its progress if it would otherwise resume before a compaction", async () => {
     const { must, watch } = await start();
     const { responses } = await watch(fromGo());
-    for (const key of ["a", "b", "c"]) await must("KV/Put", { key });
+    for (const key of ["k", "b", "c"]) await must("KV/Put", { key });
+    responses();
     await must("KV/Compact", { revision: 4n });
     await guard(must, ann);
     expect(responses()).toMatchObject([{ watchId: 0n, header: { revision: 4n }, canceled: false, events: [] }]);
@@ -68,6 +73,29 @@ describe("a watch stream of the Go client", () => {
       const { stream, create } = await watch(fromGo(credentials));
       expect([await create("forbidden"), stream.isOver]).toMatchObject([[{ canceled: true }], false]);
     }
+  });
+
+  it("is not ended after its password has changed", async () => {
+    const { must, watch } = await start();
+    await guard(must, ann);
+    const { stream, create } = await watch(fromGo(await logIn(must, "ann")));
+    await must("Auth/UserChangePassword", { name: "ann", password: "new" }, await logIn(must, "root"));
+    expect([await create(), stream.isOver]).toMatchObject([[{ canceled: true }], false]);
+  });
+
+  it("is not ended by a member that only verifies tokens", async () => {
+    let nowMs = 0;
+    const ports = { clock: { wallMs: () => nowMs } };
+    const pair = generateKeyPairSync("ed25519");
+    const privateKey = Buffer.from(pair.privateKey.export({ type: "pkcs8", format: "pem" }));
+    const publicKey = Buffer.from(pair.publicKey.export({ type: "spki", format: "pem" }));
+    const { harness, must, watch } = await start({ tokens: new JwtTokens({ method: "EdDSA" }, { publicKey }, ports) });
+    await guard(must, ann);
+    const issuer = new JwtTokens({ method: "EdDSA" }, { privateKey }, ports);
+    const token = issuer.issue({ user: "ann", revision: harness.member.state.auth.revision });
+    const { stream, first, create } = await watch(fromGo(withToken(token)));
+    nowMs += tokenTtlMs;
+    expect([first, await create(), stream.isOver]).toMatchObject([[{ canceled: false }], [{ canceled: true }], false]);
   });
 
   it("is ended once for a JWT that was outdated before it arrived", async () => {

@@ -36,22 +36,34 @@ export class WatchAccess {
     return fault === undefined ? { user: identified.identity?.user } : { refusal: reasonOf(fault) };
   }
 
+  /**
+   * For a stream that is opened now.
+   * @returns a check that is true once its credentials are no longer valid, and another login would help.
+   */
+  loginCheck(caller: Caller): (() => boolean) | undefined {
+    const auth = this.#auth;
+    if (!auth.issuesTokens) return undefined;
+    if (!auth.isEnabled) return () => this.#isRefused(caller);
+    // A client that comes without valid credentials would do so again and again.
+    const identity = this.#identityOf(caller);
+    if (identity === undefined || (this.#isRefused(caller) && !this.#takeRetry(caller))) return undefined;
+    const passwordHash = auth.user(identity.user)?.passwordHash;
+    if (passwordHash === undefined) return undefined;
+    return () => this.#isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
+  }
+
   /** Whether a caller is refused for its credentials, whatever its permissions are. */
-  needsLogin(caller: Caller): boolean {
+  #isRefused(caller: Caller): boolean {
     if (!this.#auth.isEnabled) return false;
     const identity = this.#identityOf(caller);
     return identity === undefined || identity.revision < this.#auth.revision;
   }
 
-  /**
-   * For a stream that is opened now: whether it should be ended if it needs a login. A client that comes without valid
-   * credentials would do so again and again. But a JWT can be outdated on its way from the login, so each gets one retry.
-   */
-  mayAskForLogin(caller: Caller): boolean {
-    if (!this.needsLogin(caller)) return true;
-    if (this.#identityOf(caller) === undefined || this.#outdatedTokens.has(caller.token)) return false;
+  /** A JWT can be outdated on its way from the login, so each gets one retry. */
+  #takeRetry({ token }: Caller): boolean {
+    if (this.#outdatedTokens.has(token)) return false;
     if (this.#outdatedTokens.size === outdatedTokensMax) this.#outdatedTokens.clear();
-    this.#outdatedTokens.add(caller.token);
+    this.#outdatedTokens.add(token);
     return true;
   }
 

@@ -71,14 +71,16 @@ export type Watch = {
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
   isFresh: boolean;
+  /** It has a start revision, or has had events. Otherwise the Go client resumes it one revision too early. */
+  hasPosition: boolean;
 };
 
 /** One watch stream of a client: its watchers, and how much is on its way to the client. */
 type Stream = {
   readonly id: number;
   readonly caller: Caller;
-  /** When its credentials stop being valid, the stream is ended instead of refusing watchers. */
-  readonly mayAskForLogin: boolean;
+  /** When this is true, the stream is ended instead of refusing watchers. */
+  readonly needsLogin: (() => boolean) | undefined;
   readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
@@ -201,7 +203,7 @@ export class WatchStreams {
     const stream: Stream = {
       id,
       caller,
-      mayAskForLogin: logsInAgain === true && this.#access.mayAskForLogin(caller),
+      needsLogin: logsInAgain === true ? this.#access.loginCheck(caller) : undefined,
       compactedAtOpen: this.#mvcc.compactedRevision,
       flow: this.#flows.of(caller),
       request: undefined,
@@ -353,10 +355,11 @@ export class WatchStreams {
 
   /** Ends a stream whose client will log in again and resume its watches. @returns false if it goes on. */
   #endsForLogin(stream: Stream): boolean {
-    if (!stream.mayAskForLogin || !this.#access.needsLogin(stream.caller)) return false;
+    if (stream.needsLogin?.() !== true) return false;
     // The client resumes each watch after its last response, which a compaction may have passed.
     const mayBeCompacted = this.#mvcc.compactedRevision !== stream.compactedAtOpen;
-    for (const watch of mayBeCompacted ? stream.watches.values() : []) {
+    for (const watch of stream.watches.values()) {
+      if (watch.hasPosition && !mayBeCompacted) continue;
       if (this.#isCaughtUp(watch)) this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
     }
     this.#close(stream.id);
@@ -395,6 +398,7 @@ export class WatchStreams {
       stream,
       watcher: undefined,
       isFresh: false,
+      hasPosition: request.startRevision > 0n,
     };
     stream.watches.set(id, watch);
     this.#memory.allocated(allotment.bytes);
@@ -452,6 +456,7 @@ export class WatchStreams {
     if (this.#isFull(stream) || this.#deliveryBytesLeft <= 0) return false;
     this.#deliveryBytesLeft -= deliveryCost.baseBytes + Math.min(batch.byteLength, deliveryCost.eventBytesMax);
     watch.isFresh = true;
+    watch.hasPosition = true;
     watch.observer?.sent(batch.byteLength);
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
@@ -473,6 +478,7 @@ export class WatchStreams {
       return true;
     }
     watch.isFresh = true;
+    watch.hasPosition = true;
     watch.observer?.sent(batch.byteLength);
     const head = [this.#replies.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;

@@ -36,7 +36,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     inflightBytes: Math.max(draw(), setting.messageBytesMax),
     segmentBytes: 4096 + draw(),
     workerYoungBytes: 4 * mebibyte,
-    blockFile: { directory: undefined, bytesMax: 0 },
+    blockFile: { directory: undefined, bytesMax: mebibyte },
   };
   const scheduling = {
     budgetMs: 0.4 / 400 ** random.fraction(),

@@ -47,7 +47,11 @@ async function main(): Promise<number> {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
   }
-  const options = { hasMembershipChanges: values["no-members"] !== true, hasCorruption: isPlanted === undefined };
+  const options = {
+    hasMembershipChanges: values["no-members"] !== true,
+    hasCorruption: isPlanted === undefined,
+    hasMaintenance: isPlanted === undefined,
+  };
   const hasVolumes =
     values.plant === undefined
       ? options.hasMembershipChanges && values.plan === undefined

@@ -1,4 +1,5 @@
 import { SimulatedRandom } from "@quorate/testkit";
+import { makeMaintenanceSteps } from "./maintenance-work.js";
 import { makeMixedSteps } from "./make-mixed-steps.js";
 import { roomCount } from "./room-work.js";
 import type { ClientAction, Plan, Setting, Step, WorldAction } from "./plan.js";
@@ -8,6 +9,8 @@ export type PlanOptions = Readonly<{
   faultsMs?: number | undefined;
   hasMembershipChanges?: boolean | undefined;
   hasCorruption?: boolean | undefined;
+  /** Runs with drawn limits also get overlapping maintenance. */
+  hasMaintenance?: boolean | undefined;
 }>;
 
 const keyCount = 8;
@@ -97,11 +100,14 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   const isCorrupted = options.hasCorruption === true && disks !== "alone" && setting.members > 1;
   const corruptions = isCorrupted ? makeCorruptions(seed, faultsMs) : [];
   steps.push(...corruptions);
+  const hasMaintenance = options.hasMaintenance === true && mixed.length > 0;
+  if (hasMaintenance) steps.push(...makeMaintenanceSteps(seed, faultsMs));
   steps.sort((a, b) => a.atMs - b.atMs);
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
     ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009, hasFlood: true } : {}),
+    ...(hasMaintenance ? { hasMaintenance } : {}),
     ...(corruptions.length > 0 ? { hasCorruption: true } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };

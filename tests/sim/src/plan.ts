@@ -1,3 +1,4 @@
+import type { OperatorAction } from "./maintenance-work.js";
 import type { MixedAction } from "./mixed-plan.js";
 
 /** One thing that a client does. Members and keys are picks: numbers that are taken modulo what there is when it happens. */
@@ -89,6 +90,7 @@ export type Step = Readonly<
   { atMs: number } & (
     | { who: "client"; at: number; action: ClientAction }
     | { who: "rooms"; at: number; action: RoomAction }
+    | { who: "operator"; at: number; action: OperatorAction }
     | { who: "mixed"; at: number; action: MixedAction }
     | { who: "world"; action: WorldAction }
   )
@@ -120,6 +122,8 @@ export type Setting = Readonly<{
   checksProgress?: boolean | undefined;
   /** Files get corrupted in this run, and members scrub and repair them. */
   hasCorruption?: boolean | undefined;
+  /** The stores run their copies and scrubs in slices, and an operator keeps them busy. */
+  hasMaintenance?: boolean | undefined;
 }>;
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */

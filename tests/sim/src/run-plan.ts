@@ -3,6 +3,7 @@ import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
 import { Flood } from "./flood.js";
 import { LeaseBook } from "./lease-book.js";
+import { MaintenanceWork, type noOverlaps } from "./maintenance-work.js";
 import { MixedWork } from "./mixed-work.js";
 import { Nemesis } from "./nemesis.js";
 import { OperationLog } from "./operation-log.js";
@@ -16,37 +17,38 @@ import { Trace } from "./trace.js";
 import { WatchClient } from "./watch-client.js";
 
 /** What happened in a run, in numbers. */
-export type RunCounts = Readonly<{
-  simulatedMs: number;
-  operations: number;
-  done: number;
-  revisions: number;
-  events: number;
-  fragments: number;
-  elections: number;
-  crashes: number;
-  pauses: number;
-  partitions: number;
-  badDisks: number;
-  /** Corrupted files, restarts for a repair, and members that were replaced because of their WAL. */
-  corruptions: number;
-  repairs: number;
-  replacements: number;
-  snapshots: number;
-  expirations: number;
-  /** What guests were told, and how often they were sent away. */
-  guestsHeard: number;
-  guestsDenied: number;
-  /** Requests about the mixed keys whose response was compared, and those that a limit refused. */
-  exactResponses: number;
-  refusals: number;
-  /** Requests that passed the queued requests of a flooding client. */
-  readsPassed: number;
-  writesPassed: number;
-  /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
-  volumeFaults?: number;
-  joins?: number;
-}>;
+export type RunCounts = Readonly<typeof noOverlaps> &
+  Readonly<{
+    simulatedMs: number;
+    operations: number;
+    done: number;
+    revisions: number;
+    events: number;
+    fragments: number;
+    elections: number;
+    crashes: number;
+    pauses: number;
+    partitions: number;
+    badDisks: number;
+    /** Corrupted files, restarts for a repair, and members that were replaced because of their WAL. */
+    corruptions: number;
+    repairs: number;
+    replacements: number;
+    snapshots: number;
+    expirations: number;
+    /** What guests were told, and how often they were sent away. */
+    guestsHeard: number;
+    guestsDenied: number;
+    /** Requests about the mixed keys whose response was compared, and those that a limit refused. */
+    exactResponses: number;
+    refusals: number;
+    /** Requests that passed the queued requests of a flooding client. */
+    readsPassed: number;
+    writesPassed: number;
+    /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
+    volumeFaults?: number;
+    joins?: number;
+  }>;
 
 export type RunResult = Readonly<{
   plan: Plan;
@@ -78,6 +80,7 @@ class Run {
   readonly #rooms: RoomWork;
   readonly #mixed: MixedWork;
   readonly #watchers: WatchClient[];
+  readonly #maintenance: MaintenanceWork;
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
   #rejected: unknown;
@@ -93,6 +96,7 @@ class Run {
     this.#work = new ClientWork(world, this.#log, this.#leases);
     this.#rooms = new RoomWork(world, this.#work);
     this.#mixed = new MixedWork(world, this.#log);
+    this.#maintenance = new MaintenanceWork(world);
     this.#flood = new Flood(world, seed + 9_000_011);
     this.#nemesis = new Nemesis(world, (at) => this.#work.run(at, { kind: "add-member", isLearner: true }));
     this.#watchers = Array.from({ length: setting.watchers }, (_, at) => {
@@ -138,11 +142,13 @@ class Run {
     const beganMs = this.#world.nowMs();
     for (const watcher of this.#watchers) watcher.start();
     if (this.#plan.setting.hasFlood === true) this.#flood.start();
+    if (this.#plan.setting.hasMaintenance === true) this.#maintenance.sample(beganMs + this.#plan.faultsMs);
     for (const step of this.#plan.steps) {
       await this.#advance(Math.max(0, beganMs + step.atMs - this.#world.nowMs()));
       if (step.who === "world") this.#nemesis.run(step.action);
       else if (step.who === "rooms") this.#rooms.run(this.#world.pick(step.at), step.action);
       else if (step.who === "mixed") this.#mixed.run(this.#world.pick(step.at), step.action);
+      else if (step.who === "operator") this.#maintenance.run(this.#world.pick(step.at), step.action);
       else this.#work.run(this.#world.pick(step.at), step.action);
     }
     await this.#advance(Math.max(0, beganMs + this.#plan.faultsMs - cluster.clock.monotonicMs()));
@@ -190,6 +196,10 @@ class Run {
     await this.#dismissStrangers(within); // removals that came true since
     await within("requests of the flood are open", () => this.#flood.hasEnded());
     await within("leases are left", () => cluster.running.every((id) => this.#member(id).state.lessor.size === 0));
+    if (this.#plan.setting.hasMaintenance === true) {
+      limitMs += 2 * convergenceMs; // A slow reader may delay a compaction by 30 s.
+      await within("maintenance does not end", () => this.#maintenance.isIdle());
+    }
     const isLevel = (): boolean =>
       new Set(cluster.running.map((id) => this.#member(id).state.mvcc.applied.index)).size === 1;
     await within("members differ in what they have applied", isLevel);
@@ -314,6 +324,7 @@ class Run {
       guestsDenied: this.#rooms.counts.denied,
       ...this.#mixed.counts,
       ...this.#flood.counts,
+      ...this.#maintenance.counts,
     };
   }
 }

@@ -1,3 +1,4 @@
+import { noOverlaps } from "./maintenance-work.js";
 import { makePlan, type PlanOptions } from "./make-plan.js";
 import type { RunCounts, RunResult } from "./run-plan.js";
 import type { Runner } from "./shrink.js";
@@ -31,6 +32,7 @@ const none: SearchCounts = {
   writesPassed: 0,
   exactResponses: 0,
   refusals: 0,
+  ...noOverlaps,
 };
 
 /**

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc";
-import { calmNetwork, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
-import type { MemberOptions, MemberRecord } from "@quorate/server";
+import { type MvccPorts, isDamage } from "@quorate/mvcc";
+import { calmNetwork, type NetworkFaults, type MemberWorld, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
+import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { Status } from "@quorate/transport";
 import { type Caller, type Client, type Ending, root, SimStream, SimUnary } from "./call.js";
 import { drawLimits } from "./drawn-limits.js";
@@ -73,7 +73,12 @@ export class SimWorld {
         const known = this.#joiners.get(world.member);
         const options = memberOptions(this.setting, world.member, this.#founders);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
-        return open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness);
+        return open(
+          world,
+          { ...options, ...joining, ...this.#nextLimits(world.member) },
+          witness,
+          this.#storePorts(world),
+        );
       },
       onDark: (member) => {
         this.connectionsLost(member);
@@ -252,6 +257,12 @@ export class SimWorld {
       process?.member.fail(error as Error);
       return process !== undefined;
     };
+  }
+
+  /** Makes the store run all its jobs as it does with threads, a slice at a time. */
+  #storePorts({ clock }: MemberWorld): Partial<OpenPorts> & Pick<MvccPorts, "scheduleSlice" | "freeBytes"> {
+    if (this.setting.hasMaintenance !== true) return {};
+    return { scheduleSlice: (run) => void clock.after(this.random.pick([0, 5, 50]), run), freeBytes: () => 1e12 };
   }
 
   #nextLimits(member: MemberId): Partial<MemberOptions> {

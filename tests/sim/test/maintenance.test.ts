@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import { makePlan, runPlan } from "../src/index.js";
+import { noOverlaps } from "../src/maintenance-work.js";
+
+const plans = Array.from({ length: 100 }, (_, at) => makePlan(at + 1, { hasMaintenance: true })).filter(
+  ({ setting }) => setting.hasMaintenance,
+);
+
+it("overlaps copies, scrubs, slow readers, compactions and defragmentations, and repeats that exactly", async () => {
+  let missing = Object.keys(noOverlaps) as (keyof typeof noOverlaps)[];
+  for (const plan of plans) {
+    const result = await runPlan(plan);
+    expect(result.failure).toBeUndefined();
+    missing = missing.filter((name) => result.counts[name] === 0);
+    if (missing.length > 0) continue;
+    expect(await runPlan(plan)).toEqual(result);
+    break;
+  }
+  expect(missing).toEqual([]);
+});

@@ -12,6 +12,7 @@ export default sharedConfig({
     "test/process/without-quorum.test.ts",
     // Much data, or long histories.
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
+    "test/core/snapshot/overlaps.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
     "test/ports/{spare-memory,resident-file}.test.ts",

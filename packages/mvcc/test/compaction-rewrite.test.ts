@@ -3,6 +3,8 @@ import { dirname } from "node:path";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { Mvcc, MvccOptions, MvccPorts } from "../src/index.js";
+import type { BodySize } from "../src/body/jobs.js";
+import { isRewriteCheaper } from "../src/jobs/compaction.js";
 import { MvccTelemetry } from "../src/jobs/telemetry.js";
 import { contentOf, entriesOf, filesBeside, putAll, removeAll } from "./support/fragment.js";
 import {
@@ -27,10 +29,12 @@ const entries = entriesOf(300, (data, n) => ({
 }));
 const isRewriting = (path: string): boolean => filesBeside(path).includes("db.backup-defrag");
 const savedBytesOf = (store: Mvcc): number => store.uncompressedBytes() - store.size().inUseBytes;
+/** A share of the keys is written twice, so that no two superseded rows are adjacent. */
+const scattered = (share: number) => entries.flatMap((entry, n) => (n % 10 < 10 * share ? [entry, entry] : [entry]));
 const inPlace = { compactionRewriteBytes: 1e12 };
 
 /** A store with history, whose jobs run one in each turn. `between` runs before each, and may return an error for it. */
-async function overwritten(options: Partial<MvccOptions> = {}, share = 0.7) {
+async function overwritten(options: Partial<MvccOptions> = {}, writes = scattered(0.9)) {
   const path = `${scratchDirectory()}/db`;
   const clock = new ManualClock();
   const hooks = { between: (): unknown => undefined, freeBytes: 1e12, damaged: vi.fn() };
@@ -48,12 +52,8 @@ async function overwritten(options: Partial<MvccOptions> = {}, share = 0.7) {
     freeBytes: () => hooks.freeBytes,
   });
   const store = mustOpen({ path, compactionSleepMs: 0, compactionRewriteBytes: 10_000, ...options }, ports);
-  putAll(store, entries);
+  putAll(store, writes);
   removeAll(store, entries.slice(0, 5));
-  putAll(
-    store,
-    entries.filter((_, n) => n % 10 < 10 * share),
-  );
   await store.checkpoint();
   const { ino } = statSync(path);
   const compact = () => compactFully(store, store.revision);
@@ -96,14 +96,25 @@ describe("a compaction", () => {
     expect(await outcomeOf(store)).toEqual(await outcomeOf(twin.store));
   });
 
-  it("works in place when it removes little", async () => {
-    const { store, compact, isReplaced } = await overwritten({}, 0.1);
+  it("counts scattered writes as operations once they would take seconds on a rationed volume", () => {
+    const decide = (rows: number) => {
+      const size = { pageBytes: 4096, pages: 7.5 * rows, freePages: 0 } as BodySize;
+      return isRewriteCheaper({ bytes: 14_000 * rows, leafBytes: 4096 * rows, runs: 0.6 * rows }, size);
+    };
+    expect([decide(5000), decide(50_000)]).toEqual([false, true]);
+  });
+
+  it.each([
+    ["little", scattered(0.1)],
+    ["adjacent rows", [...entries, ...entries.slice(0, 210)]],
+  ])("works in place when it removes %s", async (_, writes) => {
+    const { store, compact, isReplaced } = await overwritten({}, writes);
     await compact();
     expect(isReplaced()).toBe(false);
     await store.close();
   });
 
-  it("works in place when a backup would not fit beside the new file", async () => {
+  it("works in place when the new file would leave too little space", async () => {
     const { store, hooks, compact, isReplaced } = await overwritten();
     hooks.freeBytes = 128 * 2 ** 20 + 1.5 * store.size().inUseBytes;
     await compact();

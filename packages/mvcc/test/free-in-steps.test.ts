@@ -37,6 +37,7 @@ const noting = (waited: () => void): Clock => ({
   },
 });
 
+// Only Linux has a tmpfs at this path.
 it.runIf(process.platform === "linux")(
   "does not reopen a file on a file system that is not known to be safe",
   async () => {
@@ -49,6 +50,7 @@ it.runIf(process.platform === "linux")(
   },
 );
 
+// Files are freed in steps only on these file systems.
 describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSync(tmpdir()).type))(
   "a replaced database file",
   () => {

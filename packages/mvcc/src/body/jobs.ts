@@ -71,7 +71,7 @@ export type RewriteState = Readonly<
 >;
 
 /** What a compaction has to remove, estimated from the superseding rows. `leafBytes` lacks overflow pages, which are freed without being written. */
-export type Removal = Readonly<{ bytes: number; leafBytes: number }>;
+export type Removal = Readonly<{ bytes: number; leafBytes: number; runs: number }>;
 
 /** Work for the store thread. One job runs at a time, in order. */
 export type BodyJob =
@@ -162,3 +162,9 @@ export interface Body {
   /** Ends the connection and the thread. No job may be running. */
   close(): Promise<void>;
 }
+
+/** A copy or a verification. It yields after each slice. In a thread of its own, it may yield a promise to wait for. */
+export type Slices<Result> = Generator<unknown, Result>;
+
+/** `report` takes the fraction that is done. Only a job in a thread of its own has `rest`, which blocks. */
+export type JobHost = Readonly<{ report(fraction: number): void; rest?: () => void }>;

@@ -1,5 +1,5 @@
 import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
-import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
+import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type Removal } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";
 import type { MvccPorts } from "../mvcc.js";
@@ -14,11 +14,6 @@ import type { MvccTelemetry } from "./telemetry.js";
 export const hashRowsPerSlice = 4000;
 /** Hashes of past compactions that are remembered, as etcd does. */
 const hashesKept = 10;
-/**
- * Removing a page of rows in place costs about as much as copying this many pages. SQLite also changes the page's
- * neighbors, writes each to its log and to the database, and the latter writes are scattered.
- */
-const inPlaceCost = 5;
 /** A rewrite frees nothing before its end, so the file may grow meanwhile by this share of the removed bytes at most. */
 const growthShareMax = 0.25;
 /** From this share of the quota on, rows are removed in place: new writes then reuse their pages at once. */
@@ -53,6 +48,15 @@ type Stage =
   | { kind: "rows"; afterSeq: number }
   | { kind: "rewrite"; afterSeq: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
+
+/** The model behind it is measured by `bench/compaction.bench.ts`. @see docs/decisions/0058-writes-on-rationed-disks.md */
+export function isRewriteCheaper({ bytes, leafBytes, runs }: Removal, size: BodySize): boolean {
+  const keptBytes = inUseBytesOf(size) - bytes;
+  // In place, a run of adjacent rows costs two pages and one operation. A rationed volume writes 40 kB in the time of that.
+  const runBytes = runs >= 9000 ? 40_000 : 2 * size.pageBytes;
+  // A defragmentation would follow the removal of half the file.
+  return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= runs * runBytes + bytes / 5);
+}
 
 /**
  * The physical side of compaction: takes the hash, then removes rows in slices, in place or by a rewrite of the file, then notes
@@ -185,9 +189,8 @@ export class Compactions implements BackgroundTask {
     if (removal === undefined || this.#attemptedTo === request.revision || this.#mustWorkInPlace()) return inPlace;
     this.#attemptedTo = request.revision;
     const isForced = settings.compactionRewriteBytes === 0;
-    const pays = inUseBytesOf(size) - removal.bytes <= inPlaceCost * removal.leafBytes;
     const claim: Claim = { kind: "compaction-rewrite" };
-    const mayRewrite = (isForced || pays) && owner.mayRun(claim);
+    const mayRewrite = (isForced || isRewriteCheaper(removal, size)) && owner.mayRun(claim);
     owner.release(claim);
     if (!mayRewrite) return inPlace;
     const pagesMax = isForced ? Infinity : size.pages + (growthShareMax * removal.bytes) / size.pageBytes;

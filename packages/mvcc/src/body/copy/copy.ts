@@ -3,7 +3,7 @@ import { metaChecksumName, readState } from "../format/body-state.js";
 import { crossCheck, verifyLeaseIndex } from "../verify/cross-check.js";
 import { FileSyncer } from "../file/files.js";
 import { type Connection, formatOf, givenLimit, openForCopy, openForReading } from "../format/schema.js";
-import type { JobHost, Slices } from "../threads/file-jobs.js";
+import type { JobHost, Slices } from "../jobs.js";
 import { verifyRows } from "../verify/verify.js";
 
 const cacheBytes = 2 * 1024 * 1024;

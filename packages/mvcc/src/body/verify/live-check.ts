@@ -4,7 +4,7 @@ import { readPiece } from "../file/database-file.js";
 import { checkedPieceBytes } from "../file/files.js";
 import { arePagesSound } from "./page-walk.js";
 import { type Connection, openForReading, openWhole } from "../format/schema.js";
-import type { JobHost, Slices } from "../threads/file-jobs.js";
+import type { JobHost, Slices } from "../jobs.js";
 import { verifyRows, verifyStructure } from "./verify.js";
 
 /** `checked` is the path of a database whose log is empty, and `descriptor` that of its `DatabaseFile`. */

@@ -1,6 +1,6 @@
 import type { ScrubResult } from "../../mvcc.js";
 import { openForReading } from "../format/schema.js";
-import type { JobHost, Slices } from "../threads/file-jobs.js";
+import type { JobHost, Slices } from "../jobs.js";
 import { verifyAll } from "./verify.js";
 
 const cacheBytes = 2 * 1024 * 1024;

@@ -128,8 +128,8 @@ export class Compactor {
       if (!walk.isOver) {
         rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
         const mayRewrite = walk.isOver && walk.leafBytes >= (file.rewriteBytesMin ?? Number.POSITIVE_INFINITY);
-        const removal = { bytes: walk.bytes, leafBytes: walk.leafBytes };
-        if (mayRewrite) return { afterSeq: walk.afterSeq, rows, removal, ...gone };
+        const removal = mayRewrite && { bytes: walk.bytes, leafBytes: walk.leafBytes, runs: walk.found.countRuns() };
+        if (removal) return { afterSeq: walk.afterSeq, rows, removal, ...gone };
       }
       if (walk.isOver || walk.found.bytes >= this.#foundBytesMax) {
         const rest = walk.found.ascending();

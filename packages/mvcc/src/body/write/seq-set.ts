@@ -20,6 +20,19 @@ export class SeqSet {
     }
   }
 
+  /** The number of runs of consecutive members. */
+  countRuns(): number {
+    let runs = 0;
+    for (const bits of this.#chunks.values()) {
+      for (let at = 0; at < bits.length; at++) {
+        const byte = bits[at] as number;
+        for (let firsts = byte & ~((byte << 1) | ((bits[at - 1] ?? 0) >> 7)); firsts !== 0; firsts &= firsts - 1)
+          runs++;
+      }
+    }
+    return runs;
+  }
+
   add(seq: number): void {
     const chunk = Math.floor(seq / bitsPerChunk);
     let bits = this.#chunks.get(chunk);

@@ -23,7 +23,12 @@ const testsOfInternals = {
     "test/http/framing.test.ts",
     "test/listener/tls.test.ts",
   ],
-  "tests/certificates": ["test/sessions.test.ts", "test/weak-keys.test.ts", "test/presented-chain.test.ts"],
+  "tests/certificates": [
+    "test/sessions.test.ts",
+    "test/weak-keys.test.ts",
+    "test/presented-chain.test.ts",
+    "test/corrupt-record.test.ts",
+  ],
 };
 
 /**

@@ -86,7 +86,10 @@ export async function connectTls(
   return new Promise((resolve, reject) => {
     const giveUp = (): void => void socket.destroy(withCode("net/aborted", new Error("given up")));
     signal.addEventListener("abort", giveUp, { once: true });
-    socket.on("error", reject);
+    socket.on("error", (error) => {
+      reject(error);
+      socket.destroy(); // After a corrupt record, Node would keep it open and buffer all further input.
+    });
     socket.once("close", () => signal.removeEventListener("abort", giveUp));
     socket.once("secureConnect", async () => {
       // A second handshake could bring another certificate. Go refuses it too.

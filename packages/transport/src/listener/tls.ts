@@ -88,7 +88,14 @@ export class TlsAcceptor {
     };
     const deadline = settings.deadline(plain, () => endHandshake("TLS handshake timeout"));
     socket.on("secure", () => endHandshake());
-    socket.on("error", (error) => endHandshake(reasonOf(error)));
+    // After a corrupt record, Node keeps the socket open and buffers all further input. For a socket that its own server
+    // has not made, it reports that only as `_tlsError`.
+    for (const event of ["error", "_tlsError"]) {
+      socket.on(event, (error: Error) => {
+        endHandshake(reasonOf(error));
+        socket.destroy();
+      });
+    }
     socket.on("close", () => endHandshake("socket hang up"));
   }
 

@@ -41,13 +41,7 @@ export function listenerPolicy(
       // In etcd, Go's HTTP server handles every TLS port that serves HTTP, and it ignores the gRPC keep-alive settings.
       return { ...common, limits: clientLimits(config), keepAliveOverTls: accepts === "grpcOnly" };
     case "metrics":
-      // etcd checks a client's address on this port as it does for a peer.
-      return {
-        ...common,
-        tls: tls && { ...tls, checksClientAddress: true },
-        limits: httpTimeouts,
-        keepAliveOverTls: false,
-      };
+      return { ...common, limits: httpTimeouts, keepAliveOverTls: false };
   }
 }
 

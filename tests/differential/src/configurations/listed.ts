@@ -22,6 +22,13 @@ const unprivileged = /permission denied|user name not found|"TTL"|^\{"header"\} 
 /** The deliberate differences. A rule names the outcomes of both servers, so that it excuses no third one. */
 export const rules: readonly Rule[] = [
   {
+    listedAs: "metrics port admits the same certificates",
+    when: ({ allowedHostname }) => !allowedHostname,
+    name: /^metrics port: certificate elsewhere$/,
+    etcd: /^end: closed$/,
+    quorate: /^end: HTTP 200$/,
+  },
+  {
     listedAs: "cancels the watches of unauthenticated clients",
     name: /authentication=enabling .*: open watch$/,
     etcd: /"events"/,

@@ -2,11 +2,11 @@
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
-import { productVersion, RealClock, silentLogger, silentMeter } from "@quorate/common";
+import { productVersion } from "@quorate/common";
 import { Cluster, findFreePort, MemberProcess, until } from "@quorate/tests-harness";
-import { openWal } from "@quorate/wal";
 import { expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
+import { dropEntries } from "./short-log.js";
 
 const binary = process.env.RELEASED_BINARY;
 const ready = "ready to serve client requests";
@@ -70,19 +70,6 @@ async function prepare(size: number, isLogWhole: boolean) {
   cpSync(join(member.directory, "data"), data, { recursive: true });
   if (!isLogWhole) await dropEntries(data);
   return { data, otherIds };
-}
-
-async function dropEntries(data: string): Promise<void> {
-  const options = { directory: join(data, "member/wal"), metadata: new Uint8Array(0), lock: false };
-  const ports = { clock: new RealClock(), logger: silentLogger, meter: silentMeter };
-  const { wal, recovered } = await openWal(options, ports);
-  await wal.close();
-  rmSync(options.directory, { recursive: true });
-  const short = await openWal({ ...options, metadata: recovered.metadata, segmentBytesMax: 65_536 }, ports);
-  const { snapshot: reset, entries, state } = recovered;
-  expect(reset).toBeDefined();
-  await new Promise<void>((done) => short.wal.append({ reset, entries, state, mustSync: true }, done));
-  await short.wal.close();
 }
 
 async function outcomeOf(from: Awaited<ReturnType<typeof prepare>>, change: Change, flags: readonly string[]) {

@@ -49,7 +49,8 @@ const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
 const differentDataAdvice =
   "Stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
   "directory. If a quorum already serves the right data, remove the member that differs instead, and add it again " +
-  "with an empty data directory.";
+  "with an empty data directory. If only one member has the right data, stop all, start that one once with " +
+  "--force-new-cluster, and add the others in that way.";
 
 const secondClusterAdvice =
   "No data was changed. Decide which side has the right data; the side that was bootstrapped again has only what was " +

@@ -2,22 +2,22 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
-import { Cluster, until } from "@quorate/tests-harness";
-
-/** The program and the number of members. Without a program, it is Quorate. */
-export type Store = Readonly<{ etcd: string | undefined; size: number }>;
+import type { ClusterPool } from "./cluster-pool.js";
 
 /**
- * Runs `use` with the URL of a service that starts a new cluster for each request. A request is a JSON list of flags.
- * The response lists the client URLs, and the cluster runs until the client closes that response.
+ * Runs `use` with the URL of a service that lends a cluster for each request. A request is a JSON list of flags.
+ * The response lists the client URLs, and the client has the cluster until it closes that response.
  * @throws if a cluster did not start, or a Quorate member had an incident.
  */
-export async function withClusterService<Result>(store: Store, use: (url: string) => Promise<Result>): Promise<Result> {
+export async function withClusterService<Result>(
+  pool: ClusterPool,
+  use: (url: string) => Promise<Result>,
+): Promise<Result> {
   const clusters: Promise<void>[] = [];
   const failures: unknown[] = [];
   const server = createServer((request, response) => {
     clusters.push(
-      serveCluster(store, request, response).catch((error) => {
+      serveCluster(pool, request, response).catch((error) => {
         failures.push(error);
         response.destroy();
       }),
@@ -32,13 +32,10 @@ export async function withClusterService<Result>(store: Store, use: (url: string
   return result;
 }
 
-async function serveCluster({ etcd, size }: Store, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function serveCluster(pool: ClusterPool, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const closed = once(response, "close");
-  const flags = (await json(request)) as string[];
-  const explained = etcd === undefined ? [] : [/^/];
-  await using cluster = await new Cluster({ size, binary: etcd, flags, explained }).launch();
-  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
-  for (const url of urls) await until(`${url} to be ready`, async () => (await fetch(`${url}/readyz`)).ok);
-  response.write(JSON.stringify(urls));
-  await closed;
+  await pool.lend((await json(request)) as string[], (urls) => {
+    response.write(JSON.stringify(urls));
+    return closed;
+  });
 }

@@ -1,10 +1,11 @@
 // Runs Kubernetes' storage tests on Quorate and on etcd, and compares the outcome of every test and subtest.
-// Usage: main.js --peer PATH [--members N]... [--run PATTERN] [--jobs N]
+// Usage: main.js --peer PATH [--members N]... [--run PATTERN] [--jobs N] [--fresh]
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Checks } from "../checks.js";
+import { ClusterPool } from "./cluster-pool.js";
 import { withClusterService } from "./cluster-service.js";
 import { buildTests, type GoRun, type GoTest, runTest } from "./go-tests.js";
 
@@ -13,11 +14,12 @@ const { values } = parseArgs({
     peer: { type: "string", default: process.env.PEER_ETCD ?? "etcd" },
     members: { type: "string", multiple: true, default: ["1", "3"] },
     run: { type: "string", default: "" },
+    fresh: { type: "boolean", default: false },
     jobs: { type: "string", default: "2" },
   },
 });
 
-/** Some tests race with Kubernetes' own timers, and occasionally fail on either store. Every repetition is reported. */
+/** Some tests need a new cluster, and some race with Kubernetes' own timers. Every repetition is reported. */
 const attemptsMax = 3;
 /** In these long tests, each subtest whose name has this many levels has its own cluster, and can be repeated alone. */
 const independentLevels: Readonly<Record<string, number>> = { "etcd3/TestWatch": 2, "cacher/TestWatch": 4 };
@@ -25,13 +27,16 @@ const independentLevels: Readonly<Record<string, number>> = { "etcd3/TestWatch":
 const nameOf = (outcome: string): string => outcome.slice(outcome.indexOf(" ") + 1);
 const onlyIn = (run: GoRun, other: GoRun): string[] => [...run.outcomes].filter((line) => !other.outcomes.has(line));
 
-/** @returns the outcomes, which are the same on both stores. */
-async function compare(test: GoTest, size: number): Promise<Iterable<string>> {
+/** Only the first attempt on Quorate takes its clusters from `shared`. @returns the outcomes, which are the same on both stores. */
+async function compare(test: GoTest, size: number, shared: ClusterPool): Promise<Iterable<string>> {
   const outcomes = new Map<string, string>();
   let parts = [test.name];
-  const runOn = (etcd?: string) => withClusterService({ etcd, size }, (url) => runTest(test, parts, url));
+  const runOn = (pool: ClusterPool) => withClusterService(pool, (url) => runTest(test, parts, url));
   for (let attempt = 1; ; attempt++) {
-    const [quorate, etcd] = await Promise.all([runOn(), runOn(values.peer)]);
+    const [quorate, etcd] = await Promise.all([
+      runOn(attempt === 1 ? shared : new ClusterPool({ size, idleMax: 0 })),
+      runOn(new ClusterPool({ etcd: values.peer, size, idleMax: 0 })),
+    ]);
     const ran = new Set(Array.from(quorate.outcomes, nameOf));
     if (!parts.every((part) => ran.has(part))) throw new Error(`not all of these ran: ${parts.join(", ")}`);
     for (const outcome of quorate.outcomes) outcomes.set(nameOf(outcome), outcome);
@@ -57,13 +62,14 @@ const tests = buildTests().filter(({ title }) => new RegExp(values.run).test(tit
 if (tests.length === 0) throw new Error(`no test matches ${values.run}`);
 const checks = new Checks();
 for (const size of values.members.map(Number)) {
+  await using shared = new ClusterPool({ size, idleMax: values.fresh ? 0 : 8 });
   // The last tests take longest.
   const queue = tests.toReversed().values();
   const outcomes: string[] = [];
   const work = async (): Promise<void> => {
     for (const test of queue) {
       await checks.check(`${test.title}, cluster of ${size}`, async () => {
-        outcomes.push(...(await compare(test, size)));
+        outcomes.push(...(await compare(test, size, shared)));
       });
     }
   };

@@ -1,5 +1,5 @@
 // Package embed takes the place of etcd's package of that name in Kubernetes' tests. Instead of running a server
-// in the test process, it asks the service at CLUSTER_SERVICE_URL for a new cluster of real processes.
+// in the test process, it asks the service at CLUSTER_SERVICE_URL for an empty cluster of real processes.
 // It declares only what those tests use.
 package embed
 
@@ -51,7 +51,7 @@ type Etcd struct {
 	errors chan error
 }
 
-// Server is the handle of a cluster, which runs until the service's response is closed.
+// Server is the handle of a cluster, which is lent until the service's response is closed.
 type Server struct {
 	urls     []string
 	response io.Closer

@@ -1,4 +1,8 @@
-export {
-  type HistoryReader,
-  type HistoryRetention,
+export type {
+  HistoryReader,
+  HistoryRetention,
+} from "@quorate/mvcc";
+export type {
+  CopyOptions,
+  CopyPurpose,
 } from "@quorate/mvcc";

@@ -28,6 +28,8 @@ abstract class CallBase {
   readonly deadlineMs = undefined;
   readonly span = undefined;
   context: unknown = undefined;
+  /** As the observer of the transport. */
+  onEnded: ((status: Status) => void) | undefined;
   readonly #reader: SlowReader | undefined;
   #cancelled: (() => void) | undefined;
   #drained: (() => void) | undefined;
@@ -91,6 +93,7 @@ abstract class CallBase {
   fail(status: Status): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.onEnded?.(status);
     this.#transmit(0, () => this.finished(status));
   }
 

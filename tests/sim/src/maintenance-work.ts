@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { MemberId } from "@quorate/common";
+import type { MemberId, Revision } from "@quorate/common";
 import { Mirror, type Mvcc } from "@quorate/mvcc";
 import { internalsOf } from "@quorate/mvcc/internal";
 import { ChangesRequest, DiskUsageRequest, SnapshotResponse, TraceRequest, TracesResponse } from "@quorate/proto";
@@ -11,7 +11,7 @@ import type { Step } from "./plan.js";
 import { SimFailure } from "./sim-failure.js";
 import type { SimWorld } from "./sim-world.js";
 
-const kinds = ["snapshot", "copy", "scrub", "usage", "inspect", "mirror"] as const;
+const kinds = ["snapshot", "copy", "scrub", "usage", "inspect", "mirror", "search"] as const;
 export type OperatorAction = Readonly<{ kind: (typeof kinds)[number] }>;
 
 /** How often, in samples of 10 ms, two kinds of work have met at one member's database file. */
@@ -37,7 +37,7 @@ export function makeMaintenanceSteps(seed: number, faultsMs: number): Step[] {
   for (let fromMs = 1000; fromMs < faultsMs - 1000; fromMs += random.integer(1000, 4000)) {
     const at = random.integer(0, 59);
     const soon = () => ({ at, atMs: fromMs + 200 + random.integer(0, random.pick([20, 300])) });
-    const pace = { roomBytes: 0, pauseMs: random.pick([0, 500, 3000]), everyMs: 10 };
+    const pace = { roomBytes: 0, pauseMs: random.pick([500, 4000]), everyMs: 10 };
     const [list, put] = [
       { kind: "range", key: 0, keys: mixedKeyCount },
       { kind: "put", key: random.integer(0, mixedKeyCount - 1), bytes: 5000, lease: undefined, prevKv: false },
@@ -104,6 +104,8 @@ export class MaintenanceWork {
         return inStore((mvcc) => void this.#copy(mvcc));
       case "mirror":
         return inStore((mvcc) => this.#mirror(mvcc));
+      case "search":
+        return inStore((mvcc) => this.#search(mvcc));
       case "scrub":
         return this.#ask(at, `${insight}Scrub`);
       case "usage": {
@@ -152,6 +154,27 @@ export class MaintenanceWork {
     } finally {
       mirror.close();
     }
+  }
+
+  /** Simulated histories are too short for a watcher to choose the indexes by itself. */
+  #search(mvcc: Mvcc): void {
+    const from = ((mvcc.compactedRevision ?? 1) + 1) as Revision;
+    if (from > mvcc.revision) return;
+    const search = mvcc.searchHistory(everything.range, from, {
+      stepRows: 20,
+      changesMax: 100_000,
+      workMax: () => 1e9,
+    });
+    let state = search.step();
+    while (state === "searching") state = search.step();
+    if (state !== "found" || search.end <= from) return;
+    const limits = { revisionsMax: 1e6, bytesMax: 1e9 };
+    const batches = [search.read(from, limits), mvcc.history(from, limits)];
+    const end = Math.min(...batches.map(({ next }) => next));
+    const [found, scanned] = batches.map(({ changes }) =>
+      changes.flatMap(({ revision, sub }) => (revision < end ? [`${revision}.${sub}`] : [])).join(),
+    );
+    if (found !== scanned) throw new SimFailure("a search equals a scan", `${found} instead of ${scanned}`);
   }
 
   /** These only have to run beside everything else without ending the member. */

@@ -41,6 +41,8 @@ export class SimMember implements SimulatedProcess {
   readonly #calls: Set<SimUnary | SimStream>;
 
   readonly #isDatabaseFull: () => boolean;
+  /** Present if slow and failed calls are kept for `trace`. */
+  #recordingClock: MemberWorld["clock"] | undefined;
 
   private constructor(member: StartedMember, calls: Set<SimUnary | SimStream>, isDatabaseFull: () => boolean) {
     this.#calls = calls;
@@ -113,7 +115,9 @@ export class SimMember implements SimulatedProcess {
       },
     );
     void member.removed.then(() => witness.removed(id));
-    return new SimMember(member, calls, () => hasWriteFailed);
+    const process = new SimMember(member, calls, () => hasWriteFailed);
+    if (options.slowRequestMs !== undefined) process.#recordingClock = world.clock;
+    return process;
   }
 
   databaseMark(): { flushed: number; durable: number } {
@@ -139,6 +143,11 @@ export class SimMember implements SimulatedProcess {
 
   /** Hands a unary call to its handler. */
   unary(call: SimUnary, message: Uint8Array): void {
+    const clock = this.#recordingClock;
+    if (clock !== undefined) {
+      const startMs = clock.monotonicMs();
+      call.onEnded = ({ code }) => this.member.front.recorder.ended(call, code, startMs, clock.monotonicMs());
+    }
     (this.#handlerOf(call.path) as UnaryHandler)(call, message);
     this.#remember(call);
   }
@@ -178,10 +187,21 @@ export function memberOptions(
     catchUpEntries: setting.catchUpEntries,
     messageBytesMax: setting.messageBytesMax,
     headBytesMax: setting.headBytesMax,
+    ...(setting.hasMaintenance === true && {
+      slowRequestMs: 300,
+      maintenance: setting.hasCorruption ? undefined : maintenance,
+    }),
     integrity:
       setting.hasCorruption === true ? { scrubIntervalMs: 4000, isAutoRepairOn: true, repairsMax: 100 } : undefined,
   };
 }
+
+const maintenance = {
+  autoCompaction: { mode: "off" },
+  corruptCheckMs: 7000,
+  compactHashCheckMs: 3000,
+  downgradeCheckMs: 5000,
+} as const;
 
 /** Bcrypt takes real time, of which there is none here. */
 const plainPasswords = {

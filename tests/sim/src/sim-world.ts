@@ -262,7 +262,12 @@ export class SimWorld {
   /** Makes the store run all its jobs as it does with threads, a slice at a time. */
   #storePorts({ clock }: MemberWorld): Partial<OpenPorts> & Pick<MvccPorts, "scheduleSlice" | "freeBytes"> {
     if (this.setting.hasMaintenance !== true) return {};
-    return { scheduleSlice: (run) => void clock.after(this.random.pick([0, 5, 50]), run), freeBytes: () => 1e12 };
+    return {
+      scheduleSlice: (run) => void clock.after(this.random.pick([0, 5, 150]), run),
+      measureFreeBytes: async () => 1e12,
+      // Now and then a rewrite or the block file finds no space.
+      freeBytes: () => (this.random.chance(0.05) ? 500_000 : 1e12),
+    };
   }
 
   #nextLimits(member: MemberId): Partial<MemberOptions> {

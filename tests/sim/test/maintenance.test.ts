@@ -8,7 +8,10 @@ const plans = Array.from({ length: 100 }, (_, at) => makePlan(at + 1, { hasMaint
 
 it("overlaps copies, scrubs, slow readers, compactions and defragmentations, and repeats that exactly", async () => {
   let missing = Object.keys(noOverlaps) as (keyof typeof noOverlaps)[];
-  for (const plan of plans) {
+  for (const drawn of plans) {
+    // Without faults a leader commits every compaction, so that few runs are needed.
+    const steps = drawn.steps.filter(({ who }) => who !== "world");
+    const plan = { ...drawn, steps, setting: { ...drawn.setting, hasFlood: false } };
     const result = await runPlan(plan);
     expect(result.failure).toBeUndefined();
     missing = missing.filter((name) => result.counts[name] === 0);

@@ -77,8 +77,8 @@ it.for(fileSystems)("a member outlasts another program that keeps its %s full", 
   const put = () => call("kv/put", { key: "aw==", value: randomBytes(30_000).toString("base64") });
   // The second round has the files that a defragmentation has made.
   for (const _ of [1, 2]) {
-    if (type === "btrfs") expect(String(execFileSync("lsattr", [`${disk}/data/member/snap/db-shm`]))).toMatch(/^\S*C/);
     expect(await put()).toBe(true);
+    if (type === "btrfs") expect(String(execFileSync("lsattr", [`${disk}/data/member/snap/db-shm`]))).toMatch(/^\S*C/);
     for (let turn = 0; turn < 16; turn++) {
       fill(`${disk}/others`);
       spawnSync("sync", ["-f", disk]); // After that, a change to a mapped page needs space again.

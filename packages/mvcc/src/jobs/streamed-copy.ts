@@ -3,6 +3,7 @@ import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js
 import { backgroundCalls as files, SharedFile } from "../body/file/file-calls.js";
 import { readChunks } from "../body/file/files.js";
 import type { StoreCopy } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
 import type { Claim, FileOwner } from "../owner/file-owner.js";
 
 /** The reading end of a `CopyOutput`. It is read once, from its start. */
@@ -23,7 +24,7 @@ export class StreamedCopy implements StoreCopy {
   readonly #client: string | undefined;
   #receivedBytes = 0;
   #spill: Claim | undefined;
-  #refusal: Error | undefined;
+  #refusal: string | undefined;
 
   constructor(overflowPath: string, owner: FileOwner, client: string | undefined) {
     this.#owner = owner;
@@ -62,7 +63,7 @@ export class StreamedCopy implements StoreCopy {
   press(pressure: "spill" | "end"): void {
     if (this.#messages.length < ring.pieces - 1) return; // The thread is not waiting for the reader.
     if (pressure === "end" && this.#refusal !== undefined) {
-      const reason = `the client reads slowly while a compaction waits, and ${this.#refusal.message}`;
+      const reason = `the client reads slowly while a compaction waits, and ${this.#refusal}`;
       this.#stop(withCode("mvcc/copy-stalled", new Error(reason)));
     }
     if (this.#spill !== undefined) return;
@@ -77,7 +78,7 @@ export class StreamedCopy implements StoreCopy {
     this.#owner.acquire(this.#spill, this.signal).then(
       () => Atomics.store(this.#header, ring.maySpillAt, 1),
       (error: Error) => {
-        this.#refusal = error;
+        this.#refusal = error instanceof MvccError && "reason" in error.fault ? error.fault.reason : error.message;
       },
     );
   }

@@ -174,7 +174,7 @@ export class MemberCore implements CoreLink {
       case "watch-close":
         return this.#served.watches.take(message);
       case "rpc":
-        return this.#kernel.others.traced(message.trace, () => this.#features.routeOf(message.path).handle(message));
+        return this.#serveRpc(message);
       case "downgrade":
         return this.#served.downgrade.request(message);
       case "member-change":
@@ -298,6 +298,16 @@ export class MemberCore implements CoreLink {
   #giveUp(serial: number, waitedMs: number): void {
     const isKnown = this.#kernel.requests.giveUp(serial, waitedMs) || this.#served.reads.giveUp(serial);
     if (!isKnown) this.#kernel.proposals.giveUp(serial, waitedMs);
+  }
+
+  #serveRpc(message: Extract<ToCore, { kind: "rpc" }>): void {
+    const { others, flows } = this.#kernel;
+    const route = this.#features.routeOf(message.path);
+    const handle = (): void => {
+      if (!this.#isStopped) others.traced(message.trace, () => route.handle(message));
+    };
+    const schedule = (): void => scheduleRequest(this.#kernel, "request", flows.of(message.caller), message, handle);
+    if (route.permission !== "admin" || !this.#served.adminCheck.defers(message, schedule)) handle();
   }
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {

@@ -13,6 +13,7 @@ import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
 import { LeaveCluster } from "./members/leave-cluster.js";
 import { PromoteLearner } from "./members/promote-learner.js";
+import { AdminCheck } from "./peers/admin-check.js";
 import { Logins } from "./propose/logins.js";
 import { SpaceAlarm } from "./propose/space-alarm.js";
 import { WriteQueue, type WriteRequest } from "./propose/write-queue.js";
@@ -25,6 +26,7 @@ import { WatchStreams } from "./watch/watch-streams.js";
 export type RequestParts = Readonly<{
   responses: ResponseParts;
   admission: Admission;
+  adminCheck: AdminCheck;
   logins: Logins;
   spaceAlarm: SpaceAlarm;
   leaseForwarding: LeaseForwarding;
@@ -137,6 +139,7 @@ export function openRequestParts(
   return {
     responses,
     admission,
+    adminCheck: new AdminCheck({ state, access, progress, requests, leadership, questions, others: kernel.others }),
     logins,
     spaceAlarm,
     leaseForwarding,

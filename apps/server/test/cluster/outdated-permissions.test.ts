@@ -116,3 +116,15 @@ describe("a request whose permission apply does not check", () => {
     expect(harness.member(leader).state.mvcc.compactedRevision).toBe(3);
   });
 });
+
+it("a follower whose disk stalled before authentication was enabled serves maintenance only to root", async () => {
+  const { harness, outdated, ask, begin } = await prepare();
+  harness.cluster.machine(outdated).disk.isFull = true;
+  await ask("KV/Put", { key: "b" });
+  await harness.cluster.advance(2000);
+  await guard(ask);
+  const methods = ["Insight/Diagnose", "Insight/Traces", "Insight/Repair", "Maintenance/Defragment"];
+  await expectRefused(harness, begin(methods.map((method) => [method, {}])), anonymous);
+  await harness.must(outdated, "Insight/Diagnose", {}, await logIn(ask, "root"));
+  expect(harness.member(outdated).state.auth.isEnabled).toBe(false);
+});

@@ -24,6 +24,7 @@ export const PeerQuestion = {
   stateDigests: 20,
   load: 21,
   loadFindings: 22,
+  adminCheck: 23,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

@@ -170,6 +170,7 @@ class ServingMember implements RunningMember {
     const versions = { server: serverVersion, storage: storageVersion };
     const probed = (isDone: boolean, seconds: number): void => this.#listeners.clients.calls.probed(isDone, seconds);
     this.#listeners.view.open(viewMember(member, versions, { clock: this.#ports.clock, probed }));
+    this.#listeners.clients.cpuLimit = this.#cpuLimit;
     this.#listeners.clients.join(member.front, member.register, member.core.scheduling);
     this.#listeners.threads.join(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
@@ -278,7 +279,8 @@ class ServingMember implements RunningMember {
       this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, { ...this.#ports, logger });
       this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, {
         clock: this.#ports.clock,
-        isLight: () => this.#loadWatch?.isLight() === true,
+        // More frequent collections save memory only where there is CPU time for them.
+        isLight: () => this.#loadWatch?.isLight() === true && this.#cpuLimit?.isThrottled !== true,
       });
     }
     const transport = () => ({

@@ -20,6 +20,7 @@ import { listenerOptions, type OpenListener, openListeners } from "../listen/ope
 import { CallMetrics } from "../metrics/call-metrics.js";
 import { type ClientLoad, collectTraffic } from "../metrics/collect-traffic.js";
 import type { Turn } from "../ports/turn.js";
+import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ConnectionWork, type Scheduling } from "./connection-work.js";
 
 /** Streams do not end by themselves, so they are cut after this time. */
@@ -49,6 +50,8 @@ export type ClientSidePorts = Readonly<{
  * that a port in use ends the start early.
  */
 export class ClientSide {
+  cpuLimit: CpuLimit | undefined;
+  #nextThrottledWarningMs = 0;
   /** Counts calls. */
   readonly calls: CallMetrics;
   readonly #config: Config;
@@ -177,6 +180,11 @@ export class ClientSide {
     const { limits, http } = this.#config;
     if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
     const level = http.isDebug ? "debug" : "warn";
+    if (level === "warn" && this.cpuLimit?.isThrottled === true) {
+      // All requests are slow then, and a line for each would take CPU time that they lack.
+      if (clock.monotonicMs() < this.#nextThrottledWarningMs) return;
+      this.#nextThrottledWarningMs = clock.monotonicMs() + 1000;
+    }
     logRequestStats({ call, answer, tookMs, endedWallMs: clock.wallMs() }, { logger, level });
   };
 

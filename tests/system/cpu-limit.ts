@@ -19,6 +19,8 @@ const scenarios: readonly Scenario[] = [
   { millicores: 500, mebibytes: 256, hasNeighbor: false },
   { millicores: 500, mebibytes: 256, hasNeighbor: true },
 ];
+/** The quotas that busy processes use up together. A group is throttled only if the machine can give it its quota. */
+const busyMillicoresMax = 750;
 const seconds = 20;
 const writesPerSecond = 100;
 const lease = { id: 1, ttlSeconds: 10 };
@@ -77,7 +79,8 @@ async function run(cluster: LimitedCluster, scenario: Scenario): Promise<void> {
   await client.unary("Lease/LeaseGrant", Buffer.concat([numberField(1, lease.ttlSeconds), numberField(2, lease.id)]));
   const renewals = client.open("Lease/LeaseKeepAlive", numberField(1, lease.id), () => {});
   cleanup.use(setInterval(() => renewals.write(numberField(1, lease.id)), (1000 * lease.ttlSeconds) / 3));
-  for (const member of scenario.hasNeighbor ? cluster.members : [])
+  const neighbors = scenario.hasNeighbor ? Math.floor(busyMillicoresMax / scenario.millicores) : 0;
+  for (const member of cluster.members.slice(0, neighbors))
     cleanup.adopt(startBusyProcess(cluster, member), async (busy) => void (await busy.stop("SIGKILL")));
 
   const firstTerm = await term();

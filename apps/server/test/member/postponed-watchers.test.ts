@@ -118,6 +118,31 @@ describe("a watcher that lags because of its client", () => {
     expect(compaction.status?.code).toBe(0);
   });
 
+  it.each([
+    { revision: 41, pauseMs: 1000, isCanceled: false },
+    { revision: 41, pauseMs: 2000, isCanceled: true },
+    { revision: 4, pauseMs: 14_000, isCanceled: false },
+    { revision: 4, pauseMs: 16_000, isCanceled: true },
+  ])("has longer when nobody waits for the compaction: %o", async ({ revision, pauseMs, isCanceled }) => {
+    const { harness, stream } = await start();
+    await harness.must("KV/Compact", { revision: BigInt(revision) });
+    await harness.advance(pauseMs);
+    await read(harness, [stream], revision, pauseMs);
+    expect(received(stream).includes(`canceled, compacted at ${revision}`)).toBe(isCanceled);
+  });
+
+  it("gets a grace for each compaction, and delays none that it has passed", async () => {
+    const { harness, stream } = await start();
+    const compactions = [];
+    for (let revision = 6n; revision <= 30n; revision++) {
+      compactions.push(harness.begin("KV/Compact", { revision, physical: true }));
+      await read(harness, [stream], 1, 1000);
+    }
+    expect([compactions.at(-8)?.isOver, compactions.at(-1)?.isOver]).toEqual([true, false]);
+    await read(harness, [stream], 20, 10);
+    expect(received(stream)).toEqual(eventsOf(...Array.from({ length: 40 }, (_, i) => i + 2)));
+  });
+
   it("stops delaying it when its stream ends", async () => {
     const { harness, stream, compact } = await start();
     const compaction = compact();

@@ -1,28 +1,48 @@
+import type { Revision } from "@quorate/common";
 import type { HistoryReader } from "../mvcc.js";
-import type { HistoryRetention, Watcher, WatchSource } from "./watch-types.js";
+import type { HistoryRetention, Watcher } from "./watch-types.js";
 import { isLagging, type WatcherState } from "./watcher-state.js";
 
-/** The watchers that go on reading the history as it was before a compaction. */
+/**
+ * The watchers that go on reading the history as it was before a compaction. One that has passed this compaction
+ * is handed to the retention of the next, so it never delays more than it needs to.
+ */
 export class Retention<Handle> implements HistoryRetention<Handle> {
-  readonly #source: WatchSource;
+  readonly #revision: Revision;
   readonly #history: HistoryReader;
-  readonly #watchers: Set<WatcherState<Handle>>;
+  readonly #watchers = new Set<WatcherState<Handle>>();
+  #previous: Retention<Handle> | undefined;
+  #next: Retention<Handle> | undefined;
 
-  constructor(source: WatchSource, history: HistoryReader, watchers: readonly WatcherState<Handle>[]) {
-    this.#source = source;
+  /** @param revision of the compaction. */
+  constructor(revision: Revision, history: HistoryReader, previous: Retention<Handle> | undefined) {
+    this.#revision = revision;
     this.#history = history;
-    this.#watchers = new Set(watchers);
-    for (const watcher of watchers) watcher.retained = history;
+    this.#previous = previous;
+    if (previous !== undefined) previous.#next = this;
   }
 
-  review(keeps: (watcher: Watcher<Handle>) => boolean): boolean {
-    const compacted = this.#history.isOpen ? (this.#source.compactedRevision ?? 0) : 0;
+  get isOpen(): boolean {
+    return this.#history.isOpen;
+  }
+
+  add(watcher: WatcherState<Handle>): void {
+    watcher.retained = this.#history;
+    this.#watchers.add(watcher);
+  }
+
+  review(keeps: (watcher: Watcher<Handle>, behind: number) => boolean): boolean {
+    const { isOpen } = this;
     for (const watcher of this.#watchers) {
-      if (isLagging(watcher) && watcher.next <= compacted && keeps(watcher)) continue;
+      const isReading = isOpen && isLagging(watcher);
+      const behind = this.#revision - watcher.next;
+      if (isReading && behind >= 0 && keeps(watcher, behind)) continue;
       watcher.retained = undefined;
       this.#watchers.delete(watcher);
+      if (isReading && behind < 0) this.#next?.add(watcher);
     }
-    if (this.#watchers.size === 0) this.#history.close();
-    return this.#watchers.size > 0;
+    if (this.#previous?.isOpen === false) this.#previous = undefined;
+    if (this.#watchers.size === 0 && this.#previous === undefined) this.#history.close();
+    return this.isOpen;
   }
 }

@@ -64,6 +64,7 @@ export class WatchHub<Handle> {
   readonly #outlets = new Map<WatchSink<Handle>, Outlet<Handle>>();
   readonly #blockedOutlets = new Set<Outlet<Handle>>();
   readonly #touchedOutlets: Outlet<Handle>[] = [];
+  #lastRetention: Retention<Handle> | undefined;
   #isBusy = false;
   #watchers = 0;
   #blocked = 0;
@@ -136,15 +137,22 @@ export class WatchHub<Handle> {
    * values, and that `keeps` accepts, continue as if there had been no compaction. Watchers added later do not.
    * @returns undefined when there are none. Otherwise the caller reviews it until it has ended.
    */
-  retain(revision: Revision, keeps: (watcher: Watcher<Handle>) => boolean): HistoryRetention<Handle> | undefined {
+  retain(
+    revision: Revision,
+    keeps: (watcher: Watcher<Handle>, behind: number) => boolean,
+  ): HistoryRetention<Handle> | undefined {
     const blocked = Array.from(this.#blockedOutlets, (outlet) => outlet.blocked);
     const oldest = this.#source.compactedRevision ?? 0;
+    if (revision <= oldest || revision > this.#source.revision) return undefined; // The store refuses it.
     const watchers = [this.#behind.all, ...blocked, ...this.#large.values()]
       .flatMap((group) => [...group])
       .filter(({ next, retained }) => retained === undefined && next >= oldest && next <= revision)
-      .filter(keeps);
-    const history = watchers.length === 0 ? undefined : this.#source.openHistory?.();
-    return history && new Retention(this.#source, history, watchers);
+      .filter((watcher) => keeps(watcher, revision - watcher.next));
+    const previous = this.#lastRetention?.isOpen === true ? this.#lastRetention : undefined;
+    const history = watchers.length === 0 && previous === undefined ? undefined : this.#source.openHistory?.();
+    this.#lastRetention = history && new Retention(revision, history, previous);
+    for (const watcher of watchers) this.#lastRetention?.add(watcher);
+    return this.#lastRetention;
   }
 
   #sourceOf({ retained }: WatcherState<Handle>): WatchSource {

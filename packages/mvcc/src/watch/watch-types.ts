@@ -89,9 +89,10 @@ export interface LargeBatch extends Pick<WatchBatch, "revision" | "firstRevision
 export interface HistoryRetention<Handle> {
   /**
    * Releases the watchers that have passed the compacted revision, and those that `keeps` rejects.
-   * @returns true while a watcher is left.
+   * @param keeps is told by how many revisions a watcher is behind the compaction.
+   * @returns true while a watcher is left, here or in the retention of an earlier compaction.
    */
-  review(keeps: (watcher: Watcher<Handle>) => boolean): boolean;
+  review(keeps: (watcher: Watcher<Handle>, behind: number) => boolean): boolean;
 }
 
 /** What is left to do after an `advance`: go on at once, wait until a sink has room, or nothing. */

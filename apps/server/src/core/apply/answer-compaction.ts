@@ -1,4 +1,3 @@
-import type { Revision } from "@quorate/common";
 import { isPassing, type Mvcc } from "@quorate/mvcc";
 import { CompactionRequest } from "@quorate/proto";
 import type { EntryView } from "@quorate/state-machine";
@@ -6,11 +5,6 @@ import type { Requests } from "../contract/requests.js";
 
 /** The compaction is applied, and goes on. Only its caller knows how long that may take. */
 const patient = { giveUp: () => {} };
-
-/** The revision that a compaction's entry asks for. Apply may still refuse it. */
-export function compactionRevisionOf(data: Uint8Array, { start, end }: EntryView): Revision {
-  return Number(CompactionRequest.decode(data, start, end).revision) as Revision;
-}
 
 /**
  * Says when the caller of a compaction may be told. With `physical` it waits until the space of all

@@ -1,5 +1,6 @@
 import { formatGoDuration, type Wait, type WaitingSteps } from "@quorate/common";
 import { isDamage, MvccError } from "@quorate/mvcc";
+import { CompactionRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry, type RaftNode, type MemoryLog } from "@quorate/raft";
 import {
   applyConfChange,
@@ -40,7 +41,7 @@ import { quotaUsage } from "../contract/quota-usage.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
-import { compactionRevisionOf, whenCompacted } from "./answer-compaction.js";
+import { whenCompacted } from "./answer-compaction.js";
 import { AlarmLog } from "./alarm-log.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { logAuthChange } from "./log-auth-change.js";
@@ -227,7 +228,9 @@ export class Applier {
     const [revisionBefore, bufferedBefore] = [state.mvcc.revision, isAwaited ? state.mvcc.headBytes() : 0];
     const applying = { entry, view, context, span, revisionBefore, bufferedBefore, isOverQuota };
     if (isAwaited) this.#parts.forwarded.delete(view.serial);
-    if (view.field === EntryField.compaction) this.#parts.watches.compacting(compactionRevisionOf(entry.data, view));
+    if (view.field === EntryField.compaction) {
+      this.#parts.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end));
+    }
     const refusal = ruling?.refusal;
     const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : refuse(refusal);
     const first = "kind" in outcome ? { done: true as const, value: outcome } : outcome.next();

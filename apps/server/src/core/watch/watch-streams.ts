@@ -20,7 +20,7 @@ import {
   type WatchHub,
   type WatchSink,
 } from "@quorate/mvcc";
-import { WatchRequest, type WatchCreateRequest } from "@quorate/proto";
+import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
@@ -306,9 +306,9 @@ export class WatchStreams {
     return unreadSinceMs === undefined || !this.#isFull(stream) ? 0 : this.#clock.monotonicMs() - unreadSinceMs;
   }
 
-  /** The store is about to be compacted to `revision`. */
-  compacting(revision: Revision): void {
-    this.#grace.begin(revision);
+  /** A compaction is about to be applied. */
+  compacting(request: CompactionRequest): void {
+    this.#grace.begin(request);
   }
 
   /**

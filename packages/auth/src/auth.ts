@@ -24,7 +24,7 @@ export interface Auth {
   grantPermission(role: string, access: "read" | "write" | "readWrite", keys: AuthKeys): void;
   /** @throws AuthError "auth/permission-not-granted" unless exactly these `keys` were granted. */
   revokePermission(role: string, keys: AuthKeys): void;
-  /** Stores only a hash of the password, which has 1 to 72 bytes. @throws AuthError "auth/user-exists", "auth/role-not-found". */
+  /** Stores only a hash of the password, which has 1 to 72 bytes and no NUL. @throws AuthError "auth/user-exists", "auth/role-not-found". */
   addUser(user: string, password: string, options?: Readonly<{ roles?: readonly string[] }>): Promise<void>;
   /** Also revokes the user's tokens. A user named `root` cannot be deleted. */
   deleteUser(user: string): void;

@@ -52,7 +52,9 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
   const unknownUserHash = `$2b$${String(passwordCost).padStart(2, "0")}$${".".repeat(53)}`;
 
   function hash(password: string): Promise<string> {
-    if (password === "") invalidArgument("password", "a string that is not empty", password);
+    checkType(password, "password", "string");
+    if (password === "" || password.includes("\0"))
+      invalidArgument("password", "a non-empty string without NUL", password);
     return spans.run("auth.password", () => passwords.hash(password), { attributes: { "auth.operation": "hash" } });
   }
 
@@ -60,8 +62,10 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     checkType(user, "user", "string");
     const compared = store.user(user)?.passwordHash ?? unknownUserHash;
     const isMatch = await passwords.matches(password, compared, user);
-    // bcrypt ignores the end of a long password, and the password may have changed during the comparison.
-    if (!isMatch || findPasswordFault(password) !== undefined || store.user(user)?.passwordHash !== compared)
+    // bcrypt ignores the end of a long password, and repeats a short one with NUL in between.
+    const isAmbiguous = findPasswordFault(password) !== undefined || password.includes("\0");
+    // The password may have changed during the comparison.
+    if (!isMatch || isAmbiguous || store.user(user)?.passwordHash !== compared)
       throw new AuthError({ code: "auth/login-failed" });
     const nonce = makeNonce(random) + makeNonce(random);
     return store.login({ user, revision: store.revision, nonce, index: 0 as LogIndex });

@@ -61,6 +61,7 @@ it("refuses wrong passwords and unknown users alike", async () => {
   await auth.addUser("bob", "x".repeat(72));
   for (const [user, password] of [
     ["ann", ""],
+    ["ann", "pw\0pw"],
     ["bob", "pw"],
     ["eve", "pw"],
     ["bob", "x".repeat(73)],

@@ -56,6 +56,7 @@ class LocalLeases implements Leases {
   readonly #onEnd: LeasesOptions["onEnd"];
   #timer: Timer | undefined;
   #isClosed = false;
+  #notifications = 0;
 
   constructor({ onEnd, saved = "[]" }: LeasesOptions, ports: LeasesPorts) {
     const { clock = new RealClock(), random = new RealRandom(), logger = consoleErrorLogger() } = ports;
@@ -161,7 +162,7 @@ class LocalLeases implements Leases {
       span?.setAttribute("lease.id", id.toString(16));
       this.#checkOpen();
       if (this.#lessor.renew(id, this.#nowMs()).kind === "renewed") return;
-      this.#end(id, "expired");
+      this.#expireNow(id);
       throw notFoundError(id);
     });
   }
@@ -180,8 +181,14 @@ class LocalLeases implements Leases {
 
   /** Ends an overdue lease first, because the timer can be late. */
   #isLive(id: LeaseId): boolean {
-    if (this.#lessor.isOverdue(id, this.#nowMs())) this.#end(id, "expired");
-    return !this.#isClosed && this.#live.has(id);
+    if (!this.#lessor.isOverdue(id, this.#nowMs())) return !this.#isClosed && this.#live.has(id);
+    this.#expireNow(id);
+    return false;
+  }
+
+  /** Inside `onEnd` this is left to the timer, or a lookup there would recurse once for each overdue lease. */
+  #expireNow(id: LeaseId): void {
+    if (this.#notifications === 0) this.#end(id, "expired");
   }
 
   #end(id: LeaseId, reason: EndedLease["reason"]): void {
@@ -200,9 +207,11 @@ class LocalLeases implements Leases {
     const isExpired = reason === "expired";
     const links = lease.grantSpan === undefined ? [] : [{ context: lease.grantSpan }];
     const attributes = { "lease.id": id.toString(16), "lease.keys": keys.length };
+    this.#notifications++;
     this.#spans
       .run(isExpired ? "lease.expire" : "lease.revoke", notify, { root: isExpired, links, attributes })
       .catch((error) => this.#ports.logger.error("onEnd of a lease failed", { ...attributes, error }));
+    this.#notifications--;
   }
 
   #schedule(): void {

@@ -105,3 +105,15 @@ it("traces an expiry by itself, with a link to the grant", async () => {
   expect(spans.map(({ name }) => name)).toEqual(["lease.grant", "lease.renew", "lease.expire"]);
   expect(spans[2]?.links[0]?.context).toEqual(spans[0]?.spanContext());
 });
+
+it("does not end other leases inside an onEnd that looks them up", () => {
+  const events: string[] = [];
+  const onEnd = () => {
+    events.push("begin");
+    events.push(`${leases.list().length} left`);
+  };
+  const leases = createLeases({ onEnd }, { clock });
+  for (const ttlSeconds of [1, 1, 2]) leases.grant({ ttlSeconds });
+  vi.advanceTimersByTime(1000);
+  expect(events).toEqual(["begin", "1 left", "begin", "1 left"]);
+});

@@ -98,6 +98,8 @@ describe("a store that cannot write", () => {
     put(store, "a", "1");
     expect(await codeOf(store.flush())).toBe(fault);
     expect(fatal.map((error) => (error as MvccError).fault.code)).toEqual([fault]);
+    writes.with(undefined);
+    expect([await codeOf(store.flush()), await codeOf(store.checkpoint())]).toEqual([fault, fault]);
   });
 });
 

@@ -56,6 +56,18 @@ describe("a range takes short steps", () => {
     await mvcc.close();
   });
 
+  it("through the writes of its own transaction", async () => {
+    const mvcc = mustOpen();
+    const snapshot = mvcc.openSnapshot({});
+    const value = bytes(names("v", 5000).join());
+    // No key can lie between these, so the stored keys cause no pause.
+    for (let i = 0; i < 100; i++) snapshot.put({ key: bytes(`k${"\0".repeat(i)}`), value, lease: undefined });
+    const { steps } = await measure(snapshot.scan(everything, { keysOnly: false }, () => true));
+    expect(steps).toBeGreaterThan(10);
+    snapshot.close();
+    await mvcc.close();
+  });
+
   it("past older tombstones, and misses no key that was deleted later", async () => {
     const mvcc = mustOpen();
     const all = names("k", 8000);

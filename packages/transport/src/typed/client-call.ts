@@ -89,6 +89,8 @@ export function startCall<Request, Response>(
   }
 
   const decode = (message: Uint8Array): Response => {
+    // The call may have ended before the signal aborted, with responses still unread.
+    signal?.throwIfAborted();
     try {
       return method.responseDeserialize(copyBytes(message) as Buffer);
     } catch (cause) {

@@ -17,6 +17,7 @@ import { openSocket } from "../calls/open-socket.js";
 import type { CallKind } from "../grpc/call.js";
 import { Code } from "../grpc/status.js";
 import { CallSpans } from "./call-spans.js";
+import { checkSecureContext } from "./check-options.js";
 import { type ClientParts, type GrpcCallOptions, startCall } from "./client-call.js";
 import { GrpcError } from "./grpc-error.js";
 import { type CalledMethod, checkMethod } from "./method.js";
@@ -98,6 +99,7 @@ function openChannel(
   const { place, isTls = options.tls !== undefined } = parsed;
   if (!isTls && options.tls !== undefined)
     throw withCode("argument/invalid", new TypeError("options.tls contradicts the address's http://"));
+  if (options.tls !== undefined) checkSecureContext(options.tls, "options.tls");
   const { serverName = serverNameOf(place), ...secure } = options.tls ?? {};
   const tls = isTls ? { ...clientContext(secure), verifiesServer: true, serverName } : undefined;
   const channel = createCallChannel(

@@ -29,11 +29,13 @@ export type CalledMethod<Request, Response> = Omit<
   "requestDeserialize" | "responseSerialize"
 >;
 
-/** A method whose messages are JSON. The types are not checked at run time, so a handler validates its request. */
+/** A method whose messages are JSON, or empty for `void`. The types are not checked at run time, so a handler validates its request. */
 export function jsonMethod<Request, Response>(path: string): GrpcMethod<Request, Response> {
   const serialize = (message: unknown): Buffer =>
-    Buffer.from(JSON.stringify(message) ?? invalidArgument("a message", "a JSON value", message));
-  const deserialize = <T>(bytes: Buffer): T => parseJsonText(bytes.toString()) as T;
+    Buffer.from(
+      message === undefined ? "" : (JSON.stringify(message) ?? invalidArgument("a message", "a JSON value", message)),
+    );
+  const deserialize = <T>(bytes: Buffer): T => (bytes.length === 0 ? undefined : parseJsonText(bytes.toString())) as T;
   return {
     path,
     requestSerialize: serialize,

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { invalidArgument } from "@quorate/common";
 
@@ -44,9 +45,26 @@ export async function sendAll<T>(
 }
 
 function iteratorOf<T>(messages: Messages<T>): AsyncIterator<T> | Iterator<T> {
+  if (messages instanceof ReadableStream) return streamIterator(Readable.fromWeb(messages, { objectMode: true }));
+  if (messages instanceof Readable) return streamIterator(messages);
   if (typeof messages === "object" && messages !== null) {
     if (Symbol.asyncIterator in messages) return messages[Symbol.asyncIterator]();
     if (Symbol.iterator in messages) return messages[Symbol.iterator]();
   }
   return invalidArgument("a stream of messages", "an iterable or an async iterable", messages);
+}
+
+/** A stream's own iterator queues `return` behind a pending `next`, so an idle stream would stay open. */
+function streamIterator<T>(stream: Readable): AsyncIterator<T> {
+  const iterator = stream[Symbol.asyncIterator]();
+  const done = { done: true, value: undefined } as const;
+  let isReturned = false;
+  return {
+    next: () => iterator.next().catch((error) => (isReturned ? done : Promise.reject(error))),
+    async return() {
+      isReturned = true;
+      stream.destroy();
+      return done;
+    },
+  };
 }

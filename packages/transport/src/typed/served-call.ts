@@ -61,7 +61,10 @@ export class ServedCall<Request, Response> {
   /** The call has ended, for any reason. */
   ended(code: Code): void {
     this.#ports.span.end(code);
-    if (this.#isHandlerDone) return this.#inbox?.abort();
+    if (this.#isHandlerDone) {
+      // A reader that outlives its handler must not take a partial stream for a whole one.
+      return this.#inbox?.end({ error: new GrpcError(Code.Canceled, "the handler ended before its requests") });
+    }
     // The transport is still ending the call, so the handler's listeners must not run yet.
     queueMicrotask(() => {
       const error = new GrpcError(code, "the call ended before its handler");

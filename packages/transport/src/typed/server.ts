@@ -5,6 +5,7 @@ import { GrpcServices } from "../grpc/registry.js";
 import { createListener, type ListenerOptions, type ListenerPorts } from "../listener/listener.js";
 import { systemPorts } from "../listener/system-ports.js";
 import { CallSpans } from "./call-spans.js";
+import { checkServerOptions } from "./check-options.js";
 import { checkMethod, type ServedMethod } from "./method.js";
 import type { Messages } from "./send-all.js";
 import { type AnyHandler, type GrpcContext, ServedCall } from "./served-call.js";
@@ -45,7 +46,7 @@ export function createGrpcServer(
   options: GrpcServerOptions = {},
   ports: Partial<Omit<ListenerPorts, "meter">> = {},
 ): GrpcServer {
-  checkOptionNames(options, ["tls", "limits", "http"]);
+  checkServerOptions(options);
   const { tracer, logger = consoleErrorLogger(), ...others } = ports;
   const spans = new CallSpans(tracer);
   const services = new GrpcServices();

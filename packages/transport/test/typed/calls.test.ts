@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { Client, credentials, Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { AssertionError } from "@quorate/common";
 import { expect, it, onTestFinished } from "vitest";
-import { Code, createGrpcClient, createGrpcServer, GrpcError } from "../../src/index.js";
+import { Code, createGrpcClient, createGrpcServer, GrpcError, jsonMethod } from "../../src/index.js";
 import { collect, method, rawMethod, serve } from "./support.js";
 
 const noise = (outputLength: number): Buffer =>
@@ -75,7 +75,7 @@ it.each([new Error("secret"), new AssertionError("secret"), undefined, Object.cr
 
 it("reports messages that cannot be decoded or encoded", async () => {
   const { client, errors } = await serve((server) => {
-    server.unary(method, () => undefined as never);
+    server.unary(method, () => Symbol() as never);
     server.unary({ ...rawMethod, path: ping.path }, () => Buffer.from("{"));
   });
   await expect(client.unary(rawMethod, Buffer.from("{"))).rejects.toMatchObject({ status: Code.InvalidArgument });
@@ -208,4 +208,61 @@ it("refuses mistakes", async () => {
   await expect(client.unary(method, "", { metadata: new Map() as never })).rejects.toThrow("plain object");
   await expect(client.clientStream(method, "text" as never)).rejects.toThrow("iterable");
   await expect(client.unary(method, "")).rejects.toMatchObject({ status: Code.Unimplemented });
+});
+
+it("refuses TLS options and limits that it would ignore", () => {
+  const context = () => ({});
+  for (const [name, options] of [
+    ["requestCert", { tls: { context, requestCert: true } }],
+    ["requestCert", { tls: { context: () => ({ requestCert: true }) } }],
+    ["clientCertificate", { tls: { context, clientCertificate: "require" } }],
+    ["clientCertificate", { tls: { context, checkClient: () => "no" } }],
+    ["maxBytes", { limits: { maxBytes: 1 } }],
+  ] as const)
+    expect(() => createGrpcServer(options as never)).toThrow(name);
+  expect(() => createGrpcClient("127.0.0.1:1", { tls: { checkServerIdentity: String } as never })).toThrow(
+    "checkServerIdentity",
+  );
+});
+
+it("carries void messages", async () => {
+  const notify = jsonMethod<void, void>(method.path);
+  const { client } = await serve((server) => server.unary(notify, async () => {}));
+  await expect(client.unary(notify, undefined)).resolves.toBeUndefined();
+});
+
+it.each(["Node", "web"])("destroys an idle %s stream on both sides of a cancelled call", async (kind) => {
+  let closed = 0;
+  const onClose = () => void closed++;
+  const source = () => {
+    if (kind === "web") return new ReadableStream({ start: (controller) => controller.enqueue("a"), cancel: onClose });
+    const stream = new PassThrough({ objectMode: true }).on("close", onClose);
+    stream.write("a");
+    return stream;
+  };
+  const { client, errors } = await serve((server) => server.bidi(method, source));
+  for await (const _ of client.bidi(method, source())) break;
+  await expect.poll(() => closed).toBe(2);
+  expect(errors).toEqual([]);
+});
+
+it("fails a reader that outlives its handler", async () => {
+  let reading: Promise<unknown> | undefined;
+  const { client } = await serve((server) =>
+    server.clientStream(method, (requests) => {
+      reading = collect(requests).catch((error) => error);
+      return "early";
+    }),
+  );
+  expect(await client.clientStream(method, new PassThrough())).toBe("early");
+  expect(await reading).toBeInstanceOf(GrpcError);
+});
+
+it("delivers no buffered response after an abort", async () => {
+  const { client } = await serve((server) => server.serverStream(method, () => ["a", "b"]));
+  const abort = new AbortController();
+  const responses = client.serverStream(method, "", { signal: abort.signal });
+  await collect(client.serverStream(method, ""));
+  abort.abort(new Error("stop"));
+  await expect(responses.next()).rejects.toThrow("stop");
 });

@@ -3,9 +3,14 @@ import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { expect, it, onTestFinished } from "vitest";
 import { createClient } from "../src/index.js";
 import { until } from "./build.js";
+
+setFlagsFromString("--expose-gc");
+const collectGarbage: () => void = runInNewContext("gc");
 
 /** Records the sockets and the pending timers that code under `run` creates. */
 function track(onSocket: () => void) {
@@ -62,6 +67,8 @@ it.each([
     Promise.allSettled([client.text.get("the key"), client.lock("l"), client.text.watch("k").ready]),
   );
   if (moment !== "before it dials") await due.promise;
+  // The client holds its sockets weakly.
+  collectGarbage();
   run(() => client.close());
   const count = sockets.length;
   expect(count > 0).toBe(moment !== "before it dials");
@@ -72,4 +79,24 @@ it.each([
   expect([...timers.values()].filter((timer) => timer.hasRef())).toHaveLength(0);
   await until(() => timers.size === 0);
   expect(sockets).toHaveLength(count);
+});
+
+it.each(["refuses connections", "hangs up"])("an open client frees its sockets to a server that %s", async (fault) => {
+  const sockets: WeakRef<Socket>[] = [];
+  const note = (message: unknown) => sockets.push(new WeakRef((message as { socket: Socket }).socket));
+  subscribe("net.client.socket", note);
+  onTestFinished(() => void unsubscribe("net.client.socket", note));
+  const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  await using client = createClient({ endpoints: `127.0.0.1:${(server.address() as AddressInfo).port}` });
+  if (fault === "refuses connections") server.close();
+  client.text.watch("k");
+  await until(() => sockets.length >= 4);
+  // A socket with an HTTP/2 session takes more than one collection, and `deref` retains it for the current turn.
+  for (let round = 0; round < 3; round++) {
+    await new Promise(setImmediate);
+    collectGarbage();
+  }
+  expect(sockets.some((socket) => socket.deref() === undefined)).toBe(true);
 });

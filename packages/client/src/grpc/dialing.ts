@@ -17,6 +17,7 @@ import {
   splitHostPort,
   tcpKeepAliveMs,
 } from "@quorate/common";
+import type { SocketSignals } from "./socket-signals.js";
 
 // grpc-js opens its sockets itself. This file adds what Go's dialer has and that one lacks: TCP keepalives, Go's rules for
 // proxies, IPv6 zones, abstract sockets and Go's verification of certificates. It uses grpc-js's experimental interfaces, so the dependency's version is exact.
@@ -25,7 +26,7 @@ import {
 const tunnelMs = 20_000;
 const zonedScheme = "quorate-zoned";
 const closableScheme = "quorate";
-/** The channel option with the signal that destroys all sockets of the channel. */
+/** The channel option with the channel's `SocketSignals`. */
 export const closedOption = "quorate.closed";
 
 /** What grpc-js is to connect to for a place. */
@@ -101,22 +102,27 @@ export class DialingCredentials extends ChannelCredentials {
 }
 
 /**
- * Adds the channel's signal to each resolved address, which grpc-js passes to `net.connect`. Closing
+ * Adds a signal to each resolved address, which grpc-js passes to `net.connect`. Closing
  * a channel would otherwise leave the sockets that are still connecting, or whose server is silent.
  */
 class ClosableAddresses implements experimental.Resolver {
   readonly #inner: experimental.Resolver;
 
   constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
-    const signal: AbortSignal = options[closedOption];
+    const sockets: SocketSignals = options[closedOption];
     const withSignal = ({ addresses }: experimental.Endpoint) => ({
-      addresses: addresses.map((one) => ({ ...one, signal })),
+      addresses: addresses.map((one) => ({
+        ...one,
+        get signal() {
+          return sockets.create();
+        },
+      })),
     });
     const colon = target.path.indexOf(":");
     const inner = { scheme: target.path.slice(0, colon), path: target.path.slice(colon + 1) };
     // The resolvers of grpc-js can report after the channel was closed, which would make it connect again.
     const report: experimental.ResolverListener = (found, ...rest) =>
-      signal.aborted ||
+      sockets.isAborted ||
       listener(found.ok ? experimental.statusOrFromValue(found.value.map(withSignal)) : found, ...rest);
     this.#inner =
       inner.scheme === zonedScheme

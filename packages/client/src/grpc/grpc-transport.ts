@@ -1,4 +1,3 @@
-import { setMaxListeners } from "node:events";
 import process from "node:process";
 import {
   Client,
@@ -23,6 +22,7 @@ import type {
 } from "../transport.js";
 import { channelOptions, channelTls, type KeepAlivePings, type TlsOptions } from "./channel-options.js";
 import { closedOption, DialingCredentials, dialTarget } from "./dialing.js";
+import { SocketSignals } from "./socket-signals.js";
 
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const closedFailure: CallFailure = {
@@ -46,18 +46,17 @@ export function createGrpcTransport(
   const proxy = proxyFor(place, "https", process.env);
   const tunnel = proxy === undefined || "path" in place ? undefined : { proxy, server: place };
   const tls = channelTls(endpoint, options.tls);
-  const sockets = new AbortController();
-  setMaxListeners(0, sockets.signal);
+  const sockets = new SocketSignals();
   const client = new Client(dialTarget(proxy ?? place), new DialingCredentials(tls && { place, tls }, tunnel), {
     ...channelOptions(endpoint, options.tls, options.pings),
-    [closedOption]: sockets.signal,
+    [closedOption]: sockets,
   });
   return new GrpcTransport(client, sockets, options.connectTimeoutMs, tls?.cert);
 }
 
 class GrpcTransport implements Transport {
   readonly #client: Client;
-  readonly #sockets: AbortController;
+  readonly #sockets: SocketSignals;
   readonly #target: string;
   readonly #connectTimeoutMs: number;
   readonly #certificate: string | undefined;
@@ -65,7 +64,7 @@ class GrpcTransport implements Transport {
   readonly #open = new Set<{ cancel(): void }>();
   #isClosed = false;
 
-  constructor(client: Client, sockets: AbortController, connectTimeoutMs: number, certificate: string | undefined) {
+  constructor(client: Client, sockets: SocketSignals, connectTimeoutMs: number, certificate: string | undefined) {
     this.#certificate = certificate;
     this.#client = client;
     this.#sockets = sockets;

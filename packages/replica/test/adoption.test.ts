@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { fill, fillPastSnapshots, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
 
-type Behavior = { recordMs: number; isBroken: boolean; restoreMs?: number };
+type Behavior = { recordMs: number; isBroken: boolean; restoreMs?: number; isUnreadable?: boolean };
 
 /** Each member stores its own name for the command "name". Its snapshot is a stream over the live state. */
 async function startApart(behavior: Behavior = { recordMs: 0, isBroken: false }, names?: string[]): Promise<ListWorld> {
@@ -21,6 +21,7 @@ async function startApart(behavior: Behavior = { recordMs: 0, isBroken: false },
         }
       },
       async restoreStream(items: AsyncIterable<string>) {
+        if (behavior.isUnreadable) throw new Error("unknown format");
         state.items = [];
         await new Promise<void>((resolve) => clock.after(behavior.restoreMs ?? 0, resolve));
         for await (const item of items) state.items.push(item);
@@ -110,6 +111,24 @@ describe("adoptState", () => {
     const calls = world.names.map((name) => world.get(name).replica.adoptState(name));
     await world.run(Promise.all([...calls, world.get("a").replica.addMember("d", addressOf("d"))]));
     expect(new Set(await owners(world, ["a", "b", "c", "d"])).size).toBe(1);
+  });
+
+  it("loses nothing if no member can restore the state until its program is corrected", async () => {
+    const behavior = { recordMs: 0, isBroken: false, isUnreadable: false };
+    await using world = await startApart(behavior);
+    for (const name of world.names)
+      world
+        .get(name)
+        .replica.removeAllListeners("error")
+        .on("error", () => {});
+    behavior.isUnreadable = true;
+    const failure = await world.failure(world.get("a").replica.adoptState("c"));
+    expect(failure).toMatchObject({ code: "replica/failed", outcome: "unknown" });
+    await world.cluster.advance(1000);
+    for (const name of world.names) world.crash(name, "power");
+    behavior.isUnreadable = false;
+    await world.start(...world.names);
+    await expectAdopted(world, "c", 5);
   });
 
   it("works for a single member", async () => {

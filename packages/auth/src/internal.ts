@@ -1,2 +1,0 @@
-// Exports for the other packages of this repository. They can change in any release.
-export {};

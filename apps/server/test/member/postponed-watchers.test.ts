@@ -121,8 +121,8 @@ describe("a watcher that lags because of its client", () => {
   it.each([
     { revision: 41, pauseMs: 1000, isCanceled: false },
     { revision: 41, pauseMs: 2000, isCanceled: true },
-    { revision: 4, pauseMs: 14_000, isCanceled: false },
-    { revision: 4, pauseMs: 16_000, isCanceled: true },
+    { revision: 4, pauseMs: 59_000, isCanceled: false },
+    { revision: 4, pauseMs: 61_000, isCanceled: true },
   ])("has longer when nobody waits for the compaction: %o", async ({ revision, pauseMs, isCanceled }) => {
     const { harness, stream } = await start();
     await harness.must("KV/Compact", { revision: BigInt(revision) });

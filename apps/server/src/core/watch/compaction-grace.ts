@@ -8,7 +8,7 @@ import type { HistoryRetention, Watcher, WatchHub } from "@quorate/mvcc";
  */
 const shortGrace = { totalMs: 10_000, stalledMs: 3000 };
 /** For a watcher whose events would fit into etcd's queue, unless a client waits for the removal. */
-const longGrace = { totalMs: 60_000, stalledMs: 15_000, revisionsMax: 128 };
+const longGrace = { totalMs: 60_000, stalledMs: 60_000, revisionsMax: 128 };
 const reviewMs = 100;
 
 type Compaction = { readonly atMs: number; isAwaited: boolean };

@@ -122,10 +122,10 @@ export class Backups {
     const { path, runtime, owner, telemetry } = this.#parts;
     const { clock } = this.#parts.ports;
     return this.#whileRunning([order.signal, stopped], async (signal) => {
-      await owner.acquire(claim, signal);
       const span = telemetry.start("mvcc.backup", {});
       const startMs = clock.monotonicMs();
       try {
+        await owner.acquire(claim, signal);
         await order.whenQuiet();
         signal.throwIfAborted();
         const made = await write(signal);

@@ -7,12 +7,11 @@ import { SimulatedRandom } from "@quorate/testkit";
 import { Code } from "@quorate/transport";
 import { drawPace } from "./make-mixed-steps.js";
 import { mixedKeyCount } from "./mixed-plan.js";
-import type { Step } from "./plan.js";
+import type { OperatorAction, Step } from "./plan.js";
 import { SimFailure } from "./sim-failure.js";
 import type { SimWorld } from "./sim-world.js";
 
 const kinds = ["snapshot", "copy", "scrub", "usage", "inspect", "mirror", "search"] as const;
-export type OperatorAction = Readonly<{ kind: (typeof kinds)[number] }>;
 
 /** How often, in samples of 10 ms, two kinds of work have met at one member's database file. */
 export const noOverlaps = {

@@ -1,4 +1,3 @@
-import type { OperatorAction } from "./maintenance-work.js";
 import type { MixedAction } from "./mixed-plan.js";
 
 /** One thing that a client does. Members and keys are picks: numbers that are taken modulo what there is when it happens. */
@@ -128,3 +127,7 @@ export type Setting = Readonly<{
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */
 export type Plan = Readonly<{ seed: number; setting: Setting; faultsMs: number; steps: readonly Step[] }>;
+
+export type OperatorAction = Readonly<{
+  kind: "snapshot" | "copy" | "scrub" | "usage" | "inspect" | "mirror" | "search";
+}>;

@@ -72,7 +72,7 @@ export const rules: readonly Rule[] = [
   {
     listedAs: "GOAWAY twice",
     name: /^shutdown: idle connection$/,
-    etcd: /^GOAWAY 0 \| end: closed$/,
+    etcd: /^(GOAWAY 0( graceful_stop)? \| )?end: closed$/,
     quorate: /^(GOAWAY 0 graceful_stop \| ){2}end: closed$/,
   },
   {

@@ -25,7 +25,9 @@ systemctl() {
   grep -q "^$(setting User):" /etc/passwd || return
   if [ ! -f pid ] && [[ $1 == start || $* == *--now* ]]; then
     mkdir "/var/lib/$(setting StateDirectory)" || return
-    (set -a && . "$(setting EnvironmentFile)" && cd / && exec $(setting ExecStart)) </dev/null >"$log" 2>&1 &
+    local program name
+    read -r program name <<<"$(setting ExecStart)"
+    (set -a && . "$(setting EnvironmentFile)" && cd / && exec -a "$name" "${program#@}") </dev/null >"$log" 2>&1 &
     echo $! >pid
   fi
   [[ $* != *--no-block* ]] || return 0

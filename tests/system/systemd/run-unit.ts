@@ -10,7 +10,7 @@ import { runSteps } from "../sandbox/steps.ts";
 const units = "/run/units";
 const log = "/run/member.log";
 
-/** Starts a systemd that knows only the units in `units`. @returns a function that runs systemctl. */
+/** Starts a systemd that knows only the units in `units`. @returns a function that runs a command in its namespaces. */
 async function boot(): Promise<(...words: string[]) => Promise<string>> {
   for (const target of ["idle", "sysinit", "basic", "shutdown"]) {
     writeFileSync(`${units}/${target}.target`, "[Unit]\nDefaultDependencies=no\n");
@@ -22,7 +22,7 @@ async function boot(): Promise<(...words: string[]) => Promise<string>> {
   const { pid } = new Background(["unshare", "--pid", "--fork", "--mount-proc", "sh", "-ec", script], { env });
   const enter = ["nsenter", `--mount=/proc/${pid}/ns/mnt`, `--pid=/proc/${pid}/ns/pid_for_children`];
   await eventually(() => assert.ok(existsSync("/run/systemd/private")));
-  return (...words) => run([...enter, "systemctl", ...words]);
+  return (...words) => run([...enter, ...words]);
 }
 
 await isolate(process.argv[2] ?? "");
@@ -41,7 +41,8 @@ mkdirSync(`${units}/quorate.service.d`, { recursive: true });
 copyFileSync(join(root, "contrib/systemd/quorate.service"), `${units}/quorate.service`);
 // There is no journal, and a failure should be reported at once.
 writeFileSync(`${units}/quorate.service.d/test.conf`, `[Service]\nStandardOutput=append:${log}\nRestart=no\n`);
-const systemctl = await boot();
+const inside = await boot();
+const systemctl = (...words: string[]) => inside("systemctl", ...words);
 const ctl = (...words: string[]) => run(["/usr/local/bin/quoratectl", ...words]);
 
 async function restart(dropIn: string, ...settings: string[]): Promise<void> {
@@ -58,6 +59,19 @@ const steps = {
     await ctl("put", "greeting", "hello");
     assert.equal(statSync("/var/lib/quorate").mode & 0o777, 0o700);
     assert.doesNotMatch(readFileSync(log, "utf8"), /check file permission/);
+  },
+
+  "the member maintains its database under the system call filter, and all its threads keep Nice=": async () => {
+    await restart("[Service]\nNice=5\n", "ETCD_DATA_DIR=/var/lib/quorate");
+    for (const command of ["put k v", "snapshot save /run/saved", "defrag", "scrub"]) await ctl(...command.split(" "));
+    assert.match(await inside("sh", "-c", "cat /proc/$(pgrep -x etcd)/status"), /^Seccomp:\s+2$/m);
+    assert.deepEqual(new Set((await inside("ps", "-L", "-C", "etcd", "-o", "ni=")).match(/\S+/g)), new Set(["5"]));
+  },
+
+  "the commands of kube-bench find the member and its settings": async () => {
+    assert.match(await inside("ps", "-C", "etcd", "-o", "cmd", "--no-headers"), /^(\S*\/)*etcd/);
+    const environment = await inside("sh", "-c", "cat /proc/$(ps -C etcd -o pid= | tr -d ' ')/environ");
+    assert.ok(environment.split("\0").includes("ETCD_DATA_DIR=/var/lib/quorate"));
   },
 
   "the unit keeps the member out of other directories": async () => {

@@ -22,6 +22,7 @@ export type Question = Readonly<{
   member: string;
   cluster: string;
   members: readonly string[];
+  isFresh: boolean;
   outdated: OutdatedLog | undefined;
   origin(): OriginClaim;
 }>;
@@ -38,22 +39,24 @@ export async function askPeers(
   const { member, cluster, lastIndex, isFresh, origin } = readOwn(settings, ports);
   const outdated = readOutdated(files);
   if (histories === undefined || (!isFresh && outdated?.acknowledged === undefined)) return "unknown";
+  const members = await findMembers(settings, host);
+  const ids = members.map(({ id }) => id.toString(16));
   const startMs = clock.monotonicMs();
   // Another member may be waiting with the same question.
   const claim = { kind: "empty", isFresh } as const;
   histories.offer(() => ({
     cluster,
     claim,
+    members: ids,
     lastIndex,
     openedIndex: lastIndex,
     uptimeMs: clock.monotonicMs() - startMs,
   }));
 
-  const members = await findMembers(settings, host);
-  const peers = members.filter(({ id, isLearner }) => id !== member && isLearner !== true);
+  // A learner may have been promoted in the entries that this log lacks.
+  const peers = members.filter(({ id }) => id !== member);
   if (peers.length === 0) return outdated === undefined ? "no" : "unknown";
-  const ids = members.map(({ id }) => id.toString(16));
-  const question = { member: member.toString(16), cluster, members: ids, outdated, origin };
+  const question = { member: member.toString(16), cluster, members: ids, isFresh, outdated, origin };
   for (;;) {
     const told = await Promise.all(
       peers.map(({ peerURLs }) => Promise.any(peerURLs.map((url) => histories.ask(url))).catch(() => undefined)),
@@ -72,7 +75,10 @@ export async function askPeers(
 export function answerOf(peer: PeerHistory | undefined, question: Question, wallMs: number): Answer {
   if (peer === undefined) return "unknown";
   const { claim, members = [], removed = [] } = peer;
-  if (peer.cluster !== question.cluster || claim.isFresh === true) return "no";
+  const isEmptied = peer.cluster !== question.cluster || claim.isFresh === true;
+  // The peer's real volume may only be unmounted, and have the entry that an older log lacks.
+  if (!question.isFresh && (isEmptied || claim.unstarted?.includes(question.member) === true)) return "unknown";
+  if (isEmptied) return "no";
   const { acknowledged, foundAtMs } = question.outdated ?? {};
   if (acknowledged === undefined) {
     if (claim.started === undefined) return "unknown";
@@ -104,7 +110,7 @@ function readOwn({ walDirectory: directory, databasePath }: MemberSettings, { fi
 async function findMembers(
   settings: MemberSettings,
   host: StartHost,
-): Promise<readonly (Pick<MemberRecord, "id" | "peerURLs"> & Partial<MemberRecord>)[]> {
+): Promise<readonly Pick<MemberRecord, "id" | "peerURLs">[]> {
   const stored = storedMembers(settings.databasePath)?.members ?? [];
   if (stored.length > 0) return stored;
   return (await host.identify({ hasLog: true })).settings.initialMembers ?? settings.initialMembers;

@@ -5,7 +5,7 @@ import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { restartingMark, restoreAdvice } from "../features/integrity/damage-response.js";
 import { loadMigration } from "../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";
-import type { MemberSettings } from "../member/member-options.js";
+import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
 import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
 import { askPeers } from "./ask-peers.js";
 import {
@@ -196,9 +196,16 @@ class Start {
     const isRenewed = this.#past.some(({ step: { kind }, outcome }) => renewing.includes(kind) && outcome === "done");
     await removeNote({ ...step, keepsDatabase: step.kind === "open" && isChecked && !isRenewed }, this.#ports);
     if (step.kind === "open" && !this.#ignoresForce) await files.ensure("forced", undefined);
-    await files.ensure("logOutdated", undefined);
-    const ports = { ...this.#ports, fatal: (error: Error) => this.#joining.fatal(error) };
+    if (step.kind === "open") await files.ensure("logOutdated", undefined);
+    const confirmForce: ConfirmForce = async (cluster) => {
+      const isForced = (await this.#ports.confirmForce?.(cluster)) ?? true;
+      // The plan has admitted an outdated log only for a cluster of this member alone.
+      if (isForced || !files.has("logOutdated")) return isForced;
+      throw this.#refusal({ kind: "refuse", refusal: "log-outdated", reason: "--force-new-cluster is ignored" });
+    };
+    const ports = { ...this.#ports, confirmForce, fatal: (error: Error) => this.#joining.fatal(error) };
     this.#member = await startMember(this.#settings, ports, step);
+    if (step.kind === "force") await files.ensure("logOutdated", undefined);
     return "done";
   }
 

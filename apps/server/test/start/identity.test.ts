@@ -1,5 +1,8 @@
 // Real members whose volumes are emptied, rolled back or restored.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { createClient, rpcs } from "@quorate/client";
+import { readMemberLog } from "@quorate/datadir";
 import { until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { expectHealthy, launchHosts, prepareHosts, restoreAll, startAll, stopAll } from "./site.js";
@@ -45,6 +48,27 @@ it("uses an outdated log again once all members were rolled back, and no earlier
   await expectHealthy(hosts);
 });
 
+it("keeps an outdated log out while a member that it knows as a learner is silent", async () => {
+  const [first, second, third] = await prepareHosts(3);
+  await startAll([first, second], `--initial-cluster=m1=${first.peerUrl},m2=${second.peerUrl}`);
+  await second.ctl("member", "add", "m3", "--learner", `--peer-urls=${third.peerUrl}`);
+  await startAll([third], "--initial-cluster-state=existing");
+  await second.stop();
+  const rollBack = second.copy();
+  await startAll([second], "--election-timeout=30000");
+  await first.ctl("member", "promote", await first.idOf(third));
+  await first.ctl("move-leader", await first.idOf(third));
+  await first.stop();
+  await second.put("acknowledged");
+  await stopAll([second, third]);
+  const { hardState } = readMemberLog(join(second.data, "member/wal"));
+  rollBack();
+  writeFileSync(join(second.data, "member/snap/log-outdated"), `raft/log-lost acknowledged=${hardState?.commit}`);
+  await (await first.start()).waitForLog(open);
+  expect((await second.refusal()).error).toContain("recover/log-lost");
+  expect(second.process?.log).toMatch(/"answers":.*: no/);
+});
+
 it("lets emptied members begin again once the old cluster was wiped", async () => {
   const hosts = await launchHosts(3);
   const [first, second, third] = hosts;
@@ -73,6 +97,20 @@ it.each([true, false])(
     for (const host of [first, second]) host.remove();
     await startAll([first, second]);
     await first.put("of the second cluster");
+    if (!isRecorded) {
+      // The leader restarts with an entry that it cannot commit.
+      const states = await first.ctl("endpoint", "status", "-w", "json");
+      const [{ Status }] = JSON.parse(states);
+      const [leader, follower] = Status.leader === Status.header.member_id ? [first, second] : [second, first];
+      await using client = createClient({ endpoints: leader.clientUrl, timeoutMs: 500 });
+      await follower.process?.stop("SIGKILL");
+      await expect(client.text.put("in flight", "")).rejects.toThrow();
+      await leader.process?.stop("SIGKILL");
+      await leader.start();
+      await (await third.start()).waitForLog("were bootstrapped again");
+      await third.stop();
+      await startAll([follower]);
+    }
     const { error, advice } = await third.refusal(third.joinFlag);
     expect(error).toContain("members that had lost their data were bootstrapped again");
     expect(advice).toMatch(
@@ -105,6 +143,11 @@ it("repairs a member that still runs with --force-new-cluster, without forcing a
   for (const _ of [1, 2]) expect(await second.ctl("member", "repair", id)).toContain("repaired from member");
   expect(first.process?.log.match(/forcing a new cluster/g)).toHaveLength(1);
   await expectHealthy(hosts);
+
+  // The flag is ignored while the other member runs, so it does not excuse an outdated log.
+  await first.stop();
+  writeFileSync(join(first.data, "member/snap/log-outdated"), "");
+  for (const _ of [1, 2]) expect((await first.refusal("--force-new-cluster")).error).toContain("recover/log-lost");
 });
 
 it.each([2, 3])("lets at most one of %i members leave when all are asked at once", async (size) => {

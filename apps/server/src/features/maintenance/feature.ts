@@ -15,6 +15,7 @@ type Kernel = KernelView<
   | "state"
   | "files"
   | "log"
+  | "raft"
   | "progress"
   | "requests"
   | "headers"

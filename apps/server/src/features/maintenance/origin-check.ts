@@ -1,7 +1,7 @@
 import type { Clock, Logger, LogIndex, MemberId, OriginJudge, Timer } from "@quorate/common";
 import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
-import type { MemoryLog } from "@quorate/raft";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Progress } from "../../core/contract/progress.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
@@ -34,6 +34,7 @@ export type OriginRecord = Readonly<{
 type OriginParts = Readonly<{
   state: MemberState;
   log: MemoryLog;
+  raft: RaftNode;
   files: MemberFiles;
   progress: Progress;
   proposals: Proposals;
@@ -86,7 +87,7 @@ export class OriginCheck implements OriginJudge {
   /** Differing members for which no alarm has been committed yet. */
   readonly #unalarmed = new Set<MemberId>();
   readonly #bootstrap: Generation;
-  readonly #opened: Readonly<{ index: number; atMs: number }>;
+  readonly #opened: Readonly<{ index: number; commit: number; atMs: number }>;
   #origin: DataOrigin | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -96,7 +97,7 @@ export class OriginCheck implements OriginJudge {
     this.#name = options.name;
     this.#ports = ports;
     this.#bootstrap = new Generation(parts, ports.logger);
-    this.#opened = { index: parts.log.lastIndex, atMs: ports.clock.monotonicMs() };
+    this.#opened = { index: parts.log.lastIndex, commit: parts.raft.status().commit, atMs: ports.clock.monotonicMs() };
     // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
     this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
   }
@@ -158,7 +159,8 @@ export class OriginCheck implements OriginJudge {
   /** Both sides judge alike, because messages travel in both directions of a connection that either has opened. */
   #objection(from: MemberId, own: OriginClaim, theirs: OriginClaim): string | undefined {
     const { member } = this.#parts.state;
-    if (isConflict(own, theirs) || predates(member, own, theirs) || predates(from, theirs, own)) {
+    const predating = [predates(member, own, theirs), predates(from, theirs, own)];
+    if (isConflict(own, theirs) || predating.includes("yes")) {
       const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
       const how = isSecond
         ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
@@ -170,6 +172,7 @@ export class OriginCheck implements OriginJudge {
       this.#differs(from, other, advice);
       return `${this.#explain([other])}. ${advice}`;
     }
+    if (predating.includes("unknown")) return "the origins are compared once the log has been replayed";
     if (hasLostLog(from, theirs, own)) return `member ${this.#nameOf(from)} has run before, but its log is new`;
     if (!hasLostLog(member, own, theirs)) return undefined;
     this.#parts.origin.logLost(`member ${this.#nameOf(from)} has seen this member run, but its log is new`);
@@ -183,8 +186,9 @@ export class OriginCheck implements OriginJudge {
     const isFresh = applied.term <= 1 && (log.term(log.lastIndex) ?? 0) <= 1;
     const members = state.membership.list();
     const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
-    const hasReplayed = applied.index >= this.#opened.index && started.includes(state.member.toString(16));
-    const unstarted = hasReplayed ? idsOf(members).filter((id) => !started.includes(id)) : undefined;
+    // A member that is still joining has yet to learn who has run.
+    const listed = started.includes(state.member.toString(16)) ? idsOf(members) : [];
+    const unstarted = applied.index >= this.#opened.commit ? listed.filter((id) => !started.includes(id)) : undefined;
     const isEmpty = this.#origin === undefined && applied.index === 0 && log.at(1 as LogIndex) === undefined;
     const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();
     return { ...(isEmpty ? { kind: "empty" } : claimOf(this.#origin, generation)), isFresh, started, unstarted };

@@ -22,7 +22,7 @@ export type OriginClaim = Readonly<{
   isFresh?: boolean | undefined;
 }>;
 
-/** What a member tells a starting peer that doubts its own log. IDs are hexadecimal, and absent before it is open. */
+/** What a member tells a starting peer that doubts its own log. IDs are hexadecimal. */
 export type PeerHistory = Readonly<{
   cluster: string;
   claim: OriginClaim;
@@ -101,11 +101,16 @@ export function hasLostLog(member: bigint, its: OriginClaim, peer: OriginClaim):
   return its.isFresh === true && peer.started?.includes(member.toString(16)) === true;
 }
 
-/** The member has run in a cluster from before generations were recorded, and the peer's cluster still waits for its first start. */
-export function predates(member: bigint, its: OriginClaim, peer: OriginClaim): boolean {
+/**
+ * Whether the member has run in a cluster from before generations were recorded, while the peer's cluster still waits
+ * for its first start. That is unknown until the peer has replayed its log.
+ */
+export function predates(member: bigint, its: OriginClaim, peer: OriginClaim): "yes" | "no" | "unknown" {
   const id = member.toString(16);
   const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
-  return isOld && peer.kind === "log" && peer.generation !== undefined && peer.unstarted?.includes(id) === true;
+  if (!isOld || peer.kind !== "log" || peer.generation === undefined || peer.started?.includes(id) !== false)
+    return "no";
+  return peer.unstarted === undefined ? "unknown" : peer.unstarted.includes(id) ? "yes" : "no";
 }
 
 /** Completes a sentence that begins with the name of the member. */

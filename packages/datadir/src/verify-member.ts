@@ -1,9 +1,14 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { findDamage } from "@quorate/mvcc";
+import { hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { openDatabaseFile } from "./database-file.js";
 import { readMeta } from "./etcd-database.js";
 import type { MemberPaths } from "./member-directory.js";
 import { type MemberLog, readMemberLog } from "./member-log.js";
+import { readablePath } from "./snapshot-source.js";
 
 /** One thing that was looked at, in a sentence. */
 export type Finding = Readonly<{ isSound: boolean; text: string }>;
@@ -25,7 +30,17 @@ export function verifyMember(paths: MemberPaths, inWords: (error: unknown) => st
   };
   const log = looked("log", () => readMemberLog(paths.log));
   if (log !== undefined) findings.push(...logFindings(log));
-  const applied = looked("database", () => databaseFindings(paths.database, findings, inWords));
+  const applied = looked("database", () => {
+    if (!hasForeignLog(paths.database)) return databaseFindings(paths.database, findings, inWords);
+    findings.push({ isSound: true, text: "db-wal belongs to another state of the database, so a start ignores it." });
+    const scratch = mkdtempSync(join(tmpdir(), "quorate-verify-"));
+    try {
+      const alone = readablePath(paths.database, () => scratch);
+      return databaseFindings(alone, findings, inWords);
+    } finally {
+      rmSync(scratch, { recursive: true, force: true });
+    }
+  });
   if (log !== undefined && applied !== undefined) findings.push(together(log, applied));
   return findings;
 }

@@ -221,9 +221,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("backup with %o",
 describe("a store that died during a backup", () => {
   it("removes what was left", async () => {
     const directory = scratchDirectory();
-    writeFileSync(`${directory}/db.backup-7`, "half");
+    writeFileSync(`${directory}/db.backup-7.quorate-tmp`, "half");
     const mvcc = mustOpen({ path: `${directory}/db` });
-    expect(existsSync(`${directory}/db.backup-7`)).toBe(false);
+    expect(existsSync(`${directory}/db.backup-7.quorate-tmp`)).toBe(false);
     await mvcc.close();
   });
 });

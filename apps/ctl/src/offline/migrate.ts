@@ -1,5 +1,6 @@
-import { memberPaths, openDatabaseFile, readMeta } from "@quorate/datadir";
+import { memberPaths, readMeta } from "@quorate/datadir";
 import { changeBuckets } from "@quorate/mvcc";
+import { readDatabase } from "./readable-file.js";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
 import { ExitCode } from "../exit-codes.js";
@@ -45,10 +46,7 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
 });
 
 function setVersion(path: string, version: string): "none" | "changed" {
-  const database = openDatabaseFile(path);
-  const { kind } = database;
-  const present = readMeta(database).storageVersion ?? "3.5.0";
-  database.close();
+  const [kind, present = "3.5.0"] = readDatabase(path, (file) => [file.kind, readMeta(file).storageVersion] as const);
   if (kind === "etcd") throw new CommandFailure(ExitCode.Error, `${path} is etcd's own: use the etcdutl of that etcd`);
   if (present === version) return "none";
   changeBuckets(path, [{ bucket: "meta", key: "storageVersion", value: Buffer.from(version) }]);

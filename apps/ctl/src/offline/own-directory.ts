@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { memberPaths, openDatabaseFile } from "@quorate/datadir";
+import { memberPaths } from "@quorate/datadir";
+import { readDatabase } from "./readable-file.js";
 
 /** What the data directory of a member holds. */
 export type FoundMember = Readonly<{ kind: "quorate" | "etcd"; database: string; log: string }>;
@@ -7,9 +8,7 @@ export type FoundMember = Readonly<{ kind: "quorate" | "etcd"; database: string;
 /** Looks whose data directory it is. @throws DatadirError when there is no database in it. */
 export function findMember(dataDir: string, walDir: string): FoundMember {
   const { database, log } = memberPaths(dataDir, walDir === "" ? undefined : walDir);
-  const file = openDatabaseFile(database);
-  file.close();
-  return { kind: file.kind, database, log };
+  return { kind: readDatabase(database, ({ kind }) => kind), database, log };
 }
 
 /** True when there is a database in a data directory. */

@@ -173,25 +173,11 @@ export function removeStaleBackups(path: string, logger: Logger): void {
     for (const entry of readdirSync(dirname(database), { withFileTypes: true })) {
       if (!entry.isFile() || !entry.name.startsWith(prefix)) continue;
       const [file, name] = [join(dirname(database), entry.name), entry.name.slice(prefix.length)];
-      if (temporaryName.test(name) || (/^[1-9]\d{0,2}$/.test(name) && !mayBeOperatorsCopy(file))) {
+      if (temporaryName.test(name)) {
         removeFile(file);
         logger.info("removed a temporary file of an earlier process", { path: file });
       } else logger.info("kept a file that may be an operator's copy of the database", { path: file });
     }
-  }
-}
-
-/** Releases up to 0.3.0 only numbered their copies. A member's database, a bbolt file or a saved snapshot may have such a name too. */
-function mayBeOperatorsCopy(path: string): boolean {
-  const { nlink, size } = statSync(path);
-  if (nlink > 1 || size % 512 === 32) return true; // A snapshot ends with its SHA-256.
-  try {
-    const [file, header] = [openSync(path, "r"), Buffer.alloc(20)];
-    readSync(file, header);
-    closeSync(file);
-    return header.readUInt16BE(18) > 0x0101; // SQLite's WAL mode, or bbolt's magic number.
-  } catch {
-    return true;
   }
 }
 

@@ -127,6 +127,23 @@ describe("a response that is larger than its memory", () => {
     },
   );
 
+  it("is not ended by an overdue compaction while it waits for other sorts", async () => {
+    const { harness, world } = await begin();
+    const { owner } = internalsOf(harness.member.state.mvcc);
+    world.turnMs = 1;
+    const sorted = { ...everything, sortOrder: 2, sortTarget: 3, limit: 60n };
+    const calls = Array.from({ length: 8 }, () => harness.begin("KV/Range", sorted));
+    let pressed = 0;
+    while (!calls.every(({ isOver }) => isOver)) {
+      for (const { press } of owner.claims) {
+        press?.("end");
+        if (press !== undefined) pressed++;
+      }
+      await harness.advance(1);
+    }
+    expect([pressed > 0, calls.map(({ status }) => status?.code)]).toEqual([true, Array(8).fill(0)]);
+  });
+
   it("loses its spill file when the disk fills", async () => {
     const { harness, world, paused } = await begin();
     const deleting = paused("KV/DeleteRange", { ...everything, prevKv: true });

@@ -227,17 +227,23 @@ export class Pacer {
     this.#placesLook = isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
   }
 
+  /** Has a job spill, and those whose place it waits for. @returns false if it still depends on a client's pace. */
+  #freeFromClients(job: PacedJob): boolean {
+    const isFree = (one: PacedJob): boolean =>
+      one.spill?.((request) => new SpillFile(this.#store, { ...request, client: describeClient(one.account.flow) })) ===
+        true || !(this.#stalled.has(one) || this.#sending.has(one));
+    if (!isFree(job)) return false;
+    if ([this.#scheduled, this.#fetching, this.#stalled, this.#sending].some((jobs) => jobs.has(job))) return true;
+    return (job.isCostly === true ? this.#costly : this.#transactions).holders.filter(isFree).length > 0;
+  }
+
   /** Tells the owner of the database file whose job this is, so that it can bound the delay of a compaction. */
   #claimRevision(job: PacedJob): void {
     const revision = job.oldestRevision;
     if (revision === undefined || this.#claims.has(job)) return;
     const client = describeClient(job.account.flow);
     const press = (pressure: "spill" | "end"): void => {
-      const isSpilling = job.spill?.((request) => new SpillFile(this.#store, { ...request, client })) === true;
-      // The member's own pace ends no response. A wait for a place is one for other clients.
-      const isAtWork = this.#scheduled.has(job) || this.#fetching.has(job);
-      if (pressure === "spill" || isAtWork || (isSpilling && (this.#stalled.has(job) || this.#sending.has(job))))
-        return;
+      if (this.#freeFromClients(job) || pressure === "spill") return;
       job.abort({ code: "mvcc/compacted", requested: revision, compacted: this.#store.compactedRevision ?? revision });
     };
     this.#claims.set(

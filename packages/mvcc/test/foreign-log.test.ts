@@ -29,15 +29,20 @@ function fill(store: Mvcc, round: string): Promise<void> {
 }
 
 /** A store with changes in both files. */
-async function running(format: DataFormat, round = "a"): Promise<Mvcc> {
+async function running(format: DataFormat, isRewritten = false, round = "a"): Promise<Mvcc> {
   const store = mustOpen({ format, compactionSleepMs: 0 });
   await fill(store, round);
+  if (isRewritten) await store.defragment();
   await store.checkpoint();
   await fill(store, round);
   return store;
 }
 
-describe.each([1, 2] as const)("SQLite's log beside a file of format %i", (format) => {
+describe.each([
+  [1, false],
+  [2, false],
+  [2, true],
+] as const)("SQLite's log beside a file of format %i (rewritten: %s)", (format, isRewritten) => {
   const changes: Record<string, (store: Mvcc) => Promise<void>> = {
     writes: (store) => fill(store, "b"),
     "a compaction": (store) => compactFully(store, store.revision),
@@ -45,7 +50,7 @@ describe.each([1, 2] as const)("SQLite's log beside a file of format %i", (forma
   };
 
   it.each(Object.entries(changes))("is set aside if it was copied before %s", async (_, change) => {
-    const store = await running(format);
+    const store = await running(format, isRewritten);
     const { log } = imageOf(store);
     await change(store);
     const hash = await store.hash();
@@ -59,7 +64,7 @@ describe.each([1, 2] as const)("SQLite's log beside a file of format %i", (forma
   });
 
   it("is foreign to an older file, to another store's, and to a backup", async () => {
-    const [store, other] = [await running(format), await running(format, "b")];
+    const [store, other] = [await running(format, isRewritten), await running(format, isRewritten, "b")];
     const older = imageOf(store);
     expect(hasForeignLog(place({ ...older, db: imageOf(other).db }))).toBe(true);
     const backup = await store.backup();
@@ -72,15 +77,16 @@ describe.each([1, 2] as const)("SQLite's log beside a file of format %i", (forma
   });
 
   it("stays after a crash, wherever the log ends or a checkpoint has torn the file", async () => {
-    const store = await running(format);
+    const store = await running(format, isRewritten);
     await compactFully(store, store.revision);
     const before = imageOf(store);
     await store.close();
     const after = imageOf(store).db;
+    const metaAt = Math.floor(after.indexOf("applied_index") / 4096) * 4096;
     const images: Image[] = [];
     for (let end = before.log.length; end > 0; end -= 9000)
       images.push({ ...before, log: before.log.subarray(0, end) });
-    for (let at = 8 * 4096; at <= 9 * 4096; at += 512) {
+    for (let at = metaAt; at <= metaAt + 4096; at += 512) {
       images.push({ ...before, db: Buffer.concat([after.subarray(0, at), before.db.subarray(at)]) });
       images.push({ ...before, db: Buffer.concat([before.db.subarray(0, at), after.subarray(at)]) });
     }

@@ -1,14 +1,15 @@
 // SQLite replays whatever log lies beside a database. These functions read both files before it does.
 // They drop SQLite's locks, so this process must not have the database open.
 import { closeSync, openSync, readSync, renameSync } from "node:fs";
-import { type Logger, withCode } from "@quorate/common";
+import type { Logger } from "@quorate/common";
 import { metaChecksumName, stateOf } from "../format/body-state.js";
 import { metaChecksum } from "../format/row-checksums.js";
+import type { BodyState } from "../jobs.js";
 import { frameHeaderBytes, logHeaderBytes } from "../rewrite/rewrite-log.js";
 import { fileBytes, realPathOf } from "./files.js";
 
-/** The table `meta` has one page, whose number follows from the order in which the tables are created. */
-const metaPage = 9;
+/** The table `meta` is one of these root pages. A rewrite changes their order, so it is found by its content. */
+const rootPages = [3, 4, 5, 6, 7, 8, 9, 10];
 const littleEndianLog = 0x377f0682;
 const indexLeaf = 10;
 /** Two bytes of SQLite's header: 2 for a file with a log, and 1 for one that is complete by itself. */
@@ -33,30 +34,30 @@ export function hasForeignLog(path: string): boolean {
     const [database, log] = files as [number, number];
     const header = readAt(database, 0, 100);
     const pageBytes = header.readUInt16BE(16);
-    const own = stateIn(readAt(database, (metaPage - 1) * pageBytes, pageBytes));
+    const own = rootPages.map((page) => stateIn(readAt(database, (page - 1) * pageBytes, pageBytes))).find(Boolean);
+    if (own === undefined) return false; // The log completes a new file, or repairs a torn page.
     if (header.readUInt16BE(journalModeAt) === 0x0101) return true;
     let isForeign = false;
-    for (const page of committedMetaPages(log)) {
-      const { stamp, previousStamp, appliedIndex } = stateIn(page);
+    for (const { stamp, previousStamp, appliedIndex } of committedStates(log)) {
       // Releases up to 0.3.0 leave the stamps as they are.
       if ([stamp, previousStamp].includes(own.stamp) && appliedIndex >= own.appliedIndex) return false;
       isForeign = true;
     }
     return isForeign;
   } catch {
-    return false; // The log repairs a torn page, and SQLite reports a file that cannot be read.
+    return false; // SQLite reports a file that cannot be read.
   } finally {
     for (const file of files) closeSync(file);
   }
 }
 
 /** @see https://sqlite.org/fileformat2.html#walformat */
-function* committedMetaPages(log: number): Generator<Buffer> {
+function* committedStates(log: number): Generator<BodyState> {
   const header = readAt(log, 0, logHeaderBytes);
   const frameBytes = frameHeaderBytes + header.readUInt32BE(8);
   if (header.readUInt32BE(0) !== littleEndianLog || frameBytes > frameHeaderBytes + 65_536) return;
   let [first, second] = [header.readInt32BE(24), header.readInt32BE(28)];
-  let page: Buffer | undefined;
+  let state: BodyState | undefined;
   for (let position = logHeaderBytes; ; position += frameBytes) {
     const frame = readAt(log, position, frameBytes);
     if (frame.length < frameBytes) return;
@@ -65,27 +66,28 @@ function* committedMetaPages(log: number): Generator<Buffer> {
       second = (second + frame.readInt32LE(at + 4) + first) | 0;
     }
     if (first !== frame.readInt32BE(16) || second !== frame.readInt32BE(20)) return;
-    if (frame.readUInt32BE(0) === metaPage) page = frame.subarray(frameHeaderBytes);
-    if (frame.readUInt32BE(4) > 0 && page !== undefined) yield page;
+    if (rootPages.includes(frame.readUInt32BE(0))) state = stateIn(frame.subarray(frameHeaderBytes)) ?? state;
+    if (frame.readUInt32BE(4) > 0 && state !== undefined) yield state;
   }
 }
 
-/** Each cell has its length, that of its header, the types of the name and the number, and then those two. */
-function stateIn(page: Buffer): ReturnType<typeof stateOf> {
+/** @returns undefined unless this is an intact page of `meta`. */
+function stateIn(page: Buffer): BodyState | undefined {
   const rows = new Map<string, number>();
-  let isIntact = page[0] === indexLeaf;
-  for (let cell = 0, last = ""; isIntact && cell < page.readUInt16BE(3); cell++) {
+  for (let cell = 0, last = ""; page[0] === indexLeaf && cell < page.readUInt16BE(3); cell++) {
+    // A cell has its length, that of its header, the types of the name and the number, and then those two.
     const at = page.readUInt16BE(8 + 2 * cell);
-    const [end, nameEnd] = [at + 1 + page.readUInt8(at), at + 4 + (page.readUInt8(at + 2) - 13) / 2];
+    const [length = 0, headerLength, nameType = 0, numberType = 0] = page.subarray(at, at + 4);
+    if (headerLength !== 3 || nameType < 13 || nameType % 2 === 0) return undefined;
+    const [end, nameEnd] = [at + 1 + length, at + 4 + (nameType - 13) / 2];
     const name = page.toString("latin1", at + 4, nameEnd);
-    rows.set(name, end === nameEnd ? page.readUInt8(at + 3) - 8 : page.readIntBE(nameEnd, end - nameEnd));
-    isIntact = page[at + 1] === 3 && /^[a-z_]+$/.test(name) && name > last;
+    if (!/^[a-z_]+$/.test(name) || name <= last) return undefined;
+    rows.set(name, end === nameEnd ? numberType - 8 : page.readIntBE(nameEnd, end - nameEnd));
     last = name;
   }
   const checksum = rows.get(metaChecksumName);
-  if (rows.delete(metaChecksumName)) isIntact &&= checksum === metaChecksum(rows);
-  if (!isIntact) throw withCode("mvcc/corrupt", new Error("the page of the table `meta` is not intact"));
-  return stateOf(rows);
+  const isIntact = rows.delete(metaChecksumName) ? checksum === metaChecksum(rows) : rows.size > 0;
+  return isIntact ? stateOf(rows) : undefined;
 }
 
 function readAt(file: number, position: number, length: number): Buffer {

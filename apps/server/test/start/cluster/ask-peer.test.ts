@@ -24,7 +24,7 @@ async function serve(listener: RequestListener): Promise<string> {
 }
 
 const file = (name: string): Buffer =>
-  readFileSync(new URL(`../../../../packages/common/test/fixtures/${name}`, import.meta.url));
+  readFileSync(new URL(`../../../../../packages/common/test/fixtures/${name}`, import.meta.url));
 
 const patient = { timeoutMs: 20_000, tls: undefined };
 

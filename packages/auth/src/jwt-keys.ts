@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
+import { normalizedPem } from "@quorate/common/internal";
 import { AuthError } from "./auth-error.js";
 
 /** Algorithms for signed tokens, by their names in RFC 7518 and RFC 8037. */
@@ -63,7 +64,7 @@ function readKey(
 ): KeyObject | undefined {
   if (file === undefined) return undefined;
   try {
-    return read(Buffer.from(file));
+    return read(Buffer.from(normalizedPem(file)));
   } catch (cause) {
     throw invalid(`the ${name} key cannot be read`, cause);
   }
@@ -78,7 +79,7 @@ function checkKind(method: JwtMethod, key: KeyObject): void {
 }
 
 function isPublicKey(bytes: Buffer): boolean {
-  return bytes.includes("-----BEGIN PUBLIC KEY") || bytes.includes("-----BEGIN RSA PUBLIC KEY");
+  return /-----BEGIN (RSA )?PUBLIC KEY/.test(bytes.toString("latin1") + normalizedPem(bytes));
 }
 
 function toPem(pem: string | Buffer): Buffer {

@@ -70,6 +70,19 @@ describe("JwtTokens", () => {
     ["EdDSA", ed],
   ];
 
+  it.each<[string, (pem: string) => Buffer]>([
+    ["CR line endings", (pem) => Buffer.from(pem.replaceAll("\n", "\r"))],
+    ["indentation", (pem) => Buffer.from(pem.replaceAll(/^/gm, "  "))],
+    ["UTF-16LE", (pem) => Buffer.from(`\ufeff${pem}`, "utf16le")],
+    ["UTF-16BE", (pem) => Buffer.from(pem, "utf16le").swap16()],
+  ])("reads keys that were saved with %s", (_name, save) => {
+    const ports = { clock: new HandClock() };
+    const saved = { publicKey: save(p256.publicKey), privateKey: save(p256.privateKey) };
+    const token = new JwtTokens({ method: "ES256" }, saved, ports).issue(login("u", revision));
+    expect(new JwtTokens({ method: "ES256" }, files(p256), ports).identify(token)).toEqual({ user: "u", revision });
+    expect(() => new JwtTokens({ method: "HS256" }, { privateKey: saved.publicKey }, ports)).toThrow("a public key");
+  });
+
   it.each(pairs)("%s: signs, and knows its own tokens until they end", (method, pair) => {
     const clock = new HandClock();
     const tokens = new JwtTokens({ method, ttlMs: 10_000 }, files(pair), { clock });

@@ -6,3 +6,5 @@ export { checkOptionNames } from "./arguments.js";
 export { copyBytes } from "./bytes.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { interruptible } from "./interruptible.js";
+export { normalizedPem } from "./pem.js";
+export { readCredentialText } from "./saved-text.js";

@@ -17,6 +17,19 @@ export function readSavedText(bytes: Uint8Array): SavedText {
   }
 }
 
+/**
+ * Reads a file with a key, a certificate or a password, without what editors add to it: byte-order marks, their own line
+ * endings, and blank lines or a DOS end-of-file character at the end.
+ */
+export function readCredentialText(bytes: Uint8Array): SavedText {
+  const saved = readSavedText(bytes);
+  if (saved.kind !== "text") return saved;
+  const text = saved.text.endsWith("\x1a") ? saved.text.slice(0, -1) : saved.text;
+  const lines = text.replace(/^\ufeff+/, "").split(/\r{0,2}\n|\r/);
+  while (lines.length > 1 && lines.at(-1)?.trim() === "") lines.pop();
+  return { kind: "text", text: lines.join("\n") };
+}
+
 /** By the byte-order mark, or by the zero byte that UTF-16 has beside each plain letter. */
 function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if (first === 0xff && second === 0xfe) return "utf-16le";

@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import process from "node:process";
 import { CodedError } from "./coded-error.js";
-import { readSavedText } from "./saved-text.js";
+import { type PemBlock, pemBlocksOf } from "./pem.js";
 import { certificatesIn, whyWeakKey } from "./tls/certificate-problems.js";
 
 /** A file of a TLS setting. `name` is what messages call it. */
@@ -86,8 +86,6 @@ export function trustedBySystem(): string[] {
   return [...systemAuthorities];
 }
 
-type Block = Readonly<{ label: string; isEncrypted: boolean; text: string }>;
-
 const certificateLabels: readonly string[] = ["CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE"];
 
 function readCertificates(file: TlsFile): { first: X509Certificate; text: string } {
@@ -133,11 +131,7 @@ function readKey(file: TlsFile): { key: KeyObject; text: string } {
   }
 }
 
-const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g;
-const bytesPerLine = 64;
-
-/** The PEM blocks of a file, each written anew, so that it does not matter how its lines were broken or indented. */
-function readBlocks(file: TlsFile, kind: "certificate" | "key"): readonly Block[] {
+function readBlocks(file: TlsFile, kind: "certificate" | "key"): readonly PemBlock[] {
   const refuse = (reason: string): never => {
     throw new TlsFileError({ code: "tls/file", file: file.name, reason });
   };
@@ -145,18 +139,6 @@ function readBlocks(file: TlsFile, kind: "certificate" | "key"): readonly Block[
   if (file.bytes.length === 0) return refuse(`${nothing}: the file is empty`);
   // Every binary certificate or key is a SEQUENCE, and no text begins with these two bytes.
   if (file.bytes[0] === 0x30 && (file.bytes[1] ?? 0) > 0x80) return refuse(`${nothing}: it is in the binary form DER`);
-  const read = readSavedText(file.bytes);
-  // Explanations around the blocks may be in any code page. PEM itself is ASCII.
-  const text = read.kind === "text" ? read.text : new TextDecoder("latin1").decode(file.bytes);
-  const blocks = [...text.matchAll(pemBlock)].map(([, label = "", body = ""]) => {
-    // Headers, as old encrypted keys have them, end at an empty line.
-    const [, headers = "", data = ""] = /^((?:\s*[\w-]+:[^\n]*\n)*)([\s\S]*)$/.exec(body) ?? [];
-    const lines = data.replaceAll(/\s/g, "").match(new RegExp(`.{1,${bytesPerLine}}`, "g")) ?? [];
-    return {
-      label,
-      isEncrypted: label.startsWith("ENCRYPTED") || headers.includes("ENCRYPTED"),
-      text: `-----BEGIN ${label}-----\n${lines.join("\n")}\n-----END ${label}-----\n`,
-    };
-  });
+  const blocks = pemBlocksOf(file.bytes);
   return blocks.length === 0 ? refuse(nothing) : blocks;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { readSavedText } from "../src/index.js";
+import { readCredentialText } from "../src/internal.js";
 
 const text = "name: \u00e9t\u00e9\nquota: 5 \u20ac\n";
 const bigEndian = Buffer.from(text, "utf16le").swap16();
@@ -33,4 +34,20 @@ describe("readSavedText", () => {
     const bytes = Buffer.from("\ufeffabc", "utf16le").subarray(0, -1);
     expect(readSavedText(bytes)).toEqual({ kind: "unreadable", reason: "the text is not whole UTF-16LE" });
   });
+});
+
+describe("readCredentialText", () => {
+  it.each(["", "\n", "\r", "\r\r\n", "\r\n \r\n", "\r\n\x1a"])(
+    "keeps spaces, and drops marks and a final %j",
+    (end) => {
+      for (const encoding of ["utf8", "utf16le"] as const) {
+        for (const mark of ["", "\ufeff", "\ufeff\ufeff"]) {
+          expect(readCredentialText(Buffer.from(`${mark} pä ss ${end}`, encoding))).toEqual({
+            kind: "text",
+            text: " pä ss ",
+          });
+        }
+      }
+    },
+  );
 });

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { ClientError, createClient } from "@quorate/client";
+import { readCredentialText } from "@quorate/common/internal";
 import type { JoinSettings } from "../config/join-settings.js";
 import { reasonOf } from "../failure/system-error.js";
 import { clientEndpoint } from "./client-endpoint.js";
@@ -23,8 +24,14 @@ export function connectEndpoint(url: string, { endpoints, tls, login }: JoinSett
 }
 
 function readPassword(path: string): string {
+  const saved = readCredentialText(readPasswordFile(path));
+  if (saved.kind === "text") return saved.text;
+  throw new JoinRefused(`read ${path}: ${saved.reason}`, "Save --join-password-file as UTF-8.");
+}
+
+function readPasswordFile(path: string): Uint8Array {
   try {
-    return readFileSync(path, "utf8").replace(/[\r\n]\s*$/, "");
+    return readFileSync(path);
   } catch (error) {
     throw new JoinRefused(
       `open ${path}: ${reasonOf(error)}`,

@@ -208,7 +208,9 @@ describe("--join", () => {
     await expectRefusal(await as("root"), `open ${password}: no such file`);
     writeFileSync(password, "wrong\n");
     await expectRefusal(await as("root"), "authentication failed");
-    writeFileSync(password, "secret\r\n\n");
+    writeFileSync(password, "s\xe9cret", "latin1");
+    await expectRefusal(await as("root"), "which is not UTF-8");
+    writeFileSync(password, "\ufeffsecret\r\n\n");
     await expectRefusal(await as("bob"), "permission denied");
     expect((await admin.cluster.members()).members).toHaveLength(1);
 

@@ -89,6 +89,14 @@ export class ArchiveWriter {
     ports: { clock: WriterClock },
     signal?: AbortSignal,
   ): Promise<ArchiveWriter> {
+    if (options.key?.legacy !== undefined) {
+      // An archive keeps its one key, so that members of the previous release can still continue it.
+      const { legacy, ...key } = options.key;
+      return ArchiveWriter.open({ ...options, key }, ports, signal).catch((error: unknown) => {
+        if (!(error instanceof ArchiveError) || error.fault.code !== "archive/wrong-key") throw error;
+        return ArchiveWriter.open({ ...options, key: legacy }, ports, signal);
+      });
+    }
     const archive = { ...options, signal };
     const position = (await resumable(archive, options.resume)) ?? (await findPosition(archive, options));
     return new ArchiveWriter(options, ports.clock, position);

@@ -61,8 +61,9 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
   };
   try {
     const header = await take(headerBytes);
-    checkHeader(name, header, key);
-    const sealer = new FrameSealer(name, header, key);
+    const used = key?.legacy !== undefined && header.subarray(keyIdAt, saltAt).equals(key.legacy.id) ? key.legacy : key;
+    checkHeader(name, header, used);
+    const sealer = new FrameSealer(name, header, used);
     for (let isLast = false; !isLast; ) {
       const word = await take(4);
       isLast = word.readUInt32BE() >= lastFlag;

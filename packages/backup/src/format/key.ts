@@ -1,8 +1,14 @@
 import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
+import { readCredentialText } from "@quorate/common/internal";
 import { ArchiveError } from "../archive-error.js";
 
 /** An encryption key. Printing or serializing it does not reveal the secret. */
-export type ArchiveKey = Readonly<{ secret: KeyObject; id: Uint8Array }>;
+export type ArchiveKey = Readonly<{
+  secret: KeyObject;
+  id: Uint8Array;
+  /** The key that 0.3.0 and earlier read from the same file, if it is another. Their archives keep using it. */
+  legacy?: ArchiveKey;
+}>;
 
 export const keyIdBytes = 8;
 const keyBytesMin = 32;
@@ -10,14 +16,29 @@ const keyFileBytesMax = 4096;
 
 /**
  * Reads a key file: at least 32 bytes, raw or in hex or base64. The same bytes are the same key in
- * each form, with or without a final line break.
+ * each form, in UTF-8 or UTF-16, and with or without a final line break.
  * @throws ArchiveError "archive/bad-key-file".
  */
 export function parseKey(file: Uint8Array): ArchiveKey {
   const refuse = (reason: string) => new ArchiveError({ code: "archive/bad-key-file", reason });
   if (file.length > keyFileBytesMax) throw refuse(`has ${file.length} bytes, more than ${keyFileBytesMax}`);
-  const bytes = keyBytesOf(Buffer.from(file));
-  if (bytes.length < keyBytesMin) throw refuse(`holds ${bytes.length} bytes, and a key needs at least ${keyBytesMin}`);
+  const legacy = keyBytesOf(Buffer.from(file));
+  const text = textOf(file);
+  const bytes = text === undefined ? legacy : keyBytesOf(Buffer.from(text));
+  const [first, second] = [bytes, legacy].filter(({ length }) => length >= keyBytesMin);
+  if (first === undefined) throw refuse(`holds ${bytes.length} bytes, and a key needs at least ${keyBytesMin}`);
+  return second === undefined || second.equals(first) ? keyOf(first) : { ...keyOf(first), legacy: keyOf(second) };
+}
+
+/** Undefined for a raw key. One may begin like UTF-16 by chance, but then hardly any of its characters are ASCII. */
+function textOf(file: Uint8Array): string | undefined {
+  const saved = readCredentialText(file);
+  if (saved.kind !== "text" || /[^\P{Cc}\s]/u.test(saved.text)) return undefined;
+  const asciiCount = saved.text.replaceAll(/[^ -~]/g, "").length;
+  return 2 * asciiCount > saved.text.length ? saved.text.trim() : undefined;
+}
+
+function keyOf(bytes: Buffer): ArchiveKey {
   const secret = createSecretKey(bytes);
   return { secret, id: new Uint8Array(hkdfSync("sha256", secret, "", "quorate backup key id", keyIdBytes)) };
 }

@@ -4,6 +4,7 @@ import { Agent as HttpsAgent } from "node:https";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext } from "node:tls";
 import { announcedName, dial, proxyFor, trustedBySystem } from "@quorate/common";
+import { normalizedPem } from "@quorate/common/internal";
 import { StoreError } from "./store-error.js";
 
 type Connected = (error: Error | null, socket: Duplex) => void;
@@ -59,9 +60,9 @@ export function addressedToProxy(request: SignedRequest): SignedRequest {
   return { ...request, path: `http://${headers.host}${path}`, headers: { ...headers, ...login } };
 }
 
-function readBundle(path: string | undefined): Buffer | undefined {
+function readBundle(path: string | undefined): string | undefined {
   try {
-    return path === undefined || path === "" ? undefined : readFileSync(path);
+    return path === undefined || path === "" ? undefined : normalizedPem(readFileSync(path));
   } catch (error) {
     const reason = (error as Error).message.replace(/, \w+( '.*)?$/s, "");
     throw new StoreError({ code: "store/failed", operation: "read", name: `AWS_CA_BUNDLE ${path}`, reason });

@@ -124,11 +124,18 @@ export class S3Store implements ObjectStore {
         for await (const object of this.list(folder, signal)) if (object.name.startsWith(prefix)) yield object;
         return;
       }
+      const next = page.NextContinuationToken;
+      if (page.IsTruncated === true && (!next || next === ContinuationToken)) {
+        const name = `s3://${this.#bucket}/${query.Prefix}`;
+        const reason =
+          "the server truncated the listing and gave no new continuation token; it must support ListObjectsV2";
+        throw new StoreError({ code: "store/failed", operation: "list", name, reason });
+      }
       for (const { Key = "", Size = 0 } of page.Contents ?? []) {
         // Consoles and some servers represent folders as objects.
         if (!Key.endsWith("/")) yield { name: Key.slice(this.#prefix.length), bytes: Size };
       }
-      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+      ContinuationToken = page.IsTruncated === true ? next : undefined;
     } while (ContinuationToken !== undefined);
   }
 

@@ -166,6 +166,21 @@ describe("an archive", () => {
     await expect(readCatalog({ store })).rejects.toThrow("needs a newer release");
   });
 
+  it("continues an archive with the key that it has, also if 0.3.0 has misread the key file", async () => {
+    const hex = "0123456789abcdef".repeat(4);
+    const file = Buffer.from(`\ufeff${hex}`, "utf16le");
+    const [key, intended, misread] = [file, Buffer.from(hex), Buffer.from(file.toString("hex"))].map(parseKey);
+    for (const [first, expected] of [
+      [misread, misread],
+      [key, intended],
+    ]) {
+      const history = new History(new MemoryStore());
+      await history.append(await history.open({ key: first }), 1, 3);
+      await history.append(await history.open({ key }), 4, 6);
+      expect((await history.open({ key: expected })).last?.index).toBe(6);
+    }
+  });
+
   it("records a gap, which a base closes", async () => {
     const { store, history, writer } = await started();
     const next = await history.open({ entryAt: () => undefined, knownTimeline: writer.timeline });

@@ -75,6 +75,24 @@ describe("parseKey", () => {
     }
   });
 
+  it("reads UTF-16 as text, but not a raw key that begins like it", () => {
+    for (const text of [`\ufeff${raw.toString("hex")}\r\n`, raw.toString("base64")]) {
+      expect(parseKey(Buffer.from(text, "utf16le")).secret.export()).toEqual(raw);
+      expect(parseKey(Buffer.from(text, "utf16le").swap16()).secret.export()).toEqual(raw);
+    }
+    expect(raw.toString("hex")).toMatch(/^fffe/);
+    expect(parseKey(raw).legacy).toBeUndefined();
+  });
+
+  it.each([raw.toString("hex"), "only twenty letters!"])(
+    "opens what 0.3.0 has sealed with %s in UTF-16",
+    async (text) => {
+      const file = Buffer.from(`\ufeff${text}\r\n`, "utf16le");
+      const misread = parseKey(Buffer.from(file.toString("hex"))); // It took the bytes of the file for the key.
+      expect(await opened([await sealed(raw, misread)].flat(), parseKey(file))).toEqual(raw);
+    },
+  );
+
   it("reads base64 that is wrapped, and 32 characters as they are", () => {
     const long = Buffer.concat([raw, raw]);
     expect(parseKey(Buffer.from(long.toString("base64").replace(/.{64}/, "$&\n"))).secret.export()).toEqual(long);

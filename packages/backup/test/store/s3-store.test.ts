@@ -40,6 +40,15 @@ describe("S3Store", () => {
     expect(seen).toEqual(Array(2).fill("/bucket/prefix/a eu-test-1"));
   });
 
+  it.each([undefined, "", "always the same"])("fails a truncated listing whose token is %j", async (token) => {
+    const next = token === undefined ? "" : `<NextContinuationToken>${token}</NextContinuationToken>`;
+    const page = `<R><IsTruncated>true</IsTruncated>${next}<Contents><Key>prefix/log/a</Key></Contents></R>`;
+    const store = await storeAt((_, response) => response.end(page));
+    for (const prefix of ["log/", "log/a"]) {
+      await expect(Array.fromAsync(store.list(prefix))).rejects.toThrow("no new continuation token");
+    }
+  });
+
   it("gives up on a server that does not respond", async () => {
     const store = await storeAt(() => {}, { idleTimeoutMs: 20 });
     await expect(store.put("a", Buffer.from("x"))).rejects.toThrow(

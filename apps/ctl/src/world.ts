@@ -10,6 +10,8 @@ export interface OutputStream {
   readonly isTerminal?: boolean;
   /** The height of the terminal, if it is known. */
   readonly rows?: number | undefined;
+  /** Its width. */
+  readonly columns?: number | undefined;
 }
 
 /** Standard input. It is read once. */

@@ -177,6 +177,8 @@ export const chinese: Readonly<Record<string, string>> = {
   Show: "查看",
   "Show more": "显示更多",
   "Show all {size}": "显示全部 {size}",
+  "Compressed by Kubernetes; shown as stored": "已由 Kubernetes 压缩；按存储的原样显示",
+  "Compressed by Kubernetes to {size}; shown decompressed": "已由 Kubernetes 压缩至 {size}；显示解压后的内容",
   Size: "大小",
   "Skip to the content": "跳到内容",
   "Another client has modified this key.": "其他人已修改此键。",

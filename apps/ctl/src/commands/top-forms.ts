@@ -7,14 +7,14 @@ import { readable } from "../output/readable.js";
 const figureNames = ["time", "req/s", "in/s", "out/s", "watchers"];
 const bars = "▁▂▃▄▅▆▇█";
 const stepsPerBar = 3;
-/** The title, and an empty line and a header for each section. */
-const frameLines = 7;
+const columnsDefault = 80;
+const indent = "    ";
 
 type Section = Readonly<{ kind: string; title: string; rows: readonly (readonly string[])[] }>;
 
-export function topForms(report: TopResponse): Forms {
+export function topForms(report: TopResponse, columns?: number): Forms {
   return {
-    simple: (page) => void page.line(topLines(report).join("\n")),
+    simple: (page) => void page.line(topLines(report, undefined, columns).join("\n")),
     json: () => messageJson(TopResponse.name, report),
     protobuf: () => TopResponse.encode(report),
     table: () => ({
@@ -25,10 +25,17 @@ export function topForms(report: TopResponse): Forms {
 }
 
 /** @param linesMax the lightest clients and prefixes are left out to fit it. */
-export function topLines(report: TopResponse, linesMax = Number.POSITIVE_INFINITY): string[] {
-  const room = Math.max(2, linesMax - frameLines - report.members.length);
-  const clients = report.clients.slice(0, Math.max(Math.ceil(room / 2), room - report.prefixes.length));
-  const sections = sectionsOf({ ...report, clients, prefixes: report.prefixes.slice(0, room - clients.length) });
+export function topLines(report: TopResponse, linesMax = Number.POSITIVE_INFINITY, columns?: number): string[] {
+  const width = Math.max(2 * indent.length, columns || columnsDefault);
+  for (let room = Math.max(2, Math.min(linesMax, report.clients.length + report.prefixes.length)); ; room--) {
+    const clients = report.clients.slice(0, Math.max(Math.ceil(room / 2), room - report.prefixes.length));
+    const lines = layOut({ ...report, clients, prefixes: report.prefixes.slice(0, room - clients.length) }, width);
+    if (lines.length <= linesMax || room === 2) return lines;
+  }
+}
+
+function layOut(report: TopResponse, columns: number): string[] {
+  const sections = sectionsOf(report);
   const names = [...figureNames, "member"];
   const lines = sections.flatMap(({ title, rows }) => [
     [],
@@ -39,7 +46,19 @@ export function topLines(report: TopResponse, linesMax = Number.POSITIVE_INFINIT
   const padded = (cell: string, at: number): string =>
     at < figureNames.length ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0);
   const end = new Date(Number(report.endUs / 1000n)).toISOString().replace(/\.\d+/, "");
-  return [`The ${report.windowUs / 1_000_000n} s until ${end}`, ...lines.map((line) => line.map(padded).join("  "))];
+  return [
+    `The ${report.windowUs / 1_000_000n} s until ${end}`,
+    ...lines.flatMap((line) => wrap(line.map(padded), columns)),
+  ];
+}
+
+/** Cells that do not fit continue on indented lines, so nothing is cut off. */
+function wrap(cells: readonly string[], columns: number): string[] {
+  const whole = cells.join("  ");
+  if (whole.length <= columns) return [whole];
+  const pieces = (cells.at(-1) ?? "").match(new RegExp(`.{1,${columns - indent.length}}`, "gsu")) ?? [];
+  const rest = pieces.map((piece) => (indent + piece).trimEnd()).filter((line) => line !== "");
+  return [...wrap(cells.slice(0, -1), columns).map((line) => line.trimEnd()), ...rest];
 }
 
 function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Section[] {

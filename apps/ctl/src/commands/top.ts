@@ -50,7 +50,7 @@ TIME is the share of a member's time, at the MEMBER where it is largest. The oth
         if (!(error instanceof ClientError) || error.status !== StatusCode.Unimplemented) throw error;
         throw new CommandFailure(ExitCode.Error, unsupported, { cause: error });
       });
-    return isLive ? showLive(world, read) : topForms(await read());
+    return isLive ? showLive(world, read) : topForms(await read(), world.stdout.columns);
   },
 });
 
@@ -59,7 +59,7 @@ async function showLive(world: World, read: () => Promise<TopResponse>): Promise
   let report = await read();
   let problem = "";
   for (;;) {
-    const lines = topLines(report, world.stdout.rows ? world.stdout.rows - 2 : undefined);
+    const lines = topLines(report, world.stdout.rows ? world.stdout.rows - 2 : undefined, world.stdout.columns);
     // Each frame turns line wrapping off and on again, so there is nothing to restore at the end.
     world.stdout.write(`\x1b[H\x1b[?7l${[...lines, problem].map((line) => `\x1b[K${line}\n`).join("")}\x1b[J\x1b[?7h`);
     await new Promise<void>((resolve) => world.clock.after(refreshMs, resolve));

@@ -33,7 +33,7 @@ export const defrag = defineCommand({
     }
     const log = consoleLog(world);
     await withFileFailures(() =>
-      whenFree(database, { world, timeoutMs: waitMs(context), tells: true, isExclusive: true }, async () => {
+      whenFree(database, { world, timeoutMs: waitMs(context), etcdPanic: "logged", isExclusive: true }, async () => {
         const { kind } = findMember(dataDir, "");
         await (kind === "quorate" ? shrinkOwn(database, world, log) : shrinkEtcds(realpathSync(database), world, log));
       }),

@@ -41,7 +41,7 @@ Nothing is modified. Changes that are only in the WAL are not counted.`,
     const report = await withFileFailures(() => {
       const isDirectory = statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
       const path = isDirectory ? memberPaths(given, undefined).database : given;
-      return whenFree(path, { world, timeoutMs: waitMs(context), tells: true }, () =>
+      return whenFree(path, { world, timeoutMs: waitMs(context) }, () =>
         readDatabase(path, ({ dataBytes }, at) =>
           usageMessageOf(usageOf(at, query, onProgress), { databaseBytes: dataBytes, quotaBytes }),
         ),

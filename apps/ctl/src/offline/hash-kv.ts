@@ -27,7 +27,7 @@ The file may be a snapshot, or the database of a stopped member (member/snap/db)
     formNamed(context.globals["write-out"]);
     const revision = context.flags.rev === 0n ? undefined : Number(context.flags.rev);
     const result = await withFileFailures(() =>
-      whenFree(path, { world: context.world, timeoutMs: waitMs(context), tells: false }, () =>
+      whenFree(path, { world: context.world, timeoutMs: waitMs(context), etcdPanic: "bare" }, () =>
         readDatabase(path, (database) => hashKvOf(database, revision)),
       ),
     );

@@ -36,7 +36,7 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
       throw new CommandFailure(ExitCode.BadFeature, `${form} not supported as output format`);
     }
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const waiting = { world, timeoutMs: waitMs(context), tells: true };
+    const waiting = { world, timeoutMs: waitMs(context) };
     const found = await withFileFailures(() => whenFree(paths.database, waiting, () => readMemberLog(paths.log)));
     const target = flags["as-etcd"];
     if (target !== "") {

@@ -24,7 +24,7 @@ const status = defineCommand({
     formNamed(offlineValues(context)["write-out"]);
     const found = await withFileFailures(() => {
       checkFile(path);
-      return whenFree(path, { world: context.world, timeoutMs: undefined, tells: false }, () => read(path));
+      return whenFree(path, { world: context.world, timeoutMs: undefined }, () => read(path));
     });
     const { hash, revision, totalKeys, bytes } = found;
     const version = found.storageVersion ?? "";

@@ -20,7 +20,7 @@ The exit code is 1 when something is wrong.`,
     requireFlags(context, "data-dir");
     const { flags, world } = context;
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const waiting = { world, timeoutMs: waitMs(context), tells: true };
+    const waiting = { world, timeoutMs: waitMs(context) };
     const findings = await withFileFailures(() =>
       whenFree(paths.database, waiting, () => verifyMember(paths, failureText)),
     );

@@ -16,16 +16,15 @@ export type Waiting = Readonly<{
   world: World;
   /** Undefined: as long as it takes. */
   timeoutMs: number | undefined;
-  /** True: a line in the log says for which file the wait was in vain. */
-  tells: boolean;
+  /** For a command that etcdutl has too: it gives up with etcdutl's panic, with or without its log lines. */
+  etcdPanic?: "logged" | "bare";
   /** The work replaces the file, so programs that only read it are kept out too. */
   isExclusive?: boolean;
 }>;
 
 /**
  * Runs work on a database when no member has it open, and keeps members out meanwhile.
- * @throws CommandFailure when the time is over: with exit code 2 and the words that etcd's tools
- * end with.
+ * @throws CommandFailure when the time is over, with exit code 2.
  */
 export async function whenFree<T>(database: string, waiting: Waiting, work: () => Promise<T> | T): Promise<T> {
   const { world, timeoutMs, isExclusive } = waiting;
@@ -78,8 +77,12 @@ function isAborted(error: unknown): boolean {
   return error instanceof WalError && error.fault.code === "wal/lock-aborted";
 }
 
-function inVain(path: string, { world, tells }: Waiting): CommandFailure {
-  if (tells) {
+function inVain(path: string, { world, etcdPanic }: Waiting): CommandFailure {
+  if (etcdPanic === undefined) {
+    const advice = "stop the member first, or use quoratectl while it runs";
+    return new CommandFailure(ExitCode.BadConnection, `a member is using ${path}: ${advice}`);
+  }
+  if (etcdPanic === "logged") {
     const log = consoleLog(world);
     log.error(`failed to lock db file (${path}), readonly: false, error: timeout`);
     log.panic("failed to open database", { path, error: "timeout" });

@@ -15,6 +15,9 @@ export function standardOutput(descriptor: 1 | 2): OutputStream {
     get rows() {
       return (descriptor === 1 ? process.stdout : process.stderr).rows;
     },
+    get columns() {
+      return isatty(descriptor) ? (descriptor === 1 ? process.stdout : process.stderr).columns : undefined;
+    },
     write(chunk) {
       const bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
       for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes.subarray(at));

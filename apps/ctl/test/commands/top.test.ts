@@ -27,10 +27,12 @@ describe("top", () => {
 
  TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  LAST 15 MINUTES
 42.5%     20   0 B  3.0 kB         3  a       ▁█
-    -      -     -       -         -  b       not reporting: etcd or an older release
+    -      -     -       -         -  b
+    not reporting: etcd or an older release
 
  TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  CLIENT
-42.5%     20   0 B  3.0 kB         3  a       eve\\n@10.0.0.7 (app\\u009b2J\\u202e) on /a\\x1b[2J\\xff/
+42.5%     20   0 B  3.0 kB         3  a
+    eve\\n@10.0.0.7 (app\\u009b2J\\u202e) on /a\\x1b[2J\\xff/
 
  TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  PREFIX
 42.5%     20   0 B  3.0 kB         3  a       /a\\x1b[2J\\xff/
@@ -71,8 +73,18 @@ describe("top", () => {
   });
 
   it("fits the height of the terminal", () => {
-    const lines = topLines({ ...report, clients: Array(50).fill(client) }, 22);
+    const lines = topLines({ ...report, clients: Array(50).fill(client) }, 22, 120);
     expect([lines.length, lines.at(-2)]).toEqual([22, expect.stringContaining("PREFIX")]);
+  });
+
+  it.each([40, 80, 132])("fits %i columns and the height, and cuts nothing off", (columns) => {
+    const memberName = "ip-10-0-113-27.eu-central-1.compute.internal";
+    const long = { ...client, load: { ...load, memberName }, prefix: Buffer.from("/registry/pods".repeat(9)) };
+    const lines = topLines({ ...report, clients: Array(50).fill(long) }, 40, columns);
+    expect(lines.filter((line) => line.length > columns)).toEqual([]);
+    expect(lines.length).toBeLessThanOrEqual(40);
+    for (const text of [memberName, String(long.prefix)])
+      expect(lines.map((line) => line.trim()).join("")).toContain(text);
   });
 
   it("says what to do about etcd or an older member", async () => {

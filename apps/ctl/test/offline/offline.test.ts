@@ -183,9 +183,12 @@ describe("etcdutl", () => {
     const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => {} }) };
     const lock = await lockDirectory(`${dataDir}/member`, { clock, logger: silentLogger });
     try {
-      for (const command of [["defrag"], ["verify"], ["log"]]) {
-        const run = await runOffline(...command, "--data-dir", dataDir, "--timeout", "100ms");
-        expect(run).toMatchObject({ exitCode: 2, stdout: "", stderr: "panic: failed to open database\n" });
+      const asEtcdutl = await runOffline("defrag", "--data-dir", dataDir, "--timeout", "100ms");
+      expect(asEtcdutl).toMatchObject({ exitCode: 2, stdout: "", stderr: "panic: failed to open database\n" });
+      for (const command of [["du"], ["verify", "--data-dir"], ["log", "--data-dir"]]) {
+        const run = await runOffline(...command, dataDir, "--timeout", "100ms");
+        const stderr = expect.stringContaining(`Error: a member is using ${dataDir}/member/snap/db`);
+        expect(run).toMatchObject({ exitCode: 2, stdout: "", stderr });
       }
     } finally {
       lock.release();

@@ -1,6 +1,7 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { type ByteString, fromText, toText } from "../../bytes/byte-string.js";
 import { readKubernetes } from "../../bytes/kubernetes.js";
+import { decompress, isCompressed } from "../../bytes/kubernetes-compression.js";
 import { type Form, formsOf, hexRows, jsonToYaml, layOutJson } from "../../bytes/value-forms.js";
 import { say, sayBytes, sayTime } from "../../language/say.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
@@ -8,8 +9,28 @@ import { ShownBytes } from "../../parts/shown-bytes.js";
 /** So much is shown at first: browsers take long to lay out more. */
 const shownMax = 50_000;
 
-/** A value in the form that tells most, and in others when they are asked for. */
+/** A value, or the object in it if Kubernetes has compressed it. */
 export function ValueView({ value }: { value: ByteString }) {
+  return isCompressed(value) ? <CompressedView key={value} value={value} /> : <FormsView value={value} />;
+}
+
+function CompressedView({ value }: { value: ByteString }) {
+  const [plain, setPlain] = useState<ByteString>();
+  useEffect(() => void decompress(value).then(setPlain), [value]);
+  return (
+    <>
+      <p class="faint">
+        {plain === undefined
+          ? say("Compressed by Kubernetes; shown as stored")
+          : say("Compressed by Kubernetes to {size}; shown decompressed", { size: sayBytes(value.length) })}
+      </p>
+      <FormsView value={plain ?? value} />
+    </>
+  );
+}
+
+/** A value in the form that tells most, and in others when they are asked for. */
+function FormsView({ value }: { value: ByteString }) {
   const forms = formsOf(value);
   const [wanted, setWanted] = useState<Form>();
   const [isWhole, setWhole] = useState(false);

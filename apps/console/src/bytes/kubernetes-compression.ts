@@ -1,0 +1,49 @@
+import { type ByteString, fromArray, toArray } from "./byte-string.js";
+
+const magic = "\0k8s";
+/** The magic, the algorithm and a checksum. */
+const headerBytes = 9;
+const Algorithm = { stored: 0, deflate: 1 } as const;
+const lengthBytesMax = 3;
+
+/** Whether Kubernetes' storage compression (KEP-6264) has written the value. */
+export function isCompressed(value: ByteString): boolean {
+  return value.startsWith(magic) && value.length >= headerBytes;
+}
+
+/**
+ * The object in such a value: undefined for an unknown algorithm or a malformed body. The checksum is not verified.
+ * @see k8s.io/apiserver: pkg/storage/value/compression
+ */
+export async function decompress(value: ByteString): Promise<ByteString | undefined> {
+  const algorithm = value.charCodeAt(magic.length);
+  const body = value.slice(headerBytes) as ByteString;
+  if (algorithm !== Algorithm.deflate) return algorithm === Algorithm.stored ? body : undefined;
+  for (let at = 0, length = 0; at < lengthBytesMax; at++) {
+    const byte = body.charCodeAt(at);
+    length += (byte & 0x7f) << (7 * at);
+    if (byte < 0x80) return inflate(body.slice(at + 1) as ByteString, length).catch(() => undefined);
+  }
+  return undefined;
+}
+
+async function inflate(bytes: ByteString, length: number): Promise<ByteString | undefined> {
+  // Small pieces bound the memory that a value with a false length can take.
+  const pieceBytes = 4096;
+  let at = 0;
+  const pieces = new ReadableStream<BufferSource>({
+    pull(controller) {
+      controller.enqueue(toArray(bytes.slice(at, at + pieceBytes) as ByteString));
+      at += pieceBytes;
+      if (at >= bytes.length) controller.close();
+    },
+  });
+  const reader = pieces.pipeThrough(new DecompressionStream("deflate-raw")).getReader();
+  for (let plain = ""; plain.length <= length; ) {
+    const { done, value } = await reader.read();
+    if (done) return plain.length === length ? (plain as ByteString) : undefined;
+    plain += fromArray(value);
+  }
+  await reader.cancel();
+  return undefined;
+}

@@ -3,6 +3,7 @@ export { applyConfChange, applyToTable } from "./apply/apply-conf-change.js";
 export { hasKeys } from "./apply/apply-lease.js";
 export { applyRequest } from "./apply/apply-request.js";
 export { HeldTxn } from "./apply/held-txn.js";
+export { countTxn } from "./apply/count-txn.js";
 export { openTxnSnapshot, planTxn, type TxnPlan } from "./apply/txn-plan.js";
 export { writeTxnResponse } from "./apply/txn-response.js";
 export { findPlanFault, findRevisionFault } from "./apply/txn-validate.js";

@@ -153,10 +153,14 @@ export function createMetrics(options: MetricsOptions): Metrics {
       scrapes.count(async () => {
         await collectAll();
         const isOpenMetrics = wanted?.isOpenMetrics === true;
-        const others = await libraryTexts(registry, [...standard.keys(), ...own.keys()], isOpenMetrics);
+        const ours = [...standard.keys(), ...own.keys()];
+        const names = isOpenMetrics
+          ? new Set([...ours, ...registry.getMetricsAsArray().map(({ name }) => name)])
+          : undefined;
+        const others = await libraryTexts(registry, ours, names);
         const exemplars = isOpenMetrics ? findExemplars() : [];
         const textOf = (family: AnyFamily): string =>
-          isOpenMetrics ? openMetricsText(family, exemplars) : familyText(family);
+          names ? openMetricsText(family, exemplars, names) : familyText(family);
         const texts = new Map<string, string>();
         for (const [name, family] of standard) texts.set(name, textOf(family));
         for (const [name, text] of others) {
@@ -176,14 +180,17 @@ export function createMetrics(options: MetricsOptions): Metrics {
 async function libraryTexts(
   registry: Registry,
   ours: readonly string[],
-  isOpenMetrics: boolean,
+  openMetricsNames: ReadonlySet<string> | undefined,
 ): Promise<ReadonlyMap<string, string>> {
   const skip = new Set(ours);
   const texts = new Map<string, string>();
   for (const metric of registry.getMetricsAsArray()) {
     if (skip.has(metric.name)) continue;
     const text = `${(await registry.getSingleMetricAsString(metric.name)).trimEnd()}\n`;
-    texts.set(metric.name, isOpenMetrics ? openMetricsHead(metric) + text.replaceAll(/^#.*\n/gm, "") : text);
+    texts.set(
+      metric.name,
+      openMetricsNames ? openMetricsHead(metric, openMetricsNames) + text.replaceAll(/^#.*\n/gm, "") : text,
+    );
   }
   return texts;
 }

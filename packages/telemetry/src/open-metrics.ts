@@ -21,7 +21,7 @@ export const openMetricsContentType = "application/openmetrics-text; version=1.0
  * text format of Prometheus, so that the same rules work for both.
  * @see OpenMetrics 1.0.0
  */
-export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[]): string {
+export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[], names: ReadonlySet<string>): string {
   const own = exemplars
     .filter((one) => one.family === family.name)
     .sort((a, b) => Number(a.isRequestId === true) - Number(b.isRequestId === true) || b.atMs - a.atMs);
@@ -34,12 +34,18 @@ export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[
       ? ""
       : ` # {${found.isRequestId === true ? "request_id" : "trace_id"}="${found.traceId}"} ${found.value} ${(found.atMs / 1000).toFixed(3)}`;
   });
-  return samples && openMetricsHead(family) + samples;
+  return samples && openMetricsHead(family, names) + samples;
 }
 
-/** A counter is called by its samples' name without `_total` here; one without that ending may not be called a counter. */
-export function openMetricsHead({ name, type, help }: Readonly<{ name: string; type: unknown; help: string }>): string {
-  const isCounter = type === "counter" && name.endsWith("_total");
+/**
+ * OpenMetrics names a counter without the `_total` of its samples. A counter gets the type `unknown` if it lacks that ending,
+ * or if the shorter name is among the `names` of all families.
+ */
+export function openMetricsHead(
+  { name, type, help }: Readonly<{ name: string; type: unknown; help: string }>,
+  names: ReadonlySet<string>,
+): string {
+  const isCounter = type === "counter" && name.endsWith("_total") && !names.has(name.slice(0, -"_total".length));
   const family = isCounter ? name.slice(0, -"_total".length) : name;
   const shownType = type === "counter" && !isCounter ? "unknown" : type;
   return `# TYPE ${family} ${shownType}\n# HELP ${family} ${escapeLabel(help)}\n`;

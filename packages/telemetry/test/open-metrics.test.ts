@@ -28,6 +28,12 @@ describe("OpenMetrics", () => {
     ]);
   });
 
+  it("declares each family once", async () => {
+    const names = (await expose([])).flatMap((line) => /^# TYPE (\S+)/.exec(line)?.[1] ?? []);
+    expect(names).toEqual(expect.arrayContaining(["go_memstats_alloc_bytes", "go_memstats_alloc_bytes_total"]));
+    expect(names).toEqual([...new Set(names)]);
+  });
+
   it("calls a counter by its name without _total, keeps the names of samples, and says where it ends", async () => {
     const lines = await expose([]);
     expect(lines).toContain("# TYPE etcd_server_leader_changes_seen counter");

@@ -120,6 +120,7 @@ export const scenarios = {
   },
   auth,
   jwt: { ...auth, hasJwt: true, gap: 120 },
+  metrics: { size: 1, keys: 20, valueBytesMax: 4200, gap: 30, events: ["metrics"] },
   /** For measuring coverage and for planted faults. The member always exits in order, and so writes its coverage. */
   fast: {
     size: 1,

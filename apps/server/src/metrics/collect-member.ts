@@ -28,6 +28,10 @@ export function collectMember(metrics: Metrics, parts: { member: Member; quotaBy
     etcd.etcd_debugging_mvcc_pending_events_total.set(watches.pendingEvents);
     etcd.etcd_debugging_mvcc_watch_stream_total.set(member.core.watchStreams);
     grow("events", etcd.etcd_debugging_mvcc_events_total, watches.eventsTotal);
+    const { ranges, deletes, txns } = member.state.operations;
+    grow("ranges", etcd.etcd_mvcc_range_total, ranges + member.hub.previousValuesTotal);
+    grow("deletes", etcd.etcd_mvcc_delete_total, deletes);
+    grow("txns", etcd.etcd_mvcc_txn_total, txns);
   });
 }
 

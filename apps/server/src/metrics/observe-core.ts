@@ -44,7 +44,6 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
     applied: (field, seconds, isDone) => {
       applyDuration(field, isDone).observe(seconds);
       if (seconds > slowApplySeconds) etcd.etcd_server_slow_apply_total.add();
-      if (field === EntryField.txn) etcd.etcd_mvcc_txn_total.add();
       if (!isDone) return;
       if (field === EntryField.leaseGrant) etcd.etcd_debugging_lease_granted_total.add();
       if (field === EntryField.leaseRevoke) etcd.etcd_debugging_lease_revoked_total.add();
@@ -95,8 +94,7 @@ const slowApplySeconds = 0.1;
 
 function countChanges(etcd: EtcdMetrics, { changes }: Pick<Committed, "changes">): void {
   for (const change of changes) {
-    if (change.kind === "delete") etcd.etcd_mvcc_delete_total.add();
-    else {
+    if (change.kind !== "delete") {
       etcd.etcd_mvcc_put_total.add();
       etcd.etcd_debugging_mvcc_total_put_size_in_bytes.add(
         (change.keyBytes ?? change.keyLatin1.length) + (change.valueBytes ?? 0),

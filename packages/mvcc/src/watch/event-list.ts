@@ -32,6 +32,11 @@ export class WatchEvent {
     return this.#plain;
   }
 
+  /** Valid after `bytes(true)`. */
+  get hasPrevious(): boolean {
+    return this.#withPrevious !== this.#plain;
+  }
+
   #encodeWithPrevious(): Uint8Array {
     const { change } = this;
     const previous = change.kind === "put" && isCreation(change.record) ? undefined : change.previous;
@@ -82,6 +87,7 @@ export function isCreation(record: Uint8Array): boolean {
 export class EventList implements WatchBatch {
   readonly revision: Revision;
   readonly count: number;
+  readonly previousValues: number;
   readonly byteLength: number;
   readonly firstRevision: Revision;
   readonly lastRevision: Revision;
@@ -100,6 +106,7 @@ export class EventList implements WatchBatch {
     this.#before = before !== undefined && before.count > 0 ? before : undefined;
     this.#part = event === undefined ? nothing : event.bytes(list.withPrevious);
     this.count = before === undefined ? 0 : before.count + 1;
+    this.previousValues = (before?.previousValues ?? 0) + (list.withPrevious && event?.hasPrevious ? 1 : 0);
     this.byteLength = (before?.byteLength ?? 0) + this.#part.length;
     this.lastRevision = event?.change.revision ?? list.revision;
     this.firstRevision = this.#before?.firstRevision ?? this.lastRevision;

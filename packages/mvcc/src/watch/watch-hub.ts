@@ -72,6 +72,7 @@ export class WatchHub<Handle> {
   #compacted = 0;
   #pendingEvents = 0;
   #eventsTotal = 0;
+  #previousValuesTotal = 0;
   #encodedTotal = 0;
   readonly #countEncoding = (): void => {
     this.#encodedTotal += 1;
@@ -157,6 +158,11 @@ export class WatchHub<Handle> {
 
   #sourceOf({ retained }: WatcherState<Handle>): WatchSource {
     return retained?.isOpen === true ? retained : this.#source;
+  }
+
+  /** Previous values delivered, each counted for every watcher that got it. Those of large revisions are left out. */
+  get previousValuesTotal(): number {
+    return this.#previousValuesTotal;
   }
 
   stats(): WatchStats {
@@ -502,6 +508,7 @@ export class WatchHub<Handle> {
 
   #deliver(watcher: WatcherState<Handle>, list: EventList): boolean {
     if (!watcher.sink.deliver(watcher, list)) return false;
+    this.#previousValuesTotal += list.previousValues;
     this.#noteDelivered(watcher, list.count);
     return true;
   }

@@ -12,6 +12,7 @@ import {
 import { clampedRevision, putFromWire } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import type { ResponseBody } from "../wire/response-writer.js";
+import { countTxn, rangesOfPut } from "./count-txn.js";
 import { openTxnSnapshot, planTxn, writesOf } from "./txn-plan.js";
 import { AppliedTxnBody, writeDeleteResponse } from "./txn-response.js";
 import { findPlanFault, findPutFault } from "./txn-validate.js";
@@ -38,6 +39,7 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
     throw error;
   }
   const committed = txn.commit();
+  state.operations.add(rangesOfPut(request), 1, 0);
   const header = headerAt(state, committed.revision, context.term);
   if (previous === "corrupt" || (previous !== undefined && previous.length > gatheredBytesMax)) {
     return { kind: "done", reply: previousValueBody(state, header, request.key, context), committed };
@@ -90,6 +92,7 @@ export function* applyDeleteRange(
   let reply: ResponseBody | undefined;
   try {
     const { committed, counts } = yield* write(state, [{ kind: "delete", range }], context);
+    state.operations.add(request.prevKv ? 1 : 0, 0, 1);
     const [deleted = 0] = counts;
     const header = headerAt(state, committed.revision, context.term);
     reply = snapshot && { snapshot, write: (out) => writeDeleteResponse(out.raw(header), snapshot, request, deleted) };
@@ -108,6 +111,7 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
     const fault = findPlanFault(state, snapshot, plan);
     if (fault !== undefined) return refuse(fault);
     const { committed, counts } = yield* write(state, writesOf(plan), context);
+    countTxn(state.operations, plan, "write");
     // If no caller waits, nothing is read: a start that applies the log again does not gather its answers.
     if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
     const header = headerAt(state, committed.revision, context.term);
@@ -138,6 +142,7 @@ export function applyCompaction(state: MemberState, request: CompactionRequest, 
     throw error;
   }
   const committed = txn.commit();
+  state.operations.add(1, 0, 0); // etcd reads the revision for its response
   return { kind: "done", reply: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
 }
 

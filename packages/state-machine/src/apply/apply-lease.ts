@@ -89,7 +89,13 @@ function endingOf(id: LeaseId): Write[] {
 }
 
 /** The lease leaves the table when its keys have left the store, so that clients see both at once. */
-function revoke({ lessor, leaseSpans }: MemberState, id: LeaseId, keyCount: number, { trace }: ApplyContext): void {
+function revoke(
+  { lessor, leaseSpans, operations }: MemberState,
+  id: LeaseId,
+  keyCount: number,
+  { trace }: ApplyContext,
+): void {
+  operations.add(0, 0, keyCount);
   const end = () => lessor.revoke(id, keyCount);
   if (trace === undefined || leaseSpans === undefined) end();
   else leaseSpans.revoke(trace, id, end, keyCount);

@@ -10,8 +10,8 @@ import {
 import { Compare_CompareResult as CompareResult } from "@quorate/proto";
 import { putFromWire } from "../wire/from-wire.js";
 
-/** A transaction whose branches are chosen, at every depth. */
-export type TxnPlan = Readonly<{ succeeded: boolean; steps: readonly TxnStep[] }>;
+/** A transaction whose branches are chosen, at every depth. `compared` counts its own comparisons that were evaluated. */
+export type TxnPlan = Readonly<{ succeeded: boolean; compared: number; steps: readonly TxnStep[] }>;
 /** One operation of the branch taken; a nested transaction has its own plan. */
 export type TxnStep = Readonly<{ operation: RequestOp; nested: TxnPlan | undefined }>;
 
@@ -40,7 +40,9 @@ function oldestNamed({ success, failure }: TxnRequest): number {
  */
 export function* planTxn(request: TxnRequest, snapshot: Snapshot): Steps<TxnPlan> {
   let succeeded = true;
+  let compared = 0;
   for (const compare of request.compare) {
+    compared++;
     if (snapshot.isStepOver()) yield;
     succeeded =
       compare.rangeEnd.length === 0 ? holdsForKey(compare, snapshot) : yield* holdsForRange(compare, snapshot);
@@ -51,7 +53,7 @@ export function* planTxn(request: TxnRequest, snapshot: Snapshot): Steps<TxnPlan
     const inner = operation.request?.kind === "requestTxn" ? operation.request.value : undefined;
     steps.push({ operation, nested: inner === undefined ? undefined : yield* planTxn(inner, snapshot) });
   }
-  return { succeeded, steps };
+  return { succeeded, compared, steps };
 }
 
 /** The operations and comparisons of a transaction, in both branches and at all depths. */

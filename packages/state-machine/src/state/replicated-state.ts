@@ -9,6 +9,7 @@ import type { ResponseBody } from "../wire/response-writer.js";
 import { AlarmTable } from "./alarm-table.js";
 import { Compatibility, type StoredMigration } from "./compatibility.js";
 import { Membership } from "./membership.js";
+import { OperationCounts } from "./operation-counts.js";
 import { restoreAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
 
@@ -23,6 +24,7 @@ export type MemberState = Readonly<{
   membership: Membership;
   compatibility: Compatibility;
   headers: HeaderWriter;
+  operations: OperationCounts;
   /** Both are absent without tracing. */
   authSpans?: AuthSpans | undefined;
   leaseSpans?: LeaseSpans | undefined;
@@ -110,7 +112,7 @@ type StartFacts = Readonly<{
 
 /** Reads the state from the database, and fills the empty `lessor` and `auth`. */
 export function loadState(
-  parts: Omit<MemberState, "alarms" | "membership" | "compatibility" | "headers">,
+  parts: Omit<MemberState, "alarms" | "membership" | "compatibility" | "headers" | "operations">,
   { knownMembers, expelled = [], migration }: StartFacts = {},
 ): MemberState {
   const { cluster, member, mvcc, lessor, auth } = parts;
@@ -124,6 +126,7 @@ export function loadState(
     membership,
     compatibility: new Compatibility(membership, mvcc, migration),
     headers: new HeaderWriter(cluster, member),
+    operations: new OperationCounts(),
   };
 }
 

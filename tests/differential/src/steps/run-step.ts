@@ -6,6 +6,7 @@ import * as bulk from "./bulk.js";
 import * as kv from "./kv.js";
 import * as leases from "./leases.js";
 import * as lifecycle from "./lifecycle.js";
+import { compareCounters } from "./metrics.js";
 import * as restores from "./restores.js";
 import * as watches from "./watches.js";
 
@@ -56,6 +57,7 @@ const requests = {
   "bulk deletion": bulk.remove("deletion"),
   "bulk transaction": bulk.remove("transaction"),
   "bulk revocation": bulk.remove("revocation"),
+  metrics: compareCounters,
   audit,
 } satisfies Record<string, Step>;
 

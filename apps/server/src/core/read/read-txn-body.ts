@@ -2,6 +2,7 @@ import type { SpanContext, Steps } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { TxnRequest } from "@quorate/proto";
 import {
+  countTxn,
   type Fault,
   findPlanFault,
   HeldTxn,
@@ -20,6 +21,8 @@ export class ReadTxnBody extends HeldTxn implements ResponseBody {
   trace: SpanContext | undefined;
   readonly #state: MemberState;
   readonly #header: Uint8Array;
+  /** A large response is written twice. */
+  #isCounted = false;
 
   constructor(state: MemberState, request: TxnRequest, snapshot: Snapshot, header: Uint8Array) {
     super(request, snapshot);
@@ -31,6 +34,8 @@ export class ReadTxnBody extends HeldTxn implements ResponseBody {
     const { snapshot } = this;
     const plan = this.plan ?? (yield* this.choose());
     const fault = findPlanFault(this.#state, snapshot, plan);
+    if (fault === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
+    this.#isCounted = true;
     return fault ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }));
   }
 }

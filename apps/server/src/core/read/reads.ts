@@ -225,8 +225,9 @@ export class Reads {
   }
 
   #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>, flow: Flow): void {
-    const { responses, headers } = this.#parts;
+    const { state, responses, headers } = this.#parts;
     const { serial, query } = request;
+    state.operations.add(1, 0, 0);
     // The check is repeated for each chunk; only the first one has spans.
     const findRefusal = () => this.#findRefusal({ ...request, trace: undefined });
     try {

@@ -28,10 +28,12 @@ describe("OpenMetrics", () => {
     ]);
   });
 
-  it("declares each family once", async () => {
-    const names = (await expose([])).flatMap((line) => /^# TYPE (\S+)/.exec(line)?.[1] ?? []);
-    expect(names).toEqual(expect.arrayContaining(["go_memstats_alloc_bytes", "go_memstats_alloc_bytes_total"]));
-    expect(names).toEqual([...new Set(names)]);
+  it("does not declare a counter under the name of another family", async () => {
+    const metrics = createMetrics({ grpcMethods: [] });
+    metrics.own("quorate_bytes", { type: "gauge", help: "Now.", labels: [] }).with();
+    metrics.own("quorate_bytes_total", { type: "counter", help: "In all.", labels: [] }).with();
+    const text = await metrics.expose({ withOwn: true, isOpenMetrics: true });
+    expect(text.match(/(?<=^# TYPE quorate_)bytes.*/gm)).toEqual(["bytes gauge", "bytes_total unknown"]);
   });
 
   it("calls a counter by its name without _total, keeps the names of samples, and says where it ends", async () => {

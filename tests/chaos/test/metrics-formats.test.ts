@@ -7,6 +7,7 @@ import { expect, it } from "vitest";
 
 const promtool = (words: string[], input = "") => spawnSync("promtool", words, { input, encoding: "utf8" });
 
+// .ci/run installs promtool.
 it.skipIf(promtool(["--version"]).error)("Prometheus parses both formats (needs promtool)", async () => {
   await using member = await MemberProcess.launch({ flags: ["--metrics=extensive"] });
   await using client = createClient({ endpoints: member.clientUrl });

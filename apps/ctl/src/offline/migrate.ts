@@ -36,7 +36,7 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
       throw badArguments(`target version ${JSON.stringify(target)} not supported. ${bound} "${limit}"`);
     }
     const { database } = memberPaths(context.flags["data-dir"]);
-    const waiting = { world: context.world, timeoutMs: waitMs(context), etcdPanic: "logged" };
+    const waiting = { world: context.world, timeoutMs: waitMs(context), etcdPanic: "logged" } as const;
     const change = await withFileFailures(() => whenFree(database, waiting, () => setVersion(database, `${target}.0`)));
     const log = consoleLog(context.world);
     if (change === "none") log.info("storage version up-to-date", { "storage-version": target });

@@ -2,13 +2,14 @@
 import net from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { Server, quorateBinary } from "./server.mjs";
+import { checkoutLauncher } from "../tests/harness/dist/index.js";
+import { Server } from "./server.mjs";
 
 const probe = pathToFileURL(join(import.meta.dirname, "probe.mjs")).href;
 
 /** Members of Quorate, not yet started, that answer `askProbe`. */
 export function serverWithProbe(members = 1) {
-  const server = new Server("quorate", quorateBinary, { members });
+  const server = new Server("quorate", checkoutLauncher, { members });
   server.environment = { NODE_OPTIONS: `--import ${probe}`, QUORATE_BENCH_PROBE: join(server.directory, "probe") };
   return server;
 }

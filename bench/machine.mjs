@@ -16,7 +16,7 @@ export function machineFacts() {
     system: `Linux ${release()}`,
     fileSystem: output("stat", "-f", "-c", "%T", tmpdir()),
     node: process.version,
-    commit: output("git", "rev-parse", "--short", "HEAD"),
+    commit: process.env.QUORATE_COMMIT || output("git", "rev-parse", "--short", "HEAD"),
     // Saved results and documentation do not change what is measured.
     isCommitClean:
       output("git", "status", "--porcelain", "--untracked-files=no", "--", ":!bench/results", ":!*.md") === "",

@@ -1,5 +1,6 @@
 // What another process has used, from /proc. These throw once it has ended.
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 
 const field = (pid: number | undefined, file: string, name: string): number =>
   Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1] ?? 0);
@@ -15,4 +16,10 @@ export function cpuSecondsOf(pid: number | undefined): number {
     .split(" ")
     .slice(11, 13);
   return (Number(user) + Number(system)) / 100;
+}
+
+/** The size of the files below a directory. They may change meanwhile. */
+export function directoryBytesOf(directory: string): number {
+  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+  return names.reduce((sum, name) => sum + (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0), 0);
 }

@@ -90,6 +90,14 @@ for (const members of [1, 3]) {
 console.log(releaseTable(rows));
 if (values.json !== undefined) {
   const build = /quorate-(\S+)/.exec(execFileSync(peer, ["--version"], { encoding: "utf8" }))?.[1] ?? "unknown";
-  const run = { date: new Date().toISOString(), machine, peer: build, rows };
+  const totals = (samples: readonly CpuTime[]): number[] =>
+    samples.map(({ totalUs }) => Number(totalUs.toPrecision(4)));
+  const comparison = rows.map((row) => ({
+    name: `cpu-${row.id}`,
+    unit: "µs",
+    own: totals(row.own),
+    previous: totals(row.peer),
+  }));
+  const run = { date: new Date().toISOString(), machine, peer: build, rows, comparison };
   writeFileSync(values.json, `${JSON.stringify(run, undefined, 2)}\n`);
 }

@@ -4,12 +4,12 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync,
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findFreePort } from "../tests/harness/dist/index.js";
+import { findFreePort, memberBinary } from "../tests/harness/dist/index.js";
 import { farPortOf } from "./distance.mjs";
 import { runLoad } from "./load/unary.mjs";
 
 const root = join(import.meta.dirname, "..");
-export const quorateBinary = join(root, "bin", "quorate");
+export const quorateBinary = memberBinary();
 const fixtures = join(root, "packages/transport/test/fixtures");
 const startMaxMs = 60_000;
 

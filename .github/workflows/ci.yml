@@ -89,7 +89,9 @@ jobs:
           files=$RUNNER_TEMP/files
           name=quorate-${GITHUB_REF_NAME#v}-linux-$(node -p process.arch)-executable
           mkdir "$files"
-          sh scripts/release/binary.sh "$RUNNER_TEMP/$name"
+          report=bench/results/qualification.json
+          QUORATE_COMMIT=$(jq -r .commit "$report") sh scripts/release/binary.sh "$RUNNER_TEMP/$name"
+          [ "$RUNNER_ARCH" != X64 ] || grep "^$(jq -r .sha256 "$report") " "$RUNNER_TEMP/$name/quorate.sha256"
           tar -czf "$files/$name.tar.gz" --owner=0 --group=0 -C "$RUNNER_TEMP" "$name"
           QUORATE_BUILT=true sh scripts/release/archive.sh "$files"
           QUORATE_BUILT=true sh scripts/release/command-line.sh "$files"

@@ -23,13 +23,13 @@ export async function startPlane(binary: string, scenario: Scenario, cleanup: As
   while (probeUrls.length < scenario.members) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
   const members = await startStore(binary, scenario, probeUrls, { directory, cleanup });
   // As with kubeadm, the API server uses one member.
-  const api = await startKubernetes(members[0] as MemberProcess, { directory, cleanup });
+  const api = await startKubernetes(members.slice(0, 1), { directory, cleanup });
   for (const [path, seconds] of Object.entries(probeEverySeconds))
     for (const url of probeUrls) cleanup.use(setInterval(() => probe(`${url}/${path}`, api.failures), 1000 * seconds));
   return { api, members };
 }
 
-function makeCertificates(directory: string): void {
+export function makeCertificates(directory: string): void {
   writeFileSync(join(directory, "extensions"), "subjectAltName=IP:127.0.0.1");
   for (const command of [
     "req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -days 2 -subj /CN=ca",
@@ -39,28 +39,33 @@ function makeCertificates(directory: string): void {
     execFileSync("openssl", command.split(" "), { cwd: directory, stdio: "pipe" });
 }
 
-async function startStore(
-  binary: string,
-  { limits }: Scenario,
-  probeUrls: readonly string[],
-  { directory, cleanup }: Place,
-): Promise<readonly MemberProcess[]> {
+/** @param directory has the files of `makeCertificates`. */
+export function kubeadmFlags(directory: string): string[] {
   const tls = [
     `cert-file=${directory}/tls.crt`,
     `key-file=${directory}/tls.key`,
     `trusted-ca-file=${directory}/ca.crt`,
     "client-cert-auth=true",
   ];
+  return [
+    ...tls.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]),
+    "--snapshot-count=10000",
+    "--watch-progress-notify-interval=5s",
+    "--feature-gates=InitialCorruptCheck=true",
+  ];
+}
+
+async function startStore(
+  binary: string,
+  { limits }: Scenario,
+  probeUrls: readonly string[],
+  { directory, cleanup }: Place,
+): Promise<readonly MemberProcess[]> {
   const cluster = new Cluster({
     size: probeUrls.length,
     scheme: "https",
     peerScheme: "https",
-    flags: [
-      ...tls.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]),
-      "--snapshot-count=10000",
-      "--watch-progress-notify-interval=5s",
-      "--feature-gates=InitialCorruptCheck=true",
-    ],
+    flags: kubeadmFlags(directory),
     optionsOf: (name, index) => ({
       binary: cleanup
         .adopt(new ControlGroup(limits), (group) => group.remove())
@@ -73,7 +78,11 @@ async function startStore(
   return members;
 }
 
-async function startKubernetes(store: MemberProcess, { directory, cleanup }: Place): Promise<Api> {
+export async function startKubernetes(
+  stores: readonly MemberProcess[],
+  { directory, cleanup }: Place,
+  serverFlags: readonly string[] = [],
+): Promise<Api> {
   const start = (program: string, ...words: string[]): ProgramProcess => {
     const started = new ProgramProcess({ program, words, directory });
     cleanup.defer(async () => void (await started.stop("SIGKILL")));
@@ -85,7 +94,8 @@ async function startKubernetes(store: MemberProcess, { directory, cleanup }: Pla
   writeFileSync(join(directory, "tokens.csv"), `${token},admin,1,system:masters\n`);
   const server = start(
     "kube-apiserver",
-    `--etcd-servers=${store.clientUrl}`,
+    `--etcd-servers=${stores.map(({ clientUrl }) => clientUrl).join(",")}`,
+    ...serverFlags,
     ...["--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"],
     ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--secure-port=${port}`],
     ...["--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--endpoint-reconciler-type=none"],

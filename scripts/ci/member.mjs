@@ -1,13 +1,13 @@
 // A member of its own for a check: free ports, an empty directory.
-import { join, resolve } from "node:path";
-import { MemberProcess, until } from "../../tests/harness/dist/index.js";
+import { resolve } from "node:path";
+import { MemberProcess, memberBinary, until } from "../../tests/harness/dist/index.js";
 
 /**
  * Starts a member and waits until it is healthy.
- * @param {string} path the daemon; this checkout's when absent
+ * @param {string} path the daemon; the program under test when absent
  * @returns {Promise<{ endpoint: string, port: number, stop(): Promise<void> }>}
  */
-export async function startMember(path = join(import.meta.dirname, "../../bin/quorate")) {
+export async function startMember(path = memberBinary()) {
   const member = await MemberProcess.launch({ binary: resolve(path) });
   const stop = async () => {
     // SIGTERM first: a wrapper such as proxied-member.mjs has children to end.

@@ -2,10 +2,11 @@
 // A member behind a `grpc-proxy` of its own, started and stopped as if it were the member: with QUORATE_BINARY=scripts/ci/proxied-member.mjs
 // every suite that runs a member runs it through the proxy. The proxy takes the member's address for clients, the member gets another.
 import { spawn } from "node:child_process";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { findFreePort } from "../../tests/harness/dist/index.js";
 
-const quorate = join(import.meta.dirname, "../../bin/quorate");
+const { QUORATE_DIST: built } = process.env;
+const quorate = resolve(built ?? join(import.meta.dirname, "../../bin"), "quorate");
 const flags = process.argv
   .slice(2)
   .join("\n")

@@ -53,4 +53,4 @@ done
 
 # Like the single executable, this runs the program that it is named after. tests/system/binary.ts tests the real one.
 mkdir dist
-printf '#!/bin/sh\nexec "$REPOSITORY/bin/${0##*/}" "$@"\n' >dist/quorate
+printf '#!/bin/sh\nexec "$GUIDE_PROGRAMS/${0##*/}" "$@"\n' >dist/quorate

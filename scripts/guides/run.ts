@@ -59,11 +59,11 @@ function describeFailure(script: string, state: string, cause: string): string {
 export async function runScript(script: string, limitMs: number, stop?: AbortSignal): Promise<Outcome> {
   const state = mkdtempSync(join(tmpdir(), "guide-"));
   const [bin, work, temporary] = [join(state, "bin"), join(state, "work"), join(state, "tmp")];
+  const programs = dirname(process.env.QUORATE_BINARY ?? join(repository, "bin/quorate"));
   try {
     for (const directory of [bin, work, temporary]) mkdirSync(directory);
     // Not all of bin/: its `etcd` and `etcdctl` would hide the real ones.
-    for (const name of ["quorate", "quoratectl", "quorateutl"])
-      symlinkSync(join(repository, "bin", name), join(bin, name));
+    for (const name of ["quorate", "quoratectl", "quorateutl"]) symlinkSync(join(programs, name), join(bin, name));
     writeFileSync(
       join(state, "guide.sh"),
       `. "$REPOSITORY/scripts/guides/prelude.sh"; ${script}\n: >"$GUIDE_STATE/finished"\n`,
@@ -75,6 +75,7 @@ export async function runScript(script: string, limitMs: number, stop?: AbortSig
         ...Object.fromEntries(inherited),
         PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
         REPOSITORY: repository,
+        GUIDE_PROGRAMS: programs,
         GUIDE_STATE: state,
         TMPDIR: temporary,
       },

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the single executable for systems and processors like this one, with its checksum and licences.
+# Builds the single executable for systems and processors like this one, with its checksum, licences and SBOM.
 # Usage: binary.sh [DIRECTORY], by default dist. Prints the path of the executable.
 set -eu
 [ $# -gt 0 ] || set -- "$(dirname "$0")/../../dist"

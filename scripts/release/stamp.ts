@@ -6,6 +6,7 @@ import { commitOf } from "./commit.ts";
 
 const root = join(import.meta.dirname, "../..");
 const file = join(root, "apps/server/dist/bundle/commit.txt");
-const commit = commitOf(root);
+// A release names the commit that was qualified, which precedes its report and its tag.
+const commit = process.env.QUORATE_COMMIT || commitOf(root);
 if (commit === undefined) rmSync(file, { force: true });
 else if (!existsSync(file) || readFileSync(file, "utf8") !== commit) writeFileSync(file, commit);

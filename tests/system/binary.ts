@@ -1,8 +1,9 @@
-// Builds the single executable once, and tests it. With --built it takes dist/quorate as it is.
+// Builds the single executable once, and tests it. With --built or QUORATE_DIST it takes dist/quorate as it is.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 
-if (!process.argv.includes("--built")) {
+const { QUORATE_DIST: built } = process.env;
+if (!process.argv.includes("--built") && !built) {
   execFileSync("npm", ["run", "--silent", "build:binary"], {
     cwd: join(import.meta.dirname, "../.."),
     stdio: "inherit",

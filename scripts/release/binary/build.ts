@@ -17,6 +17,7 @@ if (process.platform !== "linux") {
 }
 const { collectAssets } = await import("./assets.ts");
 const { allLicences } = await import("./licences.ts");
+const { sbomOf } = await import("./sbom.ts");
 
 const assets = await collectAssets(work);
 const settings = {
@@ -49,11 +50,11 @@ try {
   // It warns about each of Node's note sections, which does no harm. A failure still shows its output.
   execFileSync(process.execPath, [postject, ...words], { stdio: "pipe", encoding: "utf8" });
   execFileSync(partial, ["--version"], { stdio: ["ignore", 2, 2] });
-  writeFileSync(join(output, "LICENSES.txt"), allLicences(work));
-  writeFileSync(
-    `${executable}.sha256`,
-    `${createHash("sha256").update(readFileSync(partial)).digest("hex")}  quorate\n`,
-  );
+  const licences = allLicences(work);
+  const sha256 = createHash("sha256").update(readFileSync(partial)).digest("hex");
+  writeFileSync(join(output, "LICENSES.txt"), licences);
+  writeFileSync(`${executable}.sha256`, `${sha256}  quorate\n`);
+  writeFileSync(`${executable}.cdx.json`, sbomOf(licences, sha256));
   renameSync(partial, executable);
 } finally {
   rmSync(partial, { force: true });

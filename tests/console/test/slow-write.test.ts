@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { memberBinary } from "@quorate/tests-harness";
+import { checkoutLauncher, memberBinary } from "@quorate/tests-harness";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, keepText, openBrowser, takePicture, visit } from "../src/chromium.js";
@@ -19,7 +19,7 @@ describe("one slow write", () => {
   const slowDisks = mkdtempSync(join(tmpdir(), "quorate-slow-"));
   beforeAll(async () => {
     const environment = { NODE_OPTIONS: `--require=${slowDisk}`, SLOW_DISKS: slowDisks };
-    cluster = await new ConsoleCluster({ size: 3, environment }).launch();
+    cluster = await new ConsoleCluster({ size: 3, binary: checkoutLauncher, environment }).launch();
     browser = chromiumPath === undefined ? undefined : await openBrowser();
     await cluster.put("greeting", "hello");
     let metrics: readonly string[] = [""];

@@ -46,9 +46,12 @@ export function killMembers(): void {
   for (const member of members) member.checkIncidents();
 }
 
+/** `bin/quorate` of this checkout, for a test that loads code into a member, which the single executable does not allow. */
+export const checkoutLauncher: string = fileURLToPath(new URL("../../../bin/quorate", import.meta.url));
+
 /** The program under test: `$QUORATE_BINARY`, else `bin/quorate` of this checkout. */
 export function memberBinary(): string {
-  return process.env.QUORATE_BINARY ?? fileURLToPath(new URL("../../../bin/quorate", import.meta.url));
+  return process.env.QUORATE_BINARY ?? checkoutLauncher;
 }
 
 /**

@@ -35,6 +35,21 @@ test("the build writes a checksum and the licences", { timeout }, async () => {
   }
 });
 
+test("the SBOM names the executable, Node, SQLite and the bundled packages", () => {
+  const { metadata, components } = JSON.parse(readFileSync(`${executable}.cdx.json`, "utf8"));
+  assert.equal(`${metadata.component.hashes[0].content}  quorate\n`, readFileSync(`${executable}.sha256`, "utf8"));
+  const purls: string[] = components.map(({ purl }: { purl: string }) => purl);
+  for (const start of [
+    `generic/node@${process.versions.node}`,
+    "generic/sqlite@3.",
+    "npm/%40node-rs/crc32@",
+    "npm/pino@",
+    "npm/preact@",
+  ]) {
+    assert.equal(purls.filter((purl) => purl.startsWith(`pkg:${start}`)).length, 1, start);
+  }
+});
+
 test("a copy, a hard link and a symbolic link are the program that they are named after", { timeout }, async () => {
   using work = temporaryDirectory();
   const file = join(work.path, "file");

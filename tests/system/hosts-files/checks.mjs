@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../../harness/dist/index.js";
+import { memberBinary, until } from "../../harness/dist/index.js";
 import { ctl, root, run, withPrograms } from "./programs.mjs";
 
-const quorate = join(root, "bin/quorate");
+const quorate = memberBinary();
 const ready = "ready to serve client requests";
 
 /** The test files that listen on or connect to a name. */

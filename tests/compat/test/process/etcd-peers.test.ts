@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
-import { eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
+import { checkoutLauncher, eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { isInstalled, makeCertificates } from "../../src/index.js";
 import { randomRequests } from "./random-requests.js";
@@ -293,7 +293,11 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
 /** The sources of the bundle's files that a member has run, which are those whose compiled code it has cached. */
 async function loadedSources(flags: readonly string[]): Promise<readonly string[]> {
   const cache = temporaryDirectory();
-  await using member = await MemberProcess.launch({ flags, environment: { NODE_COMPILE_CACHE: cache } });
+  await using member = await MemberProcess.launch({
+    binary: checkoutLauncher,
+    flags,
+    environment: { NODE_COMPILE_CACHE: cache },
+  });
   const cached = () =>
     readdirSync(cache, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".code"));
   await fetch(`${member.peerUrl}/raft/probing`);
@@ -306,7 +310,7 @@ async function loadedSources(flags: readonly string[]): Promise<readonly string[
     },
     { timeout: 60_000, interval: 1000 },
   );
-  const bundle = join(dirname(memberBinary()), "../apps/server/dist/bundle");
+  const bundle = join(dirname(checkoutLauncher), "../apps/server/dist/bundle");
   return cached()
     .map((name) => join(bundle, name.replace(/^.*\/(.*)\.code$/, "$1.places.json")))
     .filter((path) => existsSync(path))

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { MemberProcess } from "@quorate/tests-harness";
+import { checkoutLauncher, MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { throwAt } from "../../src/fuzz/throw-at.js";
 import { parseExposition } from "../../src/http/exposition.js";
@@ -32,6 +32,7 @@ it(`survives whatever comes to its port, and holds nothing of it: SEED=${seed} R
 }, async () => {
   await using member = await MemberProcess.launch({
     flags: ["--log-level=panic"],
+    binary: checkoutLauncher,
     environment: { NODE_OPTIONS: `--expose-gc --import ${collector}` },
   });
   await member.waitForPort(member.clientPort);

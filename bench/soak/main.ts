@@ -1,0 +1,156 @@
+// node bench/soak/main.ts --previous PATH [--minutes 45] [--nodes 30] [--json FILE]
+//
+// A cluster of the previous release, under a real control plane, is upgraded, rolled back and upgraded again, and loses leaders
+// and a member. It then runs undisturbed for two thirds of the time, because a restart would hide a leak.
+// Needs root, openssl and Kubernetes' three servers on the PATH.
+import assert from "node:assert/strict";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { memberBinary, until } from "../../tests/harness/dist/index.js";
+import type { Api } from "../control-plane/api.ts";
+import { Kubelets } from "../control-plane/kubelets.ts";
+import { makeCertificates, startKubernetes } from "../control-plane/plane.ts";
+import { anonymousBytesOf, directoryBytesOf } from "../process-usage.ts";
+import { Ledger } from "./ledger.ts";
+import { levelOf } from "./levels.ts";
+import { limits, SoakCluster } from "./soak-cluster.ts";
+
+const mebibyte = 2 ** 20;
+const checkEverySeconds = 30;
+/** Twice the default of --backup-max-lag. */
+const backupLagMs = 10_000;
+
+const text = { type: "string" } as const;
+const { values } = parseArgs({ options: { previous: text, minutes: text, nodes: text, json: text } });
+const [minutes, nodes] = [Number(values.minutes ?? 45), Number(values.nodes ?? 30)];
+if (values.previous === undefined || !(minutes > 0 && nodes >= 1)) {
+  console.error("usage: main.ts --previous PATH [--minutes N] [--nodes N] [--json FILE]");
+  process.exit(2);
+}
+const previous = resolve(values.previous);
+const summary: string[] = [];
+
+function report(line: string): void {
+  summary.push(line);
+  console.log(`${new Date().toISOString()} ${line}`);
+}
+
+async function check(cluster: SoakCluster, ledger: Ledger): Promise<void> {
+  const before = ledger.acknowledged;
+  await until("an acknowledged write", () => ledger.acknowledged > before);
+  for (const member of cluster.members) {
+    member.checkIncidents();
+    await using reader = cluster.connect([member]);
+    await ledger.verify(reader, member.name);
+  }
+  await cluster.compareHashes();
+  await ledger.trim();
+}
+
+/** A new pod runs only if the API server, the controller manager and the scheduler all work. */
+async function awaitNewPod(api: Api): Promise<void> {
+  const running = async (): Promise<string[]> => {
+    const page = await api.call("GET", "/api/v1/namespaces/default/pods?fieldSelector=status.phase%3DRunning");
+    return JSON.parse(page ?? "").items.map(({ metadata }: { metadata: { uid: string } }) => metadata.uid);
+  };
+  const known = new Set(await until("the API server", running, { everyMs: 1000 }));
+  await until("a new running pod", async () => (await running()).some((uid) => !known.has(uid)), { everyMs: 1000 });
+}
+
+async function disturb(cluster: SoakCluster, ledger: Ledger, api: Api, seconds: number): Promise<void> {
+  const rolls = { upgraded: memberBinary(), "rolled back": previous, "upgraded again": memberBinary() };
+  const pauses = 2 * cluster.members.length * Object.keys(rolls).length + 1;
+  const pause = async (): Promise<void> => {
+    await sleep((1000 * seconds) / pauses);
+    await check(cluster, ledger);
+  };
+  for (const [name, binary] of Object.entries(rolls)) {
+    await cluster.roll(binary, async () => {
+      await pause();
+      await cluster.killLeader();
+      await pause();
+    });
+    await awaitNewPod(api);
+    report(`${name}, with a killed leader after each member`);
+  }
+  await cluster.replaceLeader();
+  await pause();
+  await awaitNewPod(api);
+  report("replaced a member");
+}
+
+async function watchLevels(cluster: SoakCluster, ledger: Ledger, seconds: number): Promise<void> {
+  const gauge = (name: string, stepBytes: number, read: () => number) => ({
+    name,
+    stepBytes,
+    read,
+    samples: [] as number[],
+  });
+  const gauges = [
+    ...cluster.members.flatMap(({ name, pid, directory }) => [
+      gauge(`memory of ${name}`, 12 * mebibyte, () => anonymousBytesOf(pid)),
+      gauge(`database of ${name}`, 8 * mebibyte, () => directoryBytesOf(join(directory, "data/member/snap"))),
+      // One segment, and the entry that ends it.
+      gauge(`WAL of ${name}`, limits.memoryBytes / 16 + mebibyte, () =>
+        directoryBytesOf(join(directory, "data/member/wal")),
+      ),
+    ]),
+    gauge("archive", 16 * mebibyte, () => directoryBytesOf(cluster.archive)),
+  ];
+  const { failed } = ledger;
+  for (let second = 1; second <= seconds; second++) {
+    await sleep(1000);
+    for (const { samples, read } of gauges) samples.push(read());
+    if (second % checkEverySeconds > 0) continue;
+    console.log(`MiB after ${second} s: ${gauges.map(({ read }) => Math.round(read() / mebibyte)).join(" ")}`);
+    await check(cluster, ledger);
+  }
+  const levels = gauges.map(({ name, samples, stepBytes }) => ({ name, ...levelOf(samples, stepBytes) }));
+  for (const { name, early, late } of levels)
+    report(`${name}: ${(early / mebibyte).toFixed(1)} MiB, later ${(late / mebibyte).toFixed(1)}`);
+  const growing = levels.filter(({ isLevel }) => !isLevel).map(({ name }) => name);
+  assert.ok(growing.length === 0, `still growing: ${growing.join(", ")}`);
+  assert.ok(ledger.failed === failed, `${ledger.failed - failed} writes have failed in the undisturbed cluster`);
+}
+
+async function runLoad(cluster: SoakCluster, directory: string): Promise<Ledger> {
+  await using cleanup = new AsyncDisposableStack();
+  // Events would otherwise pile up for an hour.
+  const api = await startKubernetes(cluster.members, { directory, cleanup }, ["--event-ttl=2m"]);
+  const kubelets = cleanup.use(new Kubelets(api));
+  await kubelets.start(nodes);
+  kubelets.churn(1);
+  const ledger = cleanup.use(new Ledger(cleanup.use(cluster.connect())));
+  await disturb(cluster, ledger, api, 20 * minutes);
+  await watchLevels(cluster, ledger, 40 * minutes);
+  await awaitNewPod(api);
+  await check(cluster, ledger);
+  report(
+    `${minutes} minutes with ${nodes} nodes: no loss among ${ledger.acknowledged} checked writes, and the hashes agree`,
+  );
+  report(`failed requests: ${ledger.failed} writes, ${api.failures.length} to the API server`);
+  return ledger;
+}
+
+await using cleanup = new AsyncDisposableStack();
+const directory = cleanup.use(mkdtempDisposableSync(join(tmpdir(), "quorate-soak-"))).path;
+makeCertificates(directory);
+const cluster = new SoakCluster(previous, directory, cleanup);
+try {
+  await cluster.start();
+  const ledger = await runLoad(cluster, directory);
+  const { hash, revision } = await cluster.compareHashes();
+  await sleep(backupLagMs);
+  const restored = await cluster.restore(cleanup);
+  await ledger.verify(restored, "the backup");
+  assert.equal((await restored.maintenance.hashKv(revision)).hash, hash, "the backup's hash differs");
+  report(`the backup restores revision ${revision} with the cluster's hash`);
+} catch (error) {
+  console.error(cluster.logs, error);
+  report(`FAILED: ${(error as Error).message.split("\n")[0]}`);
+  process.exitCode = 1;
+}
+if (values.json !== undefined) writeFileSync(values.json, JSON.stringify({ summary: summary.join("\n") }));

@@ -1,0 +1,128 @@
+// Builds the single executable of a clean commit and tests that file (docs/releases.md).
+import { execFileSync } from "node:child_process";
+import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { versionOf } from "../release/version-copies.ts";
+import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previousRelease } from "./candidate.ts";
+import { defects } from "./defects.ts";
+import { checksumOf, fingerprintsOf } from "./fingerprint.ts";
+import { figureText } from "./regressions.ts";
+import { problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
+import { runBatch } from "./run-batch.ts";
+import { type Stage, stagesOf } from "./stages.ts";
+
+const usage = `usage: npm run qualify -- [VERSION] [STAGE...] [--status] [--short] [--plant ${Object.keys(defects).join("|")}]`;
+const root = join(import.meta.dirname, "../..");
+const logs = join(root, "dist/qualification");
+
+function readOptions() {
+  const flag = { type: "boolean", default: false } as const;
+  const options = { status: flag, short: flag, help: flag, plant: { type: "string" } } as const;
+  const { values, positionals: names } = parseArgs({ options, allowPositionals: true });
+  if (values.help || (values.plant !== undefined && !Object.hasOwn(defects, values.plant))) throw new Error(usage);
+  const version = /^v?\d/.test(names[0] ?? "") ? (names.shift() as string) : versionOf(root);
+  const defect = defects[values.plant ?? ""];
+  if (defect !== undefined && names.length === 0) names.push(defect.stage);
+  const isShort = values.short || defect !== undefined;
+  return { version, defect: defect?.code, isShort, isStatus: values.status, chosen: choose(names, isShort) };
+}
+
+/** A name selects one stage, or a group such as `ci`. */
+function choose(names: readonly string[], isShort: boolean): Stage[] {
+  const all = stagesOf(root);
+  const named = names.flatMap((name) => {
+    const found = all.filter((stage) => `${stage.name}/`.startsWith(`${name}/`));
+    if (found.length === 0) throw new Error(`there is no stage ${name}; --status lists them\n${usage}`);
+    return found;
+  });
+  const chosen = names.length > 0 ? [...new Set(named)] : all.filter(({ short }) => !isShort || short);
+  return chosen.map((stage) =>
+    isShort && stage.short ? { ...stage, command: `${stage.command} ${stage.short}` } : stage,
+  );
+}
+
+/** @returns whether the chosen stages have passed. */
+async function qualify({
+  version,
+  defect,
+  isShort,
+  isStatus,
+  chosen,
+}: ReturnType<typeof readOptions>): Promise<boolean> {
+  using work = mkdtempDisposableSync(join(tmpdir(), "qualify-"));
+  chmodSync(work.path, 0o755); // Some suites start members as other users.
+  const clone = join(work.path, "quorate");
+  const commit = cloneCandidate(root, version, clone);
+  const previous = previousRelease(root, version);
+  const fingerprints = fingerprintsOf(clone);
+  const { product } = fingerprints;
+  const saved = isShort ? undefined : readReport(root);
+  const fresh = {
+    version,
+    previousVersion: previous.version,
+    commit,
+    node: process.version,
+    product,
+    sha256: "",
+    stages: {},
+  };
+  let report: Report = saved?.product === product ? saved : fresh;
+  const problem = (stage: Stage): string | undefined => problemOf(root, report, stage, fingerprints);
+  const show = (stage: Stage): void => {
+    const { seconds, summary = "", figures = [] } = report.stages[stage.name] ?? {};
+    console.log(`${stage.name.padEnd(26)} ${problem(stage) ?? `passed in ${seconds} s`}`);
+    for (const line of [...summary.split("\n"), ...figures.map(figureText)])
+      if (line !== "") console.log(`    ${line}`);
+  };
+
+  const pending = isStatus ? [] : chosen.filter(problem);
+  for (const stage of chosen) if (!pending.includes(stage)) show(stage);
+  if (pending.length > 0) {
+    if (!isShort) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.
+    const needs = (variable: string): boolean => pending.some(({ command }) => command.includes(variable));
+    const PEER_ETCD = needs("$PEER_ETCD") || pending.some(({ batch }) => batch) ? newestEtcd(root) : "";
+    const PREVIOUS = needs("$PREVIOUS") ? previousExecutable(root, previous, join(work.path, "previous")) : "";
+    const env = { ...buildCandidate(clone, report.commit, defect), PEER_ETCD, PREVIOUS };
+    const checksum = (): string => checksumOf(join(clone, "dist/quorate"));
+    report = { ...report, sha256: report.sha256 || checksum() };
+    const requireSameFile = (): void => {
+      if (checksum() !== report.sha256)
+        throw new Error(`the executable is not the one in ${reportFile}; delete that to start again`);
+    };
+    requireSameFile();
+    mkdirSync(logs, { recursive: true });
+    for (const [name, stages] of Map.groupBy(pending, ({ name, batch }) => (batch ? `ci/${batch}` : name))) {
+      const [logFile, resultFile] = [join(logs, `${name.replace("/", "-")}.log`), join(work.path, "result.json")];
+      console.log(`\n=== ${stages.map((stage) => stage.name).join(" ")}\nlog: ${logFile}`);
+      const outcomeOf = await runBatch(stages, { cwd: clone, env, logFile, resultFile });
+      requireSameFile();
+      for (const stage of stages) {
+        const outcome = outcomeOf(stage);
+        record(report, stage, fingerprints, outcome);
+        show(stage);
+        if (isShort) continue;
+        if (stage.results && outcome.hasSucceeded)
+          copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
+        writeReport(root, report);
+      }
+    }
+  }
+
+  if (!isShort && !isStatus) execFileSync(process.execPath, ["bench/report.mjs"], { cwd: root, stdio: "inherit" });
+  const left = stagesOf(root).filter(problem).length;
+  if (isShort) console.log("\nA shortened run is not recorded, and qualifies nothing.");
+  else
+    console.log(
+      left === 0 ? `\n${version} is qualified.` : `\n${version} is not qualified: ${left} stages have not passed.`,
+    );
+  return !chosen.some(problem);
+}
+
+try {
+  process.exitCode = (await qualify(readOptions())) ? 0 : 1;
+} catch (error) {
+  console.error(`qualify: ${(error as Error).message}`);
+  process.exitCode = 2;
+}

@@ -1,0 +1,82 @@
+// The report of the current qualification. It is also the state from which an interrupted one resumes.
+import { hash } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Fingerprints, fingerprintsOf } from "./fingerprint.ts";
+import { type Figure, figureText, unexplainedRegressions } from "./regressions.ts";
+import { type Stage, stagesOf } from "./stages.ts";
+
+export const reportFile = "bench/results/qualification.json";
+
+export type Outcome = Readonly<{
+  hasSucceeded: boolean;
+  seconds: number;
+  summary?: string | undefined;
+  figures?: readonly Figure[] | undefined;
+}>;
+
+export type Report = Readonly<{
+  version: string;
+  previousVersion: string;
+  /** The commit that the executable names. Later ones have changed nothing of the product. */
+  commit: string;
+  node: string;
+  /** The product's fingerprint. */
+  product: string;
+  sha256: string;
+  /** `runs` counts all runs with these inputs, so that a pass after failures is visible. */
+  stages: Record<string, Outcome & Readonly<{ inputs: string; date: string; runs: number }>>;
+}>;
+
+export function readReport(root: string): Report | undefined {
+  const path = join(root, reportFile);
+  return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : undefined;
+}
+
+export function writeReport(root: string, report: Report): void {
+  const path = join(root, reportFile);
+  writeFileSync(`${path}.new`, `${JSON.stringify(report, undefined, 1)}\n`);
+  renameSync(`${path}.new`, path);
+}
+
+/** The command is among the inputs, so a shortened stage never stands for the full one. */
+function inputsOf({ part, command }: Stage, fingerprints: Fingerprints): string {
+  return hash("sha256", `${fingerprints.product} ${fingerprints[part]} ${command}`).slice(0, 16);
+}
+
+export function record(report: Report, stage: Stage, fingerprints: Fingerprints, outcome: Outcome): void {
+  const [inputs, earlier] = [inputsOf(stage, fingerprints), report.stages[stage.name]];
+  const runs = earlier?.inputs === inputs ? earlier.runs + 1 : 1;
+  report.stages[stage.name] = { inputs, date: new Date().toISOString(), runs, ...outcome };
+}
+
+/** Why a stage has not passed for this code, or undefined. */
+export function problemOf(root: string, report: Report, stage: Stage, fingerprints: Fingerprints): string | undefined {
+  const outcome = report.stages[stage.name];
+  if (outcome === undefined) return "has not run";
+  if (outcome.inputs !== inputsOf(stage, fingerprints)) return "ran with other code";
+  if (!outcome.hasSucceeded) return "failed";
+  const changelog = readFileSync(join(root, "CHANGELOG.md"), "utf8");
+  const worse = unexplainedRegressions(outcome.figures ?? [], changelog, report.previousVersion);
+  if (worse.length === 0) return undefined;
+  return `found regressions that the changelog does not explain (${worse.map(figureText).join("; ")})`;
+}
+
+/** Call it on the tree that has the release's version. @throws unless all stages have passed for it. */
+export function requireQualification(root: string, version: string): Report {
+  const refuse = (reason: string) => new Error(`${reason}\nRun: npm run qualify -- ${version}`);
+  const report = readReport(root);
+  if (report?.version !== version) throw refuse(`${version} has no qualification`);
+  const fingerprints = fingerprintsOf(root);
+  if (report.product !== fingerprints.product) {
+    throw refuse(
+      `the source, the dependencies or Node differ from the qualified ones (${report.commit}, Node ${report.node})`,
+    );
+  }
+  const problems = stagesOf(root).flatMap((stage) => {
+    const problem = problemOf(root, report, stage, fingerprints);
+    return problem === undefined ? [] : [`  ${stage.name} ${problem}`];
+  });
+  if (problems.length > 0) throw refuse(`the qualification has not passed:\n${problems.join("\n")}`);
+  return report;
+}

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { it } from "node:test";
+import { cutRelease } from "../../release/cut.ts";
+import { repository } from "../../release/test/repository.mjs";
+import { cloneCandidate, previousRelease } from "../candidate.ts";
+import { filesToPlantIn } from "../defects.ts";
+import { fingerprintsOf } from "../fingerprint.ts";
+import { unexplainedRegressions } from "../regressions.ts";
+import { record, requireQualification, writeReport } from "../report.ts";
+import { runBatch } from "../run-batch.ts";
+import { sectionOutcome, stagesOf } from "../stages.ts";
+
+const project = join(import.meta.dirname, "../../..");
+const passed = { hasSucceeded: true, seconds: 1 };
+
+/** A repository at 0.9.0, with a report in which all stages have passed for 1.0.0. */
+function qualified(test) {
+  const { root, git, write } = repository(test);
+  const commit = (file, text) => {
+    write(file, text);
+    git("add", ".");
+    git("commit", "--allow-empty", "--message=Change");
+  };
+  commit(".ci/run", 'slow="long"\nsection quick 60 true\nsection long 600 true\n');
+  const clone = join(root, ".git/candidate");
+  cloneCandidate(root, "1.0.0", clone);
+  const fingerprints = fingerprintsOf(clone);
+  const report = { version: "1.0.0", previousVersion: "0.9.0", product: fingerprints.product, stages: {} };
+  for (const stage of stagesOf(root)) record(report, stage, fingerprints, passed);
+  mkdirSync(join(root, "bench/results"), { recursive: true });
+  const release = (version = "1.0.0") => {
+    writeReport(root, report);
+    commit("bench/results/pods.json", "new figures");
+    cutRelease(root, version, () => requireQualification(root, version));
+  };
+  return { root, write, commit, report, fingerprints, release };
+}
+
+it("a qualification outlasts its figures, changes to the manual and the new version", (test) => {
+  const { root, commit, release } = qualified(test);
+  commit("README.md", "new figures");
+  release();
+  assert.equal(requireQualification(root, "1.0.0").version, "1.0.0");
+  assert.equal(previousRelease(root, "1.1.0").version, "1.0.0");
+});
+
+it("other suites, dependencies, versions or another Node are not qualified", (test) => {
+  const { root, write, commit, release } = qualified(test);
+  assert.throws(() => release("1.0.1"), /has no qualification/);
+  commit("packages/a/test/a.test.ts", "");
+  assert.throws(release, /passed:\n {2}ci\/quick ran with other code\n {2}ci\/long ran with other code\nRun/);
+  commit("pnpm-lock.yaml", "");
+  assert.throws(release, /the source, the dependencies or Node differ/);
+  assert.notEqual(fingerprintsOf(root, "v99.0.0 x64").product, fingerprintsOf(root).product);
+  write("packages/a/src/a.ts", "");
+  assert.throws(() => cloneCandidate(root, "1.0.0", join(root, "unused")), /commit or remove/);
+});
+
+it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {
+  const { root, commit, report, fingerprints, release } = qualified(test);
+  const soak = stagesOf(root).find(({ name }) => name === "soak");
+  delete report.stages.soak;
+  assert.throws(release, /soak has not run/);
+  record(report, { ...soak, command: `${soak.command} ${soak.short}` }, fingerprints, passed);
+  assert.throws(release, /soak ran with other code/);
+  record(report, soak, fingerprints, { ...passed, hasSucceeded: false });
+  assert.throws(release, /soak failed/);
+  record(report, soak, fingerprints, { ...passed, figures: [{ name: "size", unit: "MB", own: [2], previous: [1] }] });
+  assert.equal(report.stages.soak.runs, 2);
+  assert.throws(release, /size: 2 MB, previously 1/);
+  commit("CHANGELOG.md", "## Unreleased\n\n- Regression in `size`: Node has grown.\n");
+  release();
+});
+
+it("a regression exceeds a tenth and the noise, and needs a reason under its own release", () => {
+  const fails = (own, previous, changelog = "") =>
+    unexplainedRegressions([{ name: "cpu", own, previous }], changelog, "0.9.0").length > 0;
+  assert.deepEqual(
+    [fails([109], [100]), fails([111], [100]), fails([50], [100]), fails([], [100])],
+    [false, true, false, true],
+  );
+  assert.equal(fails([100, 120, 140], [100, 100, 100]), false);
+  assert.equal(fails([120, 121, 900], [99, 100, 101]), true);
+  assert.equal(fails([2], [1], "Regression in `cpu`: \n- Other."), true);
+  assert.equal(fails([2], [1], "\n## 0.9.0 - 2026-01-01\nRegression in `cpu`: an old reason"), true);
+});
+
+it("a section passes only with a passed test and no failed one", () => {
+  const log = ["a  3 passed,  0 failed", "b  3 passed,  1 failed", "c  0 passed,  0 failed"]
+    .map((line) => `${line},  1 skipped,  9 s\n`)
+    .join("");
+  assert.deepEqual(
+    [..."abcd"].map((name) => sectionOutcome(log, name).hasSucceeded),
+    [true, false, false, false],
+  );
+});
+
+it("a measurement passes only with status 0 and a complete result", {
+  skip: process.platform !== "linux" && "needs Linux",
+}, async (test) => {
+  const { root } = repository(test);
+  const place = { cwd: root, env: process.env, logFile: join(root, "log"), resultFile: join(root, "result") };
+  const passes = async (command) => (await runBatch([{ command }], place))().hasSucceeded;
+  assert.equal(await passes('echo {} >"$RESULT"'), true);
+  for (const command of ["false", 'true "$RESULT"', `echo '{"skipped":{"quorate cluster":""}}' >"$RESULT"`]) {
+    assert.equal(await passes(command), false, command);
+  }
+});
+
+it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
+  const stages = stagesOf(project);
+  // Runs under a memory limit take too long, and a full run supersedes the partial ones.
+  const exempt = /^(pods-30gb|pods-limited|go-client|headline|qualification)/;
+  const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
+  assert.deepEqual(
+    files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),
+    [],
+  );
+  for (const name of ["ci/npm-test", "ci/sim", "ci/kubelet"])
+    assert.ok(
+      stages.some((stage) => stage.name === name),
+      name,
+    );
+  assert.ok(filesToPlantIn(project).length > 0);
+});

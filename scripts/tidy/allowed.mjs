@@ -240,11 +240,6 @@ export const exceptions = [
     reason: "a reader thread times its reads, so that more threads start when the disk is slow",
   },
   {
-    where: "packages/mvcc/src/make-directory.ts",
-    allowed: "node:fs",
-    reason: "SQLite opens its files itself, so their directory has no port either",
-  },
-  {
     where: "packages/mvcc/src/store-lock.ts",
     allowed: "node:fs",
     reason: "SQLite follows symbolic links itself, and the lock must be beside the file that it opens",

@@ -32,9 +32,7 @@ export type {
   Backup,
   Change,
   Committed,
-  CopyOptions,
   CopyProgram,
-  CopyPurpose,
   CopyRequest,
   DataFormat,
   DeleteResult,
@@ -65,7 +63,6 @@ export type {
   RangeTotals,
   ReadMemory,
   RevisionReader,
-  HistoryReader,
   ScrubOptions,
   ScrubResult,
   Snapshot,
@@ -96,7 +93,6 @@ export { prefixRange } from "./prefix-range.js";
 export { lockFileWithSqlite } from "./sqlite-lock.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";
 export type {
-  HistoryRetention,
   LargeBatch,
   WatchBatch,
   Watcher,

@@ -1,6 +1,8 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { hasForeignLog, setForeignLogAside } from "./body/file/foreign-log.js";
-export { openScratch, SharedFile } from "./body/file/file-calls.js";
+export { backgroundCalls, blockingCalls, type FileCalls, openScratch, SharedFile } from "./body/file/file-calls.js";
 export type { Claim, FileOwner } from "./owner/file-owner.js";
 export { findShortage, spaceForCopy } from "./owner/space.js";
-export { internalsOf } from "./replaceable-store.js";
+export { countBefore } from "./record/count-before.js";
+export { type Copies, internalsOf } from "./replaceable-store.js";
+export type { HistoryRetention } from "./watch/watch-types.js";

@@ -13,7 +13,7 @@ import { OperationSpans } from "@quorate/common/internal/tracing";
 import { bytesCodec, type Codec, rangeOfPrefix, readerOf, textCodec, transactionOf } from "./key-value-access.js";
 import type { KeyValueOptions, KeyValueStore, KeyValueTransaction } from "./key-value-types.js";
 import { KeyValueWatches } from "./key-value-watches.js";
-import { makeDirectory } from "./make-directory.js";
+import { makeDirectory } from "./body/file/files.js";
 import type { MvccOptions, MvccPorts, WriteTransaction } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { openMvcc } from "./open-mvcc.js";

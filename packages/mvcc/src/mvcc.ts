@@ -525,7 +525,7 @@ export interface Mvcc {
   openSnapshot(options?: Readonly<{ oldest?: Revision | undefined; memory?: ReadMemory | undefined }>): Snapshot;
   /** @throws as `range`. */
   openRevision(revision: Revision): RevisionReader;
-  /** Keeps the history that is readable now. The caller closes it. */
+  /** Keeps the history that is readable now. The caller closes it. Only for `WatchHub`; it can change in any release. */
   openHistory(): HistoryReader;
   /** The keys from `from` on that are attached to a lease, in byte order. Valid until the store changes. */
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array>;
@@ -583,9 +583,10 @@ export interface Mvcc {
   checkpoint(): Promise<void>;
   /**
    * Physical compaction waits while a copy is made. Copies are written one at a time, and given up before the disk is full.
+   * @param options `mayWait`: a compaction that copies have delayed by a minute comes first.
    * @throws MvccError "mvcc/corrupt" when the store fails verification; "mvcc/no-space".
    */
-  backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup>;
+  backup(signal?: AbortSignal, options?: Readonly<{ mayWait?: boolean }>): Promise<Backup>;
   /**
    * A backup without a temporary file. Checkpoints and physical compaction wait until it is closed. It fails if that
    * takes longer than 30 s plus 1 s for each 10 MB, if SQLite's log grows too much, or if a write fails.

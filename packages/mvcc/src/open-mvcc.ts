@@ -3,7 +3,6 @@ import { withDefaultPorts } from "@quorate/common";
 import { Backups } from "./jobs/backup.js";
 import { failureFault } from "./body/failures.js";
 import { BlockFile, blockFileBytesMax } from "./cache/block-file.js";
-import type { FileGuard } from "./body/file/file-guard.js";
 import type { Body } from "./body/jobs.js";
 import { localRuntime, type Runtime, threadedRuntime } from "./body/threads/runtime.js";
 import { BodyReader } from "./body/read/reader.js";
@@ -11,7 +10,7 @@ import { aroundCheckpoints, behind } from "./body/threads/barriers.js";
 import { removeStaleBackups } from "./body/file/files.js";
 import { setForeignLogAside } from "./body/file/foreign-log.js";
 import { exemptLogIndexFromCopyOnWrite } from "./body/file/log-index.js";
-import { openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
+import { closeOnError, openForReading, withOpenFaults, type WriterSettings } from "./body/format/schema.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "./mvcc.js";
 import { MvccError } from "./mvcc-error.js";
 import { FileOwner } from "./owner/file-owner.js";
@@ -20,7 +19,7 @@ import { ReplaceableStore } from "./replaceable-store.js";
 import { addChecks } from "./check-calls.js";
 import { checkStoreOptions } from "./check-values.js";
 import { openLocked } from "./store-lock.js";
-import { Store } from "./store.js";
+import { Store, type StoreParts } from "./store.js";
 import { MvccTelemetry } from "./jobs/telemetry.js";
 
 const mebibyte = 1024 * 1024;
@@ -69,7 +68,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
   const backups = new Backups({ path, owner, runtime, telemetry, ports });
   withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
   exemptLogIndexFromCopyOnWrite(path);
-  const store = new ReplaceableStore(path, {
+  const store = ReplaceableStore.open(path, {
     open: (found) => {
       current = openStore(options, ports, { runtime, owner, telemetry, backups, fatal, ...found });
       return current;
@@ -104,14 +103,7 @@ function openBlockFile(
 function openStore(
   options: MvccOptions,
   ports: MvccPorts,
-  shared: {
-    runtime: Runtime;
-    owner: FileOwner;
-    telemetry: MvccTelemetry;
-    backups: Backups;
-    fatal: (cause: Error) => void;
-    guard: FileGuard;
-    isSynced: boolean;
+  shared: Pick<StoreParts, "runtime" | "owner" | "telemetry" | "backups" | "fatal" | "guard" | "isSynced"> & {
     body?: Body;
   },
 ): Store {
@@ -121,13 +113,7 @@ function openStore(
   const isAlone = runtime.kind === "inline";
   const body = shared.body ?? runtime.openBody();
   const connect = () => openForReading({ path, cacheBytes: caches?.readerPageBytes ?? Math.floor(cacheBytes / 8) });
-  let reader: BodyReader;
-  try {
-    reader = new BodyReader(connect());
-  } catch (error) {
-    void body.close();
-    throw error;
-  }
+  const reader = closeOnError(body, () => new BodyReader(connect()));
   const { clock } = ports;
   const blockFile = isAlone ? undefined : openBlockFile(options, { clock, files: runtime.files });
   const startThread = () => runtime.startReader(reader, shared.guard.memory);

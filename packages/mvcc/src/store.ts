@@ -24,12 +24,12 @@ import type { Connection } from "./body/format/schema.js";
 import type { Runtime } from "./body/threads/runtime.js";
 import { BodyView } from "./read/body-view.js";
 import { Buckets } from "./head/buckets.js";
-import { Compactions } from "./jobs/compaction.js";
+import { type CompactionSettings, Compactions } from "./jobs/compaction.js";
 import { Flusher, type FlushSettings } from "./jobs/flusher.js";
 import { FormatUpgrade } from "./jobs/format-upgrade.js";
 import { NewsDesk } from "./mirror/news-desk.js";
 import { HashLock } from "./jobs/hash-lock.js";
-import { Hashes } from "./jobs/hashes.js";
+import { Scans } from "./jobs/scans.js";
 import { Head } from "./head/head.js";
 import type { HeadLayer, LayerState } from "./head/head-layer.js";
 import { readHistory } from "./read/history.js";
@@ -86,7 +86,6 @@ import type { TransactionSpan } from "./jobs/request-spans.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
 import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
-import { UsageScans } from "./jobs/usage-scans.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 import { type Deletions, deletesMany, findDeletions } from "./write/find-deletions.js";
 import type { LargeHost } from "./write/large-transaction.js";
@@ -110,11 +109,8 @@ export type StoreParts = Readonly<{
   /** The file is known to be on disk as a whole. */
   isSynced: boolean;
   settings: FlushSettings &
+    CompactionSettings &
     Readonly<{
-      compactionBatchLimit: number;
-      compactionSleepMs: number;
-      compactionRewriteBytes: number;
-      quotaBytes: number;
       conversionBytesMax: number;
       transactionBytes: number;
       blockBytesMax: number;
@@ -152,8 +148,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #compactions: Compactions;
   readonly #surveys: SizeSurveys;
   readonly #defragmentations: Defragmentations;
-  readonly #hashes: Hashes;
-  readonly #usageScans: UsageScans;
+  readonly #scans: Scans;
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
@@ -279,17 +274,23 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     );
     const { logger } = ports;
     this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
-    this.#hashes = new Hashes(this, { ...shared, buckets: this.#buckets, compactions: this.#compactions });
-    this.#usageScans = new UsageScans(shared);
+    this.#scans = new Scans({ ...shared, store: this, buckets: this.#buckets, compactions: this.#compactions });
     const upgrading = { owner, size: () => this.#size, bytesMax: settings.conversionBytesMax };
     this.#upgrade = new FormatUpgrade({ ...upgrading, logger, converted: () => this.#surveys.noteRemoved() });
     for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
     if (size.slackPages === undefined && finished !== undefined) this.#surveys.noteRemoved();
   }
 
-  get internals(): Readonly<{ owner: FileOwner; files: Runtime["files"]; temporaryPath(): string }> {
-    const { owner, runtime, backups } = this.#parts;
-    return { owner, files: runtime.files, temporaryPath: () => backups.temporaryPath() };
+  get owner(): FileOwner {
+    return this.#parts.owner;
+  }
+
+  get files(): Runtime["files"] {
+    return this.#parts.runtime.files;
+  }
+
+  temporaryPath(): string {
+    return this.#parts.backups.temporaryPath();
   }
 
   get revision(): Revision {
@@ -477,11 +478,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   history(from: Revision, limits: HistoryLimits): HistoryBatch {
-    return readHistory(
-      { view: this.view, reader: this.#parts.reader, head: this.head, bounds: this.bounds, source: this },
-      from,
-      limits,
-    );
+    return readHistory({ ...this.#revisionHost(), bounds: this.bounds }, from, limits);
   }
 
   searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch {
@@ -489,8 +486,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       this.#checkReplaced();
       return this.bounds;
     };
-    const host = { view: this.view, reader: this.#parts.reader, head: this.head, bounds, source: this };
-    return new IndexSearch(host, textSpanOf(range), from, limits);
+    return new IndexSearch({ ...this.#revisionHost(), bounds }, textSpanOf(range), from, limits);
   }
 
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
@@ -506,11 +502,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
-    return this.#hashes.ofHistory(revision, parent);
+    return this.#scans.hashKv(revision, parent);
   }
 
   hash(parent?: SpanContext): Promise<number> {
-    return this.#hashes.ofAll(parent);
+    return this.#scans.hash(parent);
   }
 
   async whenCompacted(): Promise<void> {
@@ -593,7 +589,32 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async liveBackup(): Promise<LiveBackup | undefined> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#isClosed ? undefined : this.#live.open(this.#size);
+    return this.#live.open(this.#size);
+  }
+
+  /**
+   * A live backup, or else a copy. A copy is slower, but it survives any write rate and link speed,
+   * and its failure reports a corrupt database.
+   * @param options `isVerifiedFirst`: no byte may leave before the verification has ended.
+   */
+  async forPeer(signal: AbortSignal, { isVerifiedFirst }: { isVerifiedFirst: boolean }): Promise<Backup | LiveBackup> {
+    const live = this.#live.forgetUnfinished() ? undefined : await this.liveBackup();
+    try {
+      if (isVerifiedFirst) await live?.verified;
+      if (live !== undefined) return live;
+    } catch (error) {
+      this.#parts.ports.logger.warn("cannot send the database file itself; making a copy", { error: String(error) });
+    }
+    return this.backup(signal);
+  }
+
+  checkSpaceForPeer(): Promise<void> {
+    return this.owner.checkSpaceForPeer(this.size().inUseBytes + this.head.bytes);
+  }
+
+  /** The member is about to stop, and its last checkpoint must not wait for a transfer. */
+  releaseFile(): void {
+    void this.#live.close(new MvccError({ code: "mvcc/closed" }));
   }
 
   async copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
@@ -616,7 +637,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       if (!isPassing(error)) throw error;
     });
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#usageScans.run(query, this.view.body.revision, options);
+    return this.#scans.usage(query, this.view.body.revision, options);
   }
 
   upgradeFormat(): Promise<void> {
@@ -663,12 +684,8 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   fail(error: Error): void {
     this.#failure = error;
     this.#scheduler.fail(error);
-    void this.readPool.close();
-    void this.#live.stop(error);
-    void this.#parts.backups.stop(error);
-    this.#parts.owner.attach(undefined);
-    this.#largeWrites.fail(error);
-    this.#flusher.fail(error);
+    void this.#endWork(error);
+    this.owner.attach(undefined);
   }
 
   /** Writes nothing more and starts nothing more; whoever waits is told why. Reads are answered until `release`. Resolves when the file rests. */
@@ -676,12 +693,16 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     assert(this.#transaction === undefined, "no transaction is open when the store is replaced");
     if (this.#failure !== undefined) throw this.#failure;
     this.#failure = error;
+    await this.#endWork(error);
+    await this.#parts.body.close();
+  }
+
+  #endWork(error: Error): Promise<unknown> {
     this.#largeWrites.fail(error);
     this.#flusher.fail(error);
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
-    await Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.stop(error)]);
-    await this.#parts.body.close();
+    return Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.close(error)]);
   }
 
   /** Lets go of the file after `retire`. @returns those who wait for room in the head. */
@@ -699,7 +720,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const closed = new MvccError({ code: "mvcc/closed" });
     this.#largeWrites.fail(closed);
     // Their transactions would hold the last checkpoint back.
-    const isReleased = Promise.all([this.#live.stop(closed), this.#parts.backups.stop(closed)]);
+    const isReleased = Promise.all([this.#live.close(closed), this.#parts.backups.stop(closed)]);
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {

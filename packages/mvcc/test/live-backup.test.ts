@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { checkDatabase, type LiveBackup, type Mvcc, type MvccOptions } from "../src/index.js";
+import { internalsOf } from "../src/internal.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, everything, put, remove } from "./support/write.js";
 
@@ -132,5 +133,36 @@ describe("a live backup", () => {
     await compactFully(store, store.revision);
     expect(store.size().totalBytes).toBeGreaterThan(2_000_000);
     expect(await store.liveBackup()).toBeUndefined();
+  });
+});
+
+describe("a copy for a peer", () => {
+  const ask = (store: Mvcc, isVerifiedFirst = false) =>
+    internalsOf(store).forPeer(new AbortController().signal, { isVerifiedFirst });
+
+  it("is the file itself, except after an unfinished transfer or a failed verification", async () => {
+    const store = await filled({ storeThread: false });
+    const areLive: boolean[] = [];
+    for (const isRead of [false, false, true, true]) {
+      const copy = (await ask(store)) as LiveBackup;
+      areLive.push("verified" in copy);
+      if (isRead) await readInto([], copy);
+      copy.close();
+      await copy.released;
+    }
+    expect(areLive).toEqual([true, false, true, true]);
+    alterValue(store);
+    const copying = vi.spyOn(internalsOf(store).owner, "acquire");
+    await expect(ask(store, true)).rejects.toMatchObject({ code: "mvcc/corrupt" });
+    expect(copying.mock.calls.map(([{ kind }]) => kind)).toEqual(["live", "copy"]);
+  });
+
+  it("lets go of the file before its member stops", async () => {
+    const store = await filled({ storeThread: false });
+    const live = (await ask(store)) as LiveBackup;
+    await readInto([], live);
+    internalsOf(store).releaseFile();
+    await live.released;
+    expect(await ask(store)).not.toHaveProperty("verified");
   });
 });

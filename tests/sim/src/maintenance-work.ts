@@ -133,7 +133,7 @@ export class MaintenanceWork {
 
   async #copy(mvcc: Mvcc): Promise<void> {
     try {
-      const copy = await mvcc.backup(undefined, {
+      const copy = await internalsOf(mvcc).backup(undefined, {
         purpose: this.#world.random.pick(["peer", "backup", "client"] as const),
       });
       copy.close();

@@ -1,4 +1,5 @@
 import type { Disk, LogIndex, Pacing } from "@quorate/common";
+import { type Copies, internalsOf } from "@quorate/mvcc/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
@@ -31,7 +32,6 @@ import { Proposals } from "./propose/proposals.js";
 import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
 import { Scheduler } from "./schedule/scheduler.js";
-import { CopyGate } from "./snapshot/copy-gate.js";
 import { layerTracer } from "./tracing/layer-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
@@ -94,7 +94,7 @@ export type Kernel = CoreParts &
     leaseExpiry: LeaseExpiry;
     witness: ChangeWitness;
     conditions: MemberConditions;
-    copies: CopyGate;
+    copies: Copies;
   }>;
 
 /** What one feature uses of the kernel. Each has the options and the ports. */
@@ -204,6 +204,6 @@ export function openKernel(
     leaseExpiry,
     witness,
     conditions,
-    copies: new CopyGate(state.mvcc, ports.logger),
+    copies: internalsOf(state.mvcc),
   };
 }

@@ -12,7 +12,7 @@ import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { PeerQuestion } from "../core/peers/peer-questions.js";
 import { spaceForCopy } from "@quorate/mvcc/internal";
-import { backgroundFileWork, blockingFileWork, type FileWork } from "../core/snapshot/file-work.js";
+import { FileWork } from "../core/snapshot/file-work.js";
 import { receivedPath } from "../core/snapshot/received-file.js";
 import { type DamageNote, readDamageNote } from "../features/integrity/damage-note.js";
 import { restoreAdvice } from "../features/integrity/damage-response.js";
@@ -62,7 +62,7 @@ export class PeerRepair {
     this.#cause = { ...readDamageNote(ports.files), reason };
     this.#givesUp = givesUp;
     this.#file = new IntegrityFile(ports.files, ports);
-    this.#work = settings.hasStoreThread ? backgroundFileWork() : blockingFileWork;
+    this.#work = new FileWork(settings);
     this.#sources = new Map(others.map((member) => [member, ""]));
   }
 

@@ -1,5 +1,6 @@
 import type { Revision } from "@quorate/common";
 import { spanHas, type TextSpan } from "../record/key-range.js";
+import { countBefore } from "../record/count-before.js";
 
 /** Entries and bytes of their keys that are remembered at most; the older half goes when there are more. */
 const entriesMax = 65_536;
@@ -86,13 +87,6 @@ export class CountLog {
   }
 
   #firstAfter(revision: Revision): number {
-    let low = 0;
-    let high = this.#revisions.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#revisions[middle] as number) <= revision) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countBefore(this.#revisions, (one) => one <= revision);
   }
 }

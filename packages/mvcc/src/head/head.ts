@@ -11,6 +11,7 @@ import {
 import type { KeyWalk, OrderedKey } from "./key-order.js";
 import type { TextSpan } from "../record/key-range.js";
 import { RunMemory } from "../record/run.js";
+import { countBefore } from "../record/count-before.js";
 
 /** A layer that grows past this is sealed, so that no single run, sort or flush gets long. */
 const layerBytesMax = 8 * 1024 * 1024;
@@ -284,12 +285,5 @@ function atRevision(newest: HeadVersion | undefined, revision: Revision): HeadVe
 
 /** Place of the first change at or after a revision. */
 function firstOfRevision(log: readonly HeadVersion[], revision: Revision): number {
-  let low = 0;
-  let high = log.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((log[middle] as HeadVersion).revision < revision) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countBefore(log, (version) => version.revision < revision);
 }

@@ -10,8 +10,6 @@ import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { SizeSurveys } from "./size-surveys.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
-/** Rows hashed in one slice: a few milliseconds. */
-export const hashRowsPerSlice = 4000;
 /** Hashes of past compactions that are remembered, as etcd does. */
 const hashesKept = 10;
 /** A rewrite frees nothing before its end, so the file may grow meanwhile by this share of the removed bytes at most. */
@@ -25,7 +23,7 @@ export type CompactionHash = Readonly<{ hash: number; previous: Revision | undef
 /** Who waits for a compaction. */
 type Waiter = Readonly<{ revision: Revision; resolve: () => void; reject: (error: Error) => void }>;
 
-type Settings = Readonly<{
+export type CompactionSettings = Readonly<{
   compactionBatchLimit: number;
   compactionSleepMs: number;
   compactionRewriteBytes: number;
@@ -34,7 +32,7 @@ type Settings = Readonly<{
 
 type Parts = RewriteParts &
   Readonly<{
-    settings: Settings;
+    settings: CompactionSettings;
     surveys: SizeSurveys;
     telemetry: MvccTelemetry;
     lock: HashLock;
@@ -44,7 +42,7 @@ type Parts = RewriteParts &
   }>;
 
 type Stage =
-  | { kind: "hash"; isStarted: boolean }
+  | { kind: "hash" }
   | { kind: "rows"; afterSeq: number }
   | { kind: "rewrite"; afterSeq: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
@@ -127,11 +125,14 @@ export class Compactions implements BackgroundTask {
     if (this.#stage === undefined) {
       this.#startedMs = this.#parts.ports.clock.monotonicMs();
       this.#removed = 0;
-      this.#span = this.#parts.telemetry.startBelow(request.parent, "mvcc.compact", { "mvcc.revision": request.to });
-      this.#stage = request.takesHash ? { kind: "hash", isStarted: false } : { kind: "rows", afterSeq: 0 };
+      this.#span = this.#parts.telemetry.start("mvcc.compact", { "mvcc.revision": request.to }, request);
+      this.#stage = request.takesHash ? { kind: "hash" } : { kind: "rows", afterSeq: 0 };
     }
     const [stage, { to }, { owner, settings, surveys, size }] = [this.#stage, request, this.#parts];
-    if (stage.kind === "hash") return this.#hashJob(request, stage);
+    if (stage.kind === "hash") {
+      const hashed = { upTo: to, compacted: request.previous, finished: this.#finished, isCompaction: true };
+      return this.#parts.lock.nextJob(this, () => hashed);
+    }
     if (stage.kind === "rewrite") {
       if (this.#mustWorkInPlace() || size().pages > stage.pagesMax) stage.rewrite.cancel();
       return stage.rewrite.nextJob();
@@ -211,15 +212,6 @@ export class Compactions implements BackgroundTask {
   #mustWorkInPlace(): boolean {
     const isNearQuota = this.#parts.chargedBytes() >= rewriteQuotaShareMax * this.#parts.settings.quotaBytes;
     return this.#isResumed || isNearQuota || !this.#parts.size().isConverted;
-  }
-
-  #hashJob(request: CompactionRequest, stage: { isStarted: boolean }): BodyJob | undefined {
-    if (!this.#parts.lock.take(this)) return undefined;
-    const isFirst = !stage.isStarted;
-    stage.isStarted = true;
-    const { to: upTo, previous } = request;
-    const hashed = { upTo, compacted: previous, finished: this.#finished, isCompaction: true };
-    return { kind: "hash", request: isFirst ? hashed : undefined, rows: hashRowsPerSlice };
   }
 
   #remember(stored: CompactionHash): void {

@@ -54,7 +54,7 @@ export class Defragmentation implements BackgroundTask {
 
   nextJob(): BodyJob | undefined {
     if (!this.#owner.mayBegin()) return undefined;
-    this.#span ??= this.#parts.telemetry.startBelow(this.#owner.parent(), "mvcc.defragment", {});
+    this.#span ??= this.#parts.telemetry.start("mvcc.defragment", {}, { parent: this.#owner.parent() });
     return this.#next();
   }
 

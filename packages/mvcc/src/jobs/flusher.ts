@@ -256,7 +256,7 @@ export class Flusher {
     };
     const attributes = { "mvcc.revision": revision, "mvcc.changes": changes, "mvcc.run.bytes": bytes };
     const links = layers.flatMap((layer) => layer.links);
-    const span = this.#telemetry.start("mvcc.flush", attributes, links);
+    const span = this.#telemetry.start("mvcc.flush", attributes, { links });
     const done = (result: BodyResult): void => {
       this.#telemetry.end(span, result);
       this.#telemetry.countFlush(result, { changes, bytes });

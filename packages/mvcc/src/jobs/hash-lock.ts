@@ -1,11 +1,17 @@
-/** Who is in the middle of a hash. */
+import type { BodyJob, HashRequest } from "../body/jobs.js";
+
+/** Rows hashed in one slice: a few milliseconds. */
+const rows = 4000;
+
+/** The store thread works on one hash at a time, so requests and compactions take turns. */
 export class HashLock {
   #holder: object | undefined;
 
-  /** True when `holder` has it now. */
-  take(holder: object): boolean {
+  /** The next slice of the holder's hash, or undefined while another one runs. `begin` is called for the first. */
+  nextJob(holder: object, begin: () => HashRequest): BodyJob | undefined {
+    const request = this.#holder === undefined ? begin() : undefined;
     this.#holder ??= holder;
-    return this.#holder === holder;
+    return this.#holder === holder ? { kind: "hash", request, rows } : undefined;
   }
 
   release(holder: object): void {

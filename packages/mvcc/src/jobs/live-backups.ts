@@ -1,5 +1,5 @@
 import { withCode } from "@quorate/common";
-import { type BodySize, inUseBytesOf } from "../body/jobs.js";
+import { type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { LiveBackup } from "../mvcc.js";
 import { LiveFile, type LiveFileParts } from "./live-file.js";
 import type { Claim, FileOwner } from "../owner/file-owner.js";
@@ -18,6 +18,8 @@ export class LiveBackups {
   readonly #parts: Parts;
   readonly #stopping = new Set<AbortController>();
   #file: LiveFile | undefined;
+  #last: LiveFile | undefined;
+  #isClosed = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -28,11 +30,18 @@ export class LiveBackups {
     return this.#file !== undefined;
   }
 
+  /** True, once, if the last one has not been read to its end. The next peer then gets a copy. */
+  forgetUnfinished(): boolean {
+    const last = this.#last;
+    this.#last = undefined;
+    return last !== undefined && last.readBytes < last.sizeBytes;
+  }
+
   /** @see Mvcc.liveBackup */
   async open(size: BodySize): Promise<LiveBackup | undefined> {
     const { owner, clock } = this.#parts;
     const isSparse = size.pages * size.pageBytes > 2 * inUseBytesOf(size) + unusedBytesMin;
-    if (isSparse) return undefined;
+    if (isSparse || this.#isClosed) return undefined;
     const stopping = new AbortController();
     this.#stopping.add(stopping);
     const bytes = size.pages * size.pageBytes;
@@ -71,31 +80,33 @@ export class LiveBackups {
     await this.#file?.released;
   }
 
+  /** As `stop`, and no further one opens. */
+  close(reason: Error): Promise<void> {
+    this.#isClosed = true;
+    return this.stop(reason);
+  }
+
   #holdAfterCheckpoint(stopping: AbortController): Promise<LiveFile | undefined> {
     const { scheduler } = this.#parts;
     const { promise, resolve } = Promise.withResolvers<LiveFile | undefined>();
     let checkpoints = 0;
-    stopping.signal.addEventListener("abort", () => resolve(undefined));
-    scheduler.add({
-      nextJob: () => ({ kind: "checkpoint" }),
-      take: ({ isComplete }) => {
-        if (stopping.signal.aborted) return true;
-        if (isComplete !== true && ++checkpoints < checkpointsMax) return false;
-        if (isComplete === true) this.#hold(stopping);
-        resolve(this.#file);
-        return true;
-      },
-      fail: () => resolve(undefined),
-    });
+    const decline = (): void => resolve(undefined);
+    stopping.signal.addEventListener("abort", decline);
+    const isLast = ({ isComplete }: BodyResult): boolean => {
+      if (isComplete === true && !stopping.signal.aborted) resolve(this.#hold(stopping));
+      return isComplete === true || stopping.signal.aborted || ++checkpoints === checkpointsMax;
+    };
+    scheduler.runUntil(() => ({ kind: "checkpoint" }), isLast).then(decline, decline);
     return promise;
   }
 
-  #hold(stopping: AbortController): void {
+  #hold(stopping: AbortController): LiveFile | undefined {
     const resume = this.#parts.scheduler.pause();
     try {
-      this.#file = new LiveFile(this.#parts, stopping, resume);
+      this.#file = this.#last = new LiveFile(this.#parts, stopping, resume);
     } catch {
       resume(); // The caller makes an ordinary backup, which reports what is wrong with the file.
     }
+    return this.#file;
   }
 }

@@ -64,7 +64,6 @@ export class Scheduler {
   #isPumping = false;
   #isStopped = false;
   #wasUrgent = false;
-  #whenIdle: (() => void)[] = [];
   #afterJob: (() => void)[] = [];
   /** Work that comes before all other. While the body is reserved, there is no other. */
   #submitted: Work[] = [];
@@ -91,6 +90,18 @@ export class Scheduler {
   add(task: BackgroundTask): void {
     this.#tasks.push(task);
     this.pump();
+  }
+
+  /** Adds a task that runs until `isLast` accepts a result, which it does before any other job starts. */
+  runUntil(nextJob: BackgroundTask["nextJob"], isLast: BackgroundTask["take"]): Promise<BodyResult> {
+    return new Promise((resolve, fail) => {
+      const take = (result: BodyResult): boolean => {
+        const isOver = isLast(result);
+        if (isOver) resolve(result);
+        return isOver;
+      };
+      this.add({ nextJob, take, fail });
+    });
   }
 
   /** From now until `release`, only submitted work is started: the body has a transaction open between its jobs. */
@@ -145,7 +156,6 @@ export class Scheduler {
     this.#isPumping = true;
     while (!this.#isBusy && !this.#isStopped && this.#startOne());
     this.#isPumping = false;
-    if (!this.#isBusy) this.#tellIdle();
   }
 
   /** Resolves when the job that runs now has ended, however it does. */
@@ -156,7 +166,7 @@ export class Scheduler {
   /** Starts nothing any more and waits for the job that runs. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    if (this.#isBusy) await new Promise<void>((resolve) => this.#whenIdle.push(resolve));
+    await this.afterRunningJob();
   }
 
   /** The body is gone: the job that runs will never answer. */
@@ -164,7 +174,6 @@ export class Scheduler {
     this.#isStopped = true;
     this.#endJob();
     this.failTasks(error);
-    this.#tellIdle();
   }
 
   /** Gives up all that goes on in slices. */
@@ -177,11 +186,7 @@ export class Scheduler {
     const submitted = this.#submitted.shift();
     if (submitted !== undefined) this.#run(submitted.job, submitted.done, submitted.failed);
     if (submitted !== undefined || this.#isReserved) return submitted !== undefined;
-    const background = this.#wasUrgent ? this.#nextSlice() : undefined;
-    if (background !== undefined) {
-      this.#runSlice(background.task, background.job);
-      return true;
-    }
+    if (this.#wasUrgent && this.#startSlice()) return true;
     const urgent = this.#urgent();
     if (urgent !== undefined) {
       // A write-back takes no turn: a slice between it and its checkpoint would be written unpaced.
@@ -189,22 +194,20 @@ export class Scheduler {
       this.#run(urgent.job, urgent.done, urgent.failed);
       return true;
     }
-    const slice = this.#nextSlice();
-    if (slice === undefined) return false;
-    this.#runSlice(slice.task, slice.job);
-    return true;
+    return this.#startSlice();
   }
 
-  /** The first task that is ready; it goes to the end of the line. */
-  #nextSlice(): { task: BackgroundTask; job: BodyJob } | undefined {
-    if (this.#isSliceResting) return undefined;
+  /** Starts a slice of the first task that is ready, which goes to the end of the line. */
+  #startSlice(): boolean {
+    if (this.#isSliceResting) return false;
     for (const task of this.#tasks) {
       const job = task.nextJob();
       if (job === undefined) continue;
       this.#tasks.push(...this.#tasks.splice(this.#tasks.indexOf(task), 1));
-      return { task, job };
+      this.#runSlice(task, job);
+      return true;
     }
-    return undefined;
+    return false;
   }
 
   #runSlice(task: BackgroundTask, job: BodyJob): void {
@@ -253,12 +256,6 @@ export class Scheduler {
   #endJob(): void {
     this.#isBusy = false;
     for (const run of this.#afterJob.splice(0)) run();
-  }
-
-  #tellIdle(): void {
-    const waiting = this.#whenIdle;
-    this.#whenIdle = [];
-    for (const run of waiting) run();
   }
 }
 

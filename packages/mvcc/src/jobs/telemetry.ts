@@ -12,6 +12,8 @@ export type MvccSpanName =
   | "mvcc.backup"
   | "mvcc.defragment";
 
+type SpanCause = Readonly<{ parent?: SpanContext | undefined; links?: readonly SpanContext[] }>;
+
 const seconds = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096, 8.192];
 
 const backupBuckets = Array.from({ length: 17 }, (_, power) => 0.01 * 2 ** power);
@@ -28,22 +30,10 @@ export class MvccTelemetry {
     this.#metrics = createMetrics(meter);
   }
 
-  /** @param links spans of the requests that the work is done for. */
-  start(
-    name: MvccSpanName,
-    attributes: Readonly<Record<string, number>>,
-    links: readonly SpanContext[] = [],
-  ): Span | undefined {
-    return this.#tracer?.startSpan(name, { attributes, links: links.map((context) => ({ context })) });
-  }
-
-  /** As `start`, for work that one request may have asked for. */
-  startBelow(
-    parent: SpanContext | undefined,
-    name: MvccSpanName,
-    attributes: Readonly<Record<string, number>>,
-  ): Span | undefined {
-    return this.#tracer?.startSpan(name, { attributes }, parent && trace.setSpanContext(ROOT_CONTEXT, parent));
+  /** @param cause `parent` is the one request that has asked for the work; `links` are requests that share it. */
+  start(name: MvccSpanName, attributes: Readonly<Record<string, number>>, cause: SpanCause = {}): Span | undefined {
+    const options = { attributes, links: cause.links?.map((context) => ({ context })) ?? [] };
+    return this.#tracer?.startSpan(name, options, cause.parent && trace.setSpanContext(ROOT_CONTEXT, cause.parent));
   }
 
   end(span: Span | undefined, result: BodyResult | undefined): void {

@@ -4,6 +4,7 @@ import { HistoryScan } from "../body/read/history-scan.js";
 import { isCompressedAt, originalAt } from "../body/format/record-decoder.js";
 import { trailer } from "../body/format/record-encoder.js";
 import {
+  closeOnError,
   type Connection,
   formatOf,
   givenLimit,
@@ -71,12 +72,7 @@ export class DatabaseReader {
     openWhole(path, () => {});
     return withOpenFaults(path, () => {
       const db = openForReading({ path, cacheBytes });
-      try {
-        return new DatabaseReader(db, options);
-      } catch (error) {
-        db.close();
-        throw error;
-      }
+      return closeOnError(db, () => new DatabaseReader(db, options));
     });
   }
 

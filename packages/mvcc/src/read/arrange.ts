@@ -1,6 +1,7 @@
-import { ByteSlab, compareBytes } from "@quorate/common";
+import { ByteSlab } from "@quorate/common";
 import type { RangeQuery, RangeSort } from "../mvcc.js";
-import { keyOf, type ParsedRecord, parseRecord, recordValue, withoutValue } from "../record/record.js";
+import { type ParsedRecord, parseRecord, withoutValue } from "../record/record.js";
+import { sortValueOf } from "./selection.js";
 
 /**
  * How many records, in byte order of the keys, decide the answer to a query: all of them (`Infinity`) when filters or a sort order must see each, else one
@@ -24,16 +25,16 @@ export function arrangeRecords(
   if (!isInKeyOrder(query)) records = sortRecords(records, sort);
   const more = records.length > limit;
   if (more) records = records.slice(0, limit);
-  if (query.keysOnly === true) records = stripped(records, sort.target === "value");
+  if (query.keysOnly === true) records = records.map((record) => stripped(record, query));
   return { records, more };
 }
 
-/** The records without their values; with their leases only when they were sorted by value, as etcd answers. */
-function stripped(records: readonly Uint8Array[], keepLease: boolean): Uint8Array[] {
-  const slab = new ByteSlab();
-  return records.map((record) => withoutValue(slab, record, { keepLease }));
+/** etcd returns leases with keys only where it has sorted by value. */
+export function stripped(record: Uint8Array, query: RangeQuery): Uint8Array {
+  return withoutValue(slab, record, { keepLease: query.sort?.target === "value" });
 }
 
+const slab = new ByteSlab();
 const byKey: RangeSort = { order: "none", target: "key" };
 
 /** True when the result is in ascending order of the keys. */
@@ -57,13 +58,8 @@ export function passes(record: ParsedRecord, query: RangeQuery): boolean {
 /** Stable in both directions; etcd's order of equal ones is unspecified. Order "none" with a target means ascending. */
 function sortRecords(records: readonly Uint8Array[], sort: RangeSort): Uint8Array[] {
   const sign = sort.order === "descend" ? -1 : 1;
-  if (sort.target === "key")
-    return sign === 1 ? [...records] : [...records].sort((a, b) => compareBytes(keyOf(b), keyOf(a)));
-  if (sort.target === "value") {
-    const valued = records.map((record) => ({ record, value: recordValue(record) }));
-    return valued.sort((a, b) => sign * compareBytes(a.value, b.value)).map((entry) => entry.record);
-  }
-  const field = sort.target === "version" ? "version" : sort.target === "create" ? "createRevision" : "modRevision";
-  const numbered = records.map((record) => ({ record, number: parseRecord(record)[field] }));
-  return numbered.sort((a, b) => sign * (a.number - b.number)).map((entry) => entry.record);
+  const valued = records.map((record, position) => ({ record, value: sortValueOf(record, position, sort) }));
+  return valued
+    .sort((a, b) => (a.value === b.value ? 0 : a.value < b.value ? -sign : sign))
+    .map(({ record }) => record);
 }

@@ -1,4 +1,4 @@
-import { ByteSlab, free, type Steps } from "@quorate/common";
+import { free, type Steps } from "@quorate/common";
 import type { RangeQuery, RangeSort, RangeTotals } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import {
@@ -10,8 +10,8 @@ import {
   type TextSpan,
   textSpanOf,
 } from "../record/key-range.js";
-import { keyLatin1Of, keyOf, parseRecord, withoutValue } from "../record/record.js";
-import { hasFilters, isInKeyOrder, passes, recordsNeeded } from "./arrange.js";
+import { keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
+import { hasFilters, isInKeyOrder, passes, recordsNeeded, stripped } from "./arrange.js";
 import type { RangeSource } from "./range-source.js";
 import { type Rank, type Selected, Selection, selectedBytes } from "./selection.js";
 
@@ -20,8 +20,6 @@ const scannedRecordBytesMax = 2048;
 
 /** What taking a record from a large selection costs, in keys that are looked at. */
 const rowsOfHeapRemoval = 3;
-
-const slab = new ByteSlab();
 
 /** Takes the next records of a result. */
 type Emit = (records: readonly Uint8Array[]) => void;
@@ -71,11 +69,6 @@ export function readOneKey(record: Uint8Array | undefined, query: RangeQuery): R
   const matches = query.countOnly !== true && (!hasFilters(query) || passes(parseRecord(record), query));
   if (!matches || query.limit === 0) return { count: 1, more: matches, records: [] };
   return { count: 1, more: false, records: [query.keysOnly === true ? stripped(record, query) : record] };
-}
-
-/** etcd returns leases with keys only where it has sorted by value. */
-function stripped(record: Uint8Array, query: RangeQuery): Uint8Array {
-  return withoutValue(slab, record, { keepLease: query.sort?.target === "value" });
 }
 
 /** A range that is filtered, or not in key order. Its methods return the number of matches, or more than `limit` if there are more. */

@@ -38,7 +38,7 @@ export class Selection {
   }
 
   offer(record: Uint8Array, position: number): void {
-    const value = this.#valueOf(record, position);
+    const value = sortValueOf(record, position, this.#sort);
     const rank = { value, position };
     const { after, count, bytes } = this.#bounds;
     if (after !== undefined && !this.#isBefore(after, rank)) return;
@@ -84,12 +84,12 @@ export class Selection {
     if (a.value === b.value) return a.position < b.position;
     return a.value < b.value === (this.#sign === 1);
   }
+}
 
-  #valueOf(record: Uint8Array, position: number): number | string {
-    const { target } = this.#sort;
-    if (target === "key") return position;
-    const parsed = parseRecord(record);
-    if (target === "value") return latin1FromSlice(record, parsed.valueStart, parsed.valueEnd);
-    return target === "version" ? parsed.version : target === "create" ? parsed.createRevision : parsed.modRevision;
-  }
+/** What a record is sorted by. `position` is its place in key order. */
+export function sortValueOf(record: Uint8Array, position: number, { target }: RangeSort): Rank["value"] {
+  if (target === "key") return position;
+  const parsed = parseRecord(record);
+  if (target === "value") return latin1FromSlice(record, parsed.valueStart, parsed.valueEnd);
+  return target === "version" ? parsed.version : target === "create" ? parsed.createRevision : parsed.modRevision;
 }

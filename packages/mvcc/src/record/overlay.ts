@@ -1,4 +1,5 @@
 import { isEmptySpan, type TextSpan } from "./key-range.js";
+import { countBefore } from "./count-before.js";
 
 /** A span that was deleted (`put` undefined), or a single key that was put. */
 type Segment<Put> = TextSpan & Readonly<{ put: Put | undefined }>;
@@ -66,14 +67,6 @@ export class Overlay<Put> {
   }
 
   #firstEndingAfter(key: string): number {
-    let low = 0;
-    let high = this.#segments.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const { end } = this.#segments[middle] as Segment<Put>;
-      if (end !== undefined && end <= key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countBefore(this.#segments, ({ end }) => end !== undefined && end <= key);
   }
 }

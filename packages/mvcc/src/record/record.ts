@@ -59,7 +59,8 @@ const leaseLength = (lease: bigint): number => {
 };
 
 function writeLease(out: Uint8Array, position: number, lease: bigint): number {
-  let at = position;
+  out[position] = leaseTag;
+  let at = position + 1;
   let rest = BigInt.asUintN(64, lease);
   for (; rest > 127n; rest >>= 7n) out[at++] = Number(rest & 127n) | 0x80;
   out[at++] = Number(rest);
@@ -94,10 +95,7 @@ export function writeRecord(
     out.set(value, at);
     at += value.length;
   }
-  if (lease !== undefined) {
-    out[at++] = leaseTag;
-    writeLease(out, at, lease);
-  }
+  if (lease !== undefined) writeLease(out, at, lease);
 }
 
 /** Encodes a put around a value that stays where it is. */
@@ -111,10 +109,7 @@ export function encodeLongRecord(
   writeFront(front, 0, key, value.length, numbers);
   const { lease } = numbers;
   const end = lease === undefined ? noValue : slab.take(1 + leaseLength(lease));
-  if (lease !== undefined) {
-    end[0] = leaseTag;
-    writeLease(end, 1, lease);
-  }
+  if (lease !== undefined) writeLease(end, 0, lease);
   return { front, long: new LongRecord(front, value, end) };
 }
 
@@ -274,38 +269,28 @@ function readLease(record: Uint8Array, start: number): LeaseId {
 
 /** Bytes of the value in a record, or in what comes before the value. It is looked for: to take the record apart would cost more. */
 export function valueBytesOf(record: Uint8Array, from = 0, to = record.length): number {
-  let at = keyEndOf(record, from);
-  while (at < to) {
-    const tag = record[at++] as number;
-    let number = 0;
-    let scale = 1;
-    for (;;) {
-      const byte = record[at++] as number;
-      number += (byte & 127) * scale;
-      if (byte < 128) break;
-      scale *= 128;
-    }
-    if (tag === valueTag) return number;
-  }
-  return 0;
+  return findField(record, valueTag, from, to);
 }
 
 /** The mod_revision of a put's record. */
 export function modRevisionOf(record: Uint8Array): number {
-  let at = keyEndOf(record);
-  for (;;) {
+  const revision = findField(record, modTag, 0, record.length);
+  assert(revision > 0, "a put has a mod_revision");
+  return revision;
+}
+
+/** The number after a tag that does not come behind the value; 0 if it is absent. */
+function findField(record: Uint8Array, wanted: number, from: number, to: number): number {
+  for (let at = keyEndOf(record, from); at < to; ) {
     const tag = record[at++] as number;
     let number = 0;
-    let scale = 1;
-    for (;;) {
-      const byte = record[at++] as number;
+    for (let byte = 128, scale = 1; byte > 127; scale *= 128) {
+      byte = record[at++] as number;
       number += (byte & 127) * scale;
-      if (byte < 128) break;
-      scale *= 128;
     }
-    if (tag === modTag) return number;
-    assert(tag === createTag, "mod_revision comes right after create_revision");
+    if (tag === wanted) return number;
   }
+  return 0;
 }
 
 /** The record of a key without its value and its lease. */

@@ -113,30 +113,20 @@ function removeFrom<Item extends Interval>(node: Node<Item> | undefined, bounds:
 
 function balance<Item extends Interval>(node: Node<Item>): Node<Item> {
   const lean = heightOf(node.left) - heightOf(node.right);
-  if (lean > 1) {
-    const left = node.left as Node<Item>;
-    if (heightOf(left.left) < heightOf(left.right)) node.left = rotateLeft(left);
-    return rotateRight(node);
-  }
-  if (lean < -1) {
-    const right = node.right as Node<Item>;
-    if (heightOf(right.right) < heightOf(right.left)) node.right = rotateRight(right);
-    return rotateLeft(node);
-  }
-  return update(node);
+  if (Math.abs(lean) <= 1) return update(node);
+  const side = lean > 0 ? "left" : "right";
+  const child = node[side] as Node<Item>;
+  if (heightOf(child[side]) < heightOf(child[opposite[side]])) node[side] = raise(child, opposite[side]);
+  return raise(node, side);
 }
 
-function rotateRight<Item extends Interval>(node: Node<Item>): Node<Item> {
-  const top = node.left as Node<Item>;
-  node.left = top.right;
-  top.right = update(node);
-  return update(top);
-}
+const opposite = { left: "right", right: "left" } as const;
 
-function rotateLeft<Item extends Interval>(node: Node<Item>): Node<Item> {
-  const top = node.right as Node<Item>;
-  node.right = top.left;
-  top.left = update(node);
+/** Rotates the child on one side into the place of its parent. */
+function raise<Item extends Interval>(node: Node<Item>, side: keyof typeof opposite): Node<Item> {
+  const top = node[side] as Node<Item>;
+  node[side] = top[opposite[side]];
+  top[opposite[side]] = update(node);
   return update(top);
 }
 

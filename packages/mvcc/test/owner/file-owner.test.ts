@@ -1,7 +1,7 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { silentLogger } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { CopyPurpose } from "../../src/index.js";
+import type { CopyPurpose } from "../../src/mvcc.js";
 import { type Claim, FileOwner } from "../../src/owner/file-owner.js";
 import { internalsOf } from "../../src/replaceable-store.js";
 import { filesBeside } from "../support/fragment.js";
@@ -164,7 +164,10 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     const store = mustOpen(options, buildPorts({ clock, scheduleWrite: later, scheduleSlice: later }));
     for (let i = 0; i < 10; i++) put(store, "k", String(i));
     compact(store, store.revision);
-    const copy = (purpose: CopyPurpose) => store.backup(undefined, { purpose }).then((made) => made.close());
+    const copy = (purpose: CopyPurpose) =>
+      internalsOf(store)
+        .backup(undefined, { purpose })
+        .then((made) => made.close());
     const live = store.liveBackup().then((file) => file?.verified.then(() => file.close()));
     const jobs = [
       copy("client"),

@@ -59,10 +59,10 @@ export class SpillFile {
   }
 
   async #open(): Promise<boolean> {
-    const { owner, files, temporaryPath } = this.#store;
+    const { owner, files } = this.#store;
     try {
       await owner.acquire(this.#claim, this.#closing.signal);
-      const opening = openScratch(files, temporaryPath());
+      const opening = openScratch(files, this.#store.temporaryPath());
       this.#file = new SharedFile(files, opening);
       await opening;
       return true;

@@ -2,6 +2,7 @@ import type { Clock, Disk, LogIndex, Term } from "@quorate/common";
 import { type Entry, entryBytes, type MemoryLog } from "@quorate/raft";
 import type { ScanPlace, Wal } from "@quorate/wal";
 import { readWal } from "./read-wal.js";
+import { countBefore } from "@quorate/mvcc/internal";
 
 /** A run is read and held in memory as a whole. */
 const runBytesMax = 4_194_304;
@@ -121,11 +122,5 @@ export class CompactedLog {
 
 /** The position of the first run that ends at or after `index`; the number of runs when there is none. */
 function positionOf(runs: readonly Run[], index: number): number {
-  let [low, high] = [0, runs.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((runs[middle] as Run).index < index) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countBefore(runs, (run) => run.index < index);
 }

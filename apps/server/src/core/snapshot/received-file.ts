@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { free, type Logger, type LogIndex } from "@quorate/common";
+import { collectGarbage, free, type Logger, type LogIndex } from "@quorate/common";
+import type { SharedFile } from "@quorate/mvcc/internal";
 import type { FileWork } from "./file-work.js";
 
 /**
@@ -39,85 +40,57 @@ export function purgeReceived(databasePath: string, logger: Logger): void {
 export class ReceivedFile {
   /** Its final place. */
   readonly path: string;
-  readonly #part: string;
+  /** Where the file is until it is complete. */
+  readonly part: string;
+  /** Bytes received so far. */
+  bytes = 0;
   readonly #work: FileWork;
-  readonly #file: Promise<number>;
-  #bytes = 0;
+  readonly #file: SharedFile;
   #syncedBytes = 0;
-  #syncing: Promise<void> | undefined;
   #isClosed = false;
 
   constructor(path: string, work: FileWork) {
     this.path = path;
-    this.#part = `${path}.part`;
+    this.part = `${path}.part`;
     this.#work = work;
-    this.#file = work.create(this.#part);
-    this.#file.catch(() => {}); // The first write is told.
-  }
-
-  /** Bytes received so far. */
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Where the file is until it is complete. */
-  get part(): string {
-    return this.#part;
+    this.#file = work.create(this.part);
   }
 
   async append(chunk: Uint8Array): Promise<void> {
     for (let from = 0; from < chunk.length; ) {
-      const written = await this.#do((file) => this.#work.write(file, chunk.subarray(from), this.#bytes));
+      this.#checkOpen();
+      const written = await this.#file.use((files, file) => files.write(file, [chunk.subarray(from)], this.bytes));
       from += written;
-      this.#bytes += written;
+      this.bytes += written;
     }
     free(chunk);
-    if (this.#bytes - this.#syncedBytes >= syncEveryBytes) await this.#startSync();
+    if (this.bytes - this.#syncedBytes < syncEveryBytes) return;
+    this.#syncedBytes = this.bytes;
+    collectGarbage("young"); // For the network's buffers. V8 itself would collect the whole heap.
+    await this.#file.startSync();
   }
 
   /**
    * Makes the file durable and gives it its final name.
-   * @param check throws when the database is not the expected one, which removes it.
-   * @throws what `check` throws, and when the file was discarded meanwhile.
+   * @param check throws when the database is not the expected one.
+   * @throws what `check` throws, and when the file was discarded meanwhile. The caller then discards it.
    */
   async finish(check: (part: string) => void): Promise<void> {
-    try {
-      await this.#startSync();
-      await this.#syncing;
-      if (this.#isClosed) throw discarded();
-      check(this.#part);
-    } catch (error) {
-      await this.discard();
-      throw error;
-    }
-    await Promise.all([this.#close(), this.#work.rename(this.#part, this.path)]);
-  }
-
-  /** Removes the file, after a write that is going on. Never rejects: what stays is removed before the next snapshot. */
-  async discard(): Promise<void> {
-    if (!this.#isClosed) await Promise.allSettled([this.#work.remove(this.#part), this.#close()]);
-  }
-
-  async #close(): Promise<void> {
+    await this.#file.startSync();
+    await this.#file.whenSynced().finally(() => this.#checkOpen());
+    check(this.part);
     this.#isClosed = true;
-    await this.#work.close(await this.#file);
+    await Promise.all([this.#file.close(), this.#work.rename(this.part, this.path)]);
   }
 
-  /** Waits for the sync before. The new one runs while further bytes are written. */
-  async #startSync(): Promise<void> {
-    await this.#syncing;
-    this.#syncedBytes = this.#bytes;
-    this.#syncing = this.#do((file) => this.#work.sync(file));
-    this.#syncing.catch(() => {}); // The next call is told.
+  /** Removes the file, and waits for a running write. Never rejects: what stays is removed before the next snapshot. */
+  async discard(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    await Promise.all([this.#work.remove(this.part), this.#file.close()]);
   }
 
-  async #do<T>(work: (file: number) => Promise<T>): Promise<T> {
-    const file = await this.#file;
-    if (this.#isClosed) throw discarded();
-    return work(file);
+  #checkOpen(): void {
+    if (this.#isClosed) throw new Error("the snapshot was discarded: another one has begun, or the member stops");
   }
-}
-
-function discarded(): Error {
-  return new Error("the snapshot was discarded: another one has begun, or the member stops");
 }

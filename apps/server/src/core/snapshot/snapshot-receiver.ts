@@ -14,7 +14,7 @@ import type { CoreObserver, MemoryGauge } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
 import { CopyReceiver } from "./copy-receiver.js";
-import { backgroundFileWork, blockingFileWork, type FileWork } from "./file-work.js";
+import { FileWork } from "./file-work.js";
 import { isReceived, receivedPath } from "./received-file.js";
 import { decodeSnapshotHeader, type SnapshotHeader } from "./snapshot-header.js";
 
@@ -51,9 +51,6 @@ export class SnapshotReceiver {
   readonly #completed = new Map<string, LogIndex>();
   #isStopped = false;
 
-  /**
-   * @param options without a store thread files are written in this one, as a simulation needs it.
-   */
   constructor(
     parts: ReceiverParts,
     options: Options,
@@ -67,7 +64,7 @@ export class SnapshotReceiver {
   ) {
     this.#parts = parts;
     this.#options = options;
-    this.#work = options.hasStoreThread ? backgroundFileWork() : blockingFileWork;
+    this.#work = new FileWork(options);
     this.#receiver = new CopyReceiver(this.#work);
     this.#measureFreeBytes = ports.measureFreeBytes;
     this.#clock = ports.clock;

@@ -11,11 +11,11 @@ import {
   formatGoDuration,
 } from "@quorate/common";
 import { type Backup, isDamage, type Mvcc } from "@quorate/mvcc";
+import type { Copies } from "@quorate/mvcc/internal";
 import { type ConfState, type Envelope, isMember } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
 import type { Inbox } from "../contract/inbox.js";
 import type { RoutedNetwork } from "../peers/direct-route.js";
-import type { CopyGate } from "./copy-gate.js";
 import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js";
 
 /**
@@ -37,7 +37,7 @@ const failedDelayMs = 5000;
 
 type SenderParts = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied"> };
-  copies: Pick<CopyGate, "backup" | "forPeer">;
+  copies: Pick<Copies, "backup" | "forPeer">;
   /** The first entry that can still be sent, from memory or from the WAL. */
   log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
@@ -153,7 +153,7 @@ export class SnapshotSender {
     // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
     const making =
       this.#network?.direct !== undefined
-        ? copies.backup("peer", signal)
+        ? copies.backup(signal, { purpose: "peer" })
         : copies.forPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
     const copy: Copy = { token, making, index: mvcc.applied.index, confState, users: 0, release: undefined };

@@ -1,6 +1,7 @@
 import type { CompactionRequest } from "@quorate/proto";
 import type { Clock, Revision, Timer } from "@quorate/common";
-import type { HistoryRetention, Watcher, WatchHub } from "@quorate/mvcc";
+import type { Watcher, WatchHub } from "@quorate/mvcc";
+import type { HistoryRetention } from "@quorate/mvcc/internal";
 
 /**
  * For how long after a compaction a watcher can read its history, and so delay the removal, and for how long its

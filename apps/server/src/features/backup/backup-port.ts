@@ -4,13 +4,13 @@ import type { MemberFiles } from "@quorate/datadir";
 import type { BackupCondition } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
 import type { DepartureLog, MemberState } from "@quorate/state-machine";
-import type { CopyGate } from "../../core/snapshot/copy-gate.js";
+import type { Copies } from "@quorate/mvcc/internal";
 
 /** What continuous backup may use of a core. */
 export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
-  copies: Pick<CopyGate, "backup">;
+  copies: Pick<Copies, "backup">;
   departures: DepartureLog;
   tracer?: Tracer | undefined;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;

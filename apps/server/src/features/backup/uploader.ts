@@ -269,7 +269,7 @@ export class Uploader {
     };
     let timer = ports.clock.after(10_000, stayAlive);
     const { hash, copy } = await this.#hash()
-      .then(async (hash) => ({ hash, copy: await source.copies.backup("backup", signal) }))
+      .then(async (hash) => ({ hash, copy: await source.copies.backup(signal, { purpose: "backup" }) }))
       .catch((error: Error) => {
         if (isDamage(error)) source.damaged?.(error);
         throw error;

@@ -82,7 +82,7 @@ export class CopySource {
     let outcome = await this.#transfer(to, copy);
     // Under load every source may need its file back, and the receiver may ask each of them only once.
     if (outcome === "unreadable" && "verified" in copy)
-      outcome = await this.#transfer(to, await copies.backup("peer", signal));
+      outcome = await this.#transfer(to, await copies.backup(signal, { purpose: "peer" }));
     if (outcome !== "delivered") throw new Error("the transfer of its copy failed");
   }
 

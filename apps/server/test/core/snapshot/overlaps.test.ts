@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { type LogIndex, silentLogger, type Term } from "@quorate/common";
 import { type CopyProgram, openMvcc, type WriteTransaction } from "@quorate/mvcc";
+import { internalsOf } from "@quorate/mvcc/internal";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { CopyGate } from "../../../src/core/snapshot/copy-gate.js";
 
 const program: CopyProgram = { thread: new URL("data:,"), write: ({ to }) => writeFileSync(to, "a snapshot") };
 const names = ["peer copy", "client copy", "live file", "stream", "scrub", "compaction", "defragmentation"] as const;
@@ -25,7 +25,6 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
   };
   const options = { path, storeThread: false, lock: false, cacheBytes: 100_000, compactionRewriteBytes: 0 };
   const mvcc = openMvcc({ ...options, compactionSleepMs: 0 }, ports);
-  const gate = new CopyGate(mvcc, silentLogger);
   const apply = (change: (transaction: WriteTransaction) => void): void => {
     const transaction = mvcc.begin({ index: (mvcc.applied.index + 1) as LogIndex, term: 1 as Term });
     change(transaction);
@@ -33,8 +32,8 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
   };
   const { signal } = new AbortController();
   const work: Record<Name, () => Promise<unknown>> = {
-    "peer copy": () => gate.backup("peer", signal),
-    "client copy": () => gate.backup("client", signal),
+    "peer copy": () => internalsOf(mvcc).backup(signal, { purpose: "peer" }),
+    "client copy": () => internalsOf(mvcc).backup(signal, { purpose: "client" }),
     "live file": async () => {
       const live = await mvcc.liveBackup();
       return live === undefined ? "declined" : live.verified.then(() => live.close());

@@ -2,7 +2,8 @@ import { parentPort } from "node:worker_threads";
 import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";
 import type { CopyRequest } from "../../mvcc.js";
-import { checkedPieceBytes, OverflowFile } from "../file/files.js";
+import { checkedPieceBytes } from "../file/files.js";
+import { WrittenFile } from "../file/written-file.js";
 import { ThreadPace } from "../threads/thread-pace.js";
 
 /** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
@@ -23,6 +24,7 @@ export type StreamMessage =
   | { kind: "overflow"; checksums: readonly number[] };
 
 const lookEveryMs = 200;
+const syncEveryPieces = 4;
 
 /** Where the thread of a `CopyProgram` writes a copy that is streamed. Its methods block while the reader is behind. */
 export class CopyOutput {
@@ -33,7 +35,7 @@ export class CopyOutput {
   #restBytes: number;
   #sent = 0;
   #filledBytes = 0;
-  #overflow: OverflowFile | undefined;
+  #overflow: WrittenFile | undefined;
   /** Of the pieces in that file. The last one is still growing. */
   readonly #checksums = [0];
 
@@ -73,7 +75,7 @@ export class CopyOutput {
     if (this.#overflow === undefined) tell({ kind: "piece", bytes: this.#filledBytes });
     else if (this.#restBytes > 0) this.#checksums.push(0);
     else tell({ kind: "overflow", checksums: this.#checksums });
-    this.#sent++;
+    if (++this.#sent % syncEveryPieces === 0) this.#overflow?.sync();
     this.#filledBytes = 0;
     this.#pace.rest();
   }
@@ -81,7 +83,7 @@ export class CopyOutput {
   #awaitRoom(): void {
     const full = this.#sent - ring.pieces;
     while (this.#overflow === undefined && Atomics.load(this.#header, ring.takenAt) === full) {
-      if (Atomics.load(this.#header, ring.maySpillAt) === 1) this.#overflow = new OverflowFile(this.#request.to);
+      if (Atomics.load(this.#header, ring.maySpillAt) === 1) this.#overflow = new WrittenFile(this.#request.to, "w");
       else this.#pace.idle(() => Atomics.wait(this.#header, ring.takenAt, full, lookEveryMs));
     }
   }

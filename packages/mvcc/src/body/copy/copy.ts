@@ -1,8 +1,10 @@
 import type { CopyRequest } from "../../mvcc.js";
 import { metaChecksumName, readState } from "../format/body-state.js";
 import { crossCheck, verifyLeaseIndex } from "../verify/cross-check.js";
-import { FileSyncer } from "../file/files.js";
-import { type Connection, formatOf, givenLimit, openForCopy, openForReading } from "../format/schema.js";
+import { backgroundCalls, blockingCalls, SharedFile } from "../file/file-calls.js";
+import { checksumsOf, fileBytes } from "../file/files.js";
+import { WrittenFile } from "../file/written-file.js";
+import { closeOnError, type Connection, formatOf, givenLimit, openForCopy, openForReading } from "../format/schema.js";
 import type { JobHost, Slices } from "../jobs.js";
 import { verifyRows } from "../verify/verify.js";
 
@@ -20,20 +22,18 @@ const rowOverheadBytes = 32;
  */
 export function* copyDatabase(request: CopyRequest, host: JobHost): Slices<readonly number[]> {
   const db = openCopy(request);
-  let syncer: FileSyncer | undefined;
+  const { descriptor } = closeOnError(db, () => new WrittenFile(request.to));
+  const file = new SharedFile({ ...blockingCalls, sync: backgroundCalls.sync }, Promise.resolve(descriptor));
   try {
-    syncer = new FileSyncer(request.to);
-    for (const _ of copyTables(db, request.from)) yield host.rest && syncer.sync();
-    yield syncer.settle();
-    // These come first, so that they cover no bytes that have changed since the verification.
-    const checksums: number[] = [];
-    for (const checksum of syncer.checksums()) yield checksums.push(checksum);
+    for (const _ of copyTables(db, request.from)) yield host.rest && file.startSync();
+    yield file.whenSynced();
+    const checksums = yield* checksumsOf(descriptor, fileBytes(request.to));
     yield* verifyRows(db, { decodes: false });
     db.transaction(() => crossCheck(db))();
     return checksums;
   } finally {
     db.close();
-    syncer?.close();
+    void file.close();
   }
 }
 

@@ -5,11 +5,8 @@ import {
   chownSync,
   close,
   closeSync,
-  fdatasync,
-  fdatasyncSync,
-  fsyncSync,
   linkSync,
-  open,
+  mkdirSync,
   openSync,
   readdirSync,
   readSync,
@@ -22,10 +19,9 @@ import {
   writeSync,
 } from "node:fs";
 import { constants } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import process from "node:process";
-import { promisify } from "node:util";
-import { type FileCalls, openScratch, SharedFile } from "./file-calls.js";
+import { type FileCalls, openScratch, SharedFile, syncPath } from "./file-calls.js";
 import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 
 // Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.
@@ -101,22 +97,21 @@ export function probeSpace(path: string): void {
   }
 }
 
-const openAside = promisify(open);
-
 /**
  * Keeps the bytes of files although their names go, until the returned function is called. Closing
  * them drops SQLite's locks, so that is for after its connections have been closed.
  */
-export async function holdFiles(paths: readonly string[]): Promise<() => void> {
-  // A file that cannot be held is only slower to close.
-  const held = await Promise.all(paths.map((path) => openAside(path, "r").catch(() => undefined)));
-  return () => held.forEach(letGo);
-}
-
-/** As `holdFiles`, for the store thread. */
-export function holdFilesNow(paths: readonly string[]): () => void {
-  const held = paths.map(hold);
-  return () => held.forEach(letGo);
+export function holdFiles(...paths: readonly string[]): () => void {
+  const held = paths.flatMap((path) => {
+    try {
+      return openSync(path, "r");
+    } catch {
+      return []; // A file that cannot be held is only slower to close.
+    }
+  });
+  return () => {
+    for (const file of held) close(file, () => {});
+  };
 }
 
 const rewrittenBytes = 4_194_304;
@@ -181,8 +176,6 @@ export function removeStaleBackups(path: string, logger: Logger): void {
   }
 }
 
-const syncAside = promisify(fdatasync);
-
 /** A temporary copy has a checksum for each piece of this size. */
 export const checkedPieceBytes = 1024 * 1024;
 
@@ -206,65 +199,16 @@ export async function* readChunks(
   }
 }
 
-/** Syncs and reads a file that SQLite writes without syncs, and that nobody else has open. Close it after SQLite's connection. */
-export class FileSyncer {
-  readonly #file: number;
-  #syncing: Promise<void> | undefined;
-
-  constructor(path: string) {
-    this.#file = openSync(path, "r+");
+/** The checksums of a file for `readChunks`. Take them before its verification, so that they cover no later change. */
+export function* checksumsOf(descriptor: number, sizeBytes: number): Generator<void, readonly number[]> {
+  const memory = Buffer.allocUnsafeSlow(checkedPieceBytes);
+  const checksums: number[] = [];
+  for (let at = 0; at < sizeBytes; at += memory.length) {
+    const length = readSync(descriptor, memory, 0, Math.min(memory.length, sizeBytes - at), at);
+    checksums.push(crc32c(memory.subarray(0, length)));
+    yield;
   }
-
-  /** Waits for the sync before, and starts the next one, which runs while the caller goes on writing. */
-  async sync(): Promise<void> {
-    await this.#syncing;
-    this.#syncing = syncAside(this.#file);
-    this.#syncing.catch(() => {}); // The next call is told.
-  }
-
-  /** Waits for the last sync. */
-  async settle(): Promise<void> {
-    await this.#syncing;
-  }
-
-  /** For `readChunks`. */
-  *checksums(): Generator<number> {
-    const piece = Buffer.allocUnsafeSlow(checkedPieceBytes);
-    for (let position = 0; ; position += checkedPieceBytes) {
-      const found = readSync(this.#file, piece, 0, checkedPieceBytes, position);
-      if (found === 0) return;
-      yield crc32c(piece.subarray(0, found));
-    }
-  }
-
-  close(): void {
-    if (this.#syncing === undefined) closeSync(this.#file);
-    else void Promise.allSettled([this.#syncing]).then(() => closeSync(this.#file));
-  }
-}
-
-const overflowSyncBytes = 4 * 1024 * 1024;
-
-/** The rest of a streamed copy, written from start to end. */
-export class OverflowFile {
-  readonly #file: number;
-  #unsyncedBytes = 0;
-
-  constructor(path: string) {
-    this.#file = openSync(path, "w", 0o600);
-  }
-
-  append(bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) done += writeSync(this.#file, bytes, done);
-    this.#unsyncedBytes += bytes.length;
-    if (this.#unsyncedBytes < overflowSyncBytes) return;
-    fdatasyncSync(this.#file);
-    this.#unsyncedBytes = 0;
-  }
-
-  close(): void {
-    closeSync(this.#file);
-  }
+  return checksums;
 }
 
 export function freeBytesBeside(path: string): number {
@@ -316,45 +260,25 @@ export function replaceFile({ path, by }: { path: string; by: string }): void {
     removeFile(path + companion);
     removeFile(by + companion);
   }
-  syncDirectoryOf(path);
-  const old = hold(path);
+  syncPath(dirname(path));
+  const letGo = holdFiles(path);
   renameSync(by, path);
-  letGo(old);
-  syncDirectoryOf(path);
-  if (dirname(by) !== dirname(path)) syncDirectoryOf(by);
+  letGo();
+  syncPath(dirname(path));
+  if (dirname(by) !== dirname(path)) syncPath(dirname(by));
   exemptLogIndexFromCopyOnWrite(path);
 }
 
 /** Waits until a file that nobody has open is on disk, its name included. */
 export function syncFile(path: string): void {
-  const file = openSync(path, "r");
-  try {
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
-  syncDirectoryOf(path);
+  syncPath(path);
+  syncPath(dirname(path));
 }
 
-function syncDirectoryOf(path: string): void {
-  const directory = openSync(dirname(path), "r");
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
-  }
-}
-
-/** Keeps the bytes of a file although its last name goes. Only for a file that SQLite has not open: closing it would drop its locks. */
-function hold(path: string): number | undefined {
-  try {
-    return openSync(path, "r");
-  } catch (error) {
-    if ((error as { code?: unknown }).code === "ENOENT") return undefined;
-    throw error;
-  }
-}
-
-function letGo(file: number | undefined): void {
-  if (file !== undefined) close(file, () => {});
+/** Creates a directory and its missing parents with mode 0700, so that they survive a power failure. */
+export function makeDirectory(path: string): void {
+  const directory = resolve(path);
+  const first = mkdirSync(directory, { recursive: true, mode: 0o700 });
+  if (first === undefined) return;
+  for (let created = directory; created.length >= first.length; created = dirname(created)) syncPath(dirname(created));
 }

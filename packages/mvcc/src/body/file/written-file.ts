@@ -1,4 +1,4 @@
-import { closeSync, fdatasyncSync, openSync, readSync, writeSync } from "node:fs";
+import { closeSync, fdatasyncSync, openSync, readSync, writeFileSync, writeSync } from "node:fs";
 import { withCode } from "@quorate/common";
 import { ifAvailable, loadSystemCalls, type SystemCall } from "@quorate/common/internal";
 
@@ -8,14 +8,14 @@ const prototype = "int sync_file_range(int, int64_t, int64_t, unsigned int)";
 
 let writeRange: SystemCall | undefined;
 
-/** A second descriptor of a file that SQLite writes. Closing it releases SQLite's locks on that file. */
+/** A file that a worker thread writes, mostly through SQLite. Closing it releases SQLite's locks on that file. */
 export class WrittenFile {
-  readonly #descriptor: number;
+  readonly descriptor: number;
   readonly #word = Buffer.alloc(4);
   #isClosed = false;
 
-  constructor(path: string) {
-    this.#descriptor = openSync(path, "r+");
+  constructor(path: string, flags = "r+") {
+    this.descriptor = openSync(path, flags, 0o600);
   }
 
   /** For work that can do without, for example while the process has no descriptor left. */
@@ -35,7 +35,7 @@ export class WrittenFile {
     writeRange ??= ifAvailable(() => loadSystemCalls(import.meta.url).call(prototype)) ?? (() => 0);
     try {
       ifAvailable(() => {
-        for (const [from, to] of ranges) writeRange?.(this.#descriptor, from, to - from, modes[mode]);
+        for (const [from, to] of ranges) writeRange?.(this.descriptor, from, to - from, modes[mode]);
       });
     } catch (error) {
       const { code } = error as { code?: string };
@@ -47,22 +47,26 @@ export class WrittenFile {
     }
   }
 
+  append(bytes: Uint8Array): void {
+    writeFileSync(this.descriptor, bytes);
+  }
+
   sync(): void {
-    fdatasyncSync(this.#descriptor);
+    fdatasyncSync(this.descriptor);
   }
 
   /** Reads a big-endian number. */
   readUint32(position: number): number {
-    readSync(this.#descriptor, this.#word, 0, 4, position);
+    readSync(this.descriptor, this.#word, 0, 4, position);
     return this.#word.readUInt32BE();
   }
 
   clearUint32(position: number): void {
-    writeSync(this.#descriptor, this.#word.fill(0), 0, 4, position);
+    writeSync(this.descriptor, this.#word.fill(0), 0, 4, position);
   }
 
   close(): void {
-    if (!this.#isClosed) closeSync(this.#descriptor);
+    if (!this.#isClosed) closeSync(this.descriptor);
     this.#isClosed = true;
   }
 }

@@ -85,7 +85,7 @@ export function openForWriting(settings: WriterSettings): Connection {
   return withOpenFaults(settings.path, () => {
     createPrivateFile(settings.path);
     const db = new Database(settings.path);
-    try {
+    return closeOnError(db, () => {
       db.pragma("busy_timeout = 5000");
       const isNew = checkOwner(db, settings.path);
       if (isNew) setPragma(db, "page_size", settings.pageBytes);
@@ -101,10 +101,7 @@ export function openForWriting(settings: WriterSettings): Connection {
       if (isNew) createTables(db, settings.format);
       checkLength(db, settings.path);
       return db;
-    } catch (error) {
-      db.close();
-      throw error;
-    }
+    });
   });
 }
 
@@ -123,7 +120,7 @@ export function openForBuilding(settings: WriterSettings): Connection {
 /** As `openForBuilding`, in an empty file. @throws SQLite's error. */
 export function openForCopy(settings: WriterSettings): Connection {
   const db = new Database(settings.path);
-  try {
+  return closeOnError(db, () => {
     setPragma(db, "page_size", settings.pageBytes);
     setPragma(db, "auto_vacuum", 2);
     setPragma(db, "journal_mode", "memory");
@@ -132,10 +129,7 @@ export function openForCopy(settings: WriterSettings): Connection {
     setPragma(db, "temp_store", 2);
     createTables(db, settings.format);
     return db;
-  } catch (error) {
-    db.close();
-    throw error;
-  }
+  });
 }
 
 /** Opens the database for reading. */
@@ -224,6 +218,16 @@ function setPragma(db: Connection, name: string, value: number | string): void {
   const found = db.pragma(name, { simple: true });
   if (found !== value)
     throw withCode("mvcc/setting-refused", new Error(`SQLite keeps ${name} at ${found}, asked for ${value}`));
+}
+
+/** Sets up something that has just been opened, and closes it if that fails. */
+export function closeOnError<T>(opened: { close(): unknown }, setUp: () => T): T {
+  try {
+    return setUp();
+  } catch (error) {
+    void opened.close();
+    throw error;
+  }
 }
 
 /** Names the path and the case of whatever SQLite and the file system answer to an attempt to open. */

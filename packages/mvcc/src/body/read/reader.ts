@@ -2,7 +2,7 @@ import { equalBytes, type LeaseId, type Revision } from "@quorate/common";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../../record/key-range.js";
 import type { Attachment, KeyVolume } from "../../mvcc.js";
 import type { Block } from "../../record/block.js";
-import { isBlank, keyLatin1Of, keyOf, modRevisionOf } from "../../record/record.js";
+import { type FoundKey, isBlank, keyLatin1Of, keyOf, modRevisionOf } from "../../record/record.js";
 import { decoderOf } from "../format/body-state.js";
 import { corruption, unsoundRow } from "../verify/corruption.js";
 import { isStandIn, seqOfStandIn } from "./large-records.js";
@@ -12,16 +12,6 @@ import { prepareReads, type ReadStatements, type SpanStatement } from "./read-st
 import type { DecodeOptions, RecordDecoder } from "../format/record-decoder.js";
 import { type LatestNumbers, latestChecksum } from "../format/row-checksums.js";
 import { type Connection, formatOf, rowKind } from "../format/schema.js";
-
-/** What the body knows of a key beside its value. */
-export type BodyMeta = Readonly<{
-  kind: "put";
-  seq: number;
-  revision: Revision;
-  createRevision: Revision;
-  version: number;
-  lease: LeaseId | undefined;
-}>;
 
 /** One row of the history, without its record. */
 export type BodyRow = Readonly<{
@@ -131,14 +121,14 @@ export class BodyReader {
     this.#db.close();
   }
 
-  meta(key: Uint8Array): BodyMeta | undefined {
+  meta(key: Uint8Array): FoundKey | undefined {
     this.lookups++;
     const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
     if (row === undefined) return undefined;
     const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
     const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
     this.#verifyLatest(key, 0, key.length, numbers, row[5]);
-    return { kind: "put", seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
+    return { seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
   }
 
   /** The record of a row that is known to be there. */

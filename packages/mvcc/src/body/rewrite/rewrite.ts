@@ -8,7 +8,7 @@ import { HistoryScan } from "../read/history-scan.js";
 import type { BodyState } from "../jobs.js";
 import { scannedLength } from "../read/large-records.js";
 import { LeaseIndexCopy } from "./lease-index-copy.js";
-import { latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
+import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "../format/schema.js";
 import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
 import { isCompressedAt, originalAt } from "../format/record-decoder.js";
@@ -18,6 +18,7 @@ import type { SeqSet } from "../write/seq-set.js";
 import { writeSlack } from "../format/slack.js";
 import { stepsOfRange } from "../file/write-back.js";
 import { WrittenFile } from "../file/written-file.js";
+import { type LatestRow, verifyLatestRow } from "../verify/verify.js";
 
 const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
@@ -29,7 +30,6 @@ const batchBytes = 1024 * 1024;
 /** Rows of the history that the new file leaves out. Their signposts must be gone already. */
 export type OmittedRows = Pick<SeqSet, "has">;
 
-type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null];
 type Signpost = [key: Uint8Array, main: number, seq: number];
 
 /**
@@ -45,7 +45,7 @@ export class Rewrite {
   readonly #copy: Connection;
   readonly #start: BodyState;
   readonly #scan: HistoryScan;
-  readonly #sql: Statements;
+  readonly #sql: ReturnType<typeof prepareStatements>;
   readonly #leases: LeaseIndexCopy;
   readonly #indexSlices: Generator<void>;
   readonly #file: WrittenFile;
@@ -176,27 +176,13 @@ export class Rewrite {
     for (let after: Uint8Array = noKey; ; yield) {
       const from = after;
       const count = takeSlice(latest.iterate(from, last, sliceRows), (row: LatestRow) => {
-        this.#verifyLatest(row, after);
+        verifyLatestRow(this.#source, row, after, !this.#scan.decoder.acceptsUnchecked);
         if (row[5] !== null) this.#leases.noteLeasedKey();
         after = row[0];
       });
       if (count === 0) return;
       this.#counts.keys += copyLatest.run(from, count).changes;
     }
-  }
-
-  #verifyLatest(row: LatestRow, after: Uint8Array): void {
-    const [key, seq, modRevision, createRevision, version, lease, checksum] = row;
-    const { name } = this.#source;
-    if (!(key instanceof Uint8Array) || Buffer.compare(key, after) <= 0) {
-      throw inconsistency(name, "keys are out of order", after);
-    }
-    const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
-    const isSound =
-      checksum === null
-        ? this.#scan.decoder.acceptsUnchecked
-        : checksum === latestChecksum(key, 0, key.length, numbers);
-    if (!isSound) throw inconsistency(name, "an index entry does not match its checksum", key);
   }
 
   *#copySignposts(): Generator<void> {
@@ -295,12 +281,7 @@ export class Rewrite {
   }
 }
 
-type Statements = Readonly<
-  Record<"latest" | "signposts" | "copyLatest" | "copySignposts" | "copyHistory", Statement> &
-    Record<"listHistory" | "removeKey" | "copyKey" | "copySignpost", Statement>
->;
-
-function prepareStatements(source: Connection, copy: Connection): Statements {
+function prepareStatements(source: Connection, copy: Connection) {
   const insert = (table: string, rows: string): Statement =>
     copy.prepare(`INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table} WHERE ${rows}`);
   const columns = `key, seq, mod, created, version, CAST(lease AS TEXT), ${rowSqlOf(formatOf(source)).latestChecksum}`;

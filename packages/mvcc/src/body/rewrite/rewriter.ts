@@ -1,5 +1,5 @@
 import { failureFault, failureKindOf, withSystemCause } from "../failures.js";
-import { holdFilesNow, isMountPoint, realPathOf, replaceFile, rewritePath } from "../file/files.js";
+import { holdFiles, isMountPoint, realPathOf, replaceFile, rewritePath } from "../file/files.js";
 import { type BodySize, inUseBytesOf, type RewriteState } from "../jobs.js";
 import { type OmittedRows, Rewrite } from "./rewrite.js";
 import type { Connection } from "../format/schema.js";
@@ -58,7 +58,7 @@ export class Rewriter {
     const { rewrite, target } = this.#running as { rewrite: Rewrite; target: string };
     // Whoever closes a removed file last waits until its space is freed. That must not be the main thread.
     // The store's `DatabaseFile` holds the database itself.
-    this.#closeOldFiles = holdFilesNow([`${target}-wal`]);
+    this.#closeOldFiles = holdFiles(`${target}-wal`);
     replaceFile({ path: target, by: rewrite.path });
     this.#running = undefined;
   }

@@ -2,7 +2,7 @@ import type { MvccPorts } from "../../mvcc.js";
 import { BodyExecutor } from "../executor.js";
 import type { FileIdentities } from "../file/file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "../jobs.js";
-import type { WriterSettings } from "../format/schema.js";
+import { closeOnError, type WriterSettings } from "../format/schema.js";
 
 const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "hash",
@@ -23,12 +23,7 @@ export class LocalBody implements Body {
   constructor(settings: WriterSettings, ports: Pick<MvccPorts, "scheduleWrite" | "freeBytes"> = {}) {
     this.#scheduleWrite = ports.scheduleWrite;
     this.#executor = new BodyExecutor(settings, ports.freeBytes);
-    try {
-      this.opened = this.#executor.readOpened();
-    } catch (error) {
-      this.#executor.close();
-      throw error;
-    }
+    this.opened = closeOnError(this.#executor, () => this.#executor.readOpened());
   }
 
   get files(): FileIdentities {

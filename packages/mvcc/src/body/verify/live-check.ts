@@ -1,9 +1,7 @@
-import { crc32c } from "@node-rs/crc32";
 import { crossCheck } from "./cross-check.js";
-import { readPiece } from "../file/database-file.js";
-import { checkedPieceBytes } from "../file/files.js";
+import { checksumsOf } from "../file/files.js";
 import { arePagesSound } from "./page-walk.js";
-import { type Connection, openForReading, openWhole } from "../format/schema.js";
+import { closeOnError, type Connection, openForReading, openWhole } from "../format/schema.js";
 import type { JobHost, Slices } from "../jobs.js";
 import { verifyRows, verifyStructure } from "./verify.js";
 
@@ -15,14 +13,11 @@ const cacheBytes = 2 * 1024 * 1024;
 /** Opens a read transaction. If SQLite's log is empty, no checkpoint changes the file until the connection is closed. */
 export function holdState(path: string): Connection {
   const db = openForReading({ path, cacheBytes });
-  try {
+  return closeOnError(db, () => {
     db.exec("BEGIN");
     db.prepare("SELECT 1 FROM meta").get();
     return db;
-  } catch (error) {
-    db.close();
-    throw error;
-  }
+  });
 }
 
 /**
@@ -30,18 +25,10 @@ export function holdState(path: string): Connection {
  * @returns the checksum of each piece. @throws as `verifyRows`.
  */
 export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices<readonly number[]> {
-  const { descriptor, sizeBytes } = request;
   const db = holdState(request.checked);
   try {
     host.report(0);
-    const memory = Buffer.allocUnsafeSlow(checkedPieceBytes);
-    // These come first, so that they cover no bytes that have changed since the verification.
-    const checksums: number[] = [];
-    for (let at = 0; at < sizeBytes; at += memory.length) {
-      const piece = memory.subarray(0, sizeBytes - at);
-      checksums.push(crc32c(piece.subarray(0, readPiece(descriptor, piece, at))));
-      yield;
-    }
+    const checksums = yield* checksumsOf(request.descriptor, request.sizeBytes);
     openWhole(request.checked, () => {}); // The receiver makes this check of the header.
     yield* verifyRows(db, { decodes: false });
     // Only SQLite declares pages corrupt, and it names the cause.

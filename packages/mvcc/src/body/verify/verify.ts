@@ -88,7 +88,18 @@ function* verifyHistory(db: Connection, { decodes }: VerifyOptions): Slices<Scru
   return result;
 }
 
-type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null, number | null];
+export type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null, isLinked?: number];
+
+/** Verifies a row of `latest` that follows the key `after`. */
+export function verifyLatestRow(db: Connection, row: LatestRow, after: Uint8Array, needsChecksum: boolean): void {
+  const [key, seq, modRevision, createRevision, version, lease, checksum, isLinked = 1] = row;
+  if (!areBytes(key) || Buffer.compare(key, after) <= 0) throw inconsistency(db.name, "keys are out of order", after);
+  if (isLinked !== 1) throw inconsistency(db.name, "a key has lost its value", key);
+  const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
+  if (checksum === null ? needsChecksum : checksum !== latestChecksum(key, 0, key.length, numbers)) {
+    throw inconsistency(db.name, "an index entry does not match its checksum", key);
+  }
+}
 
 function* verifyLatest(db: Connection): Slices<void> {
   const needsChecksums = db.transaction(() => isConverted(db))();
@@ -102,16 +113,9 @@ function* verifyLatest(db: Connection): Slices<void> {
   yield* inSlices(db, rows, {
     position: () => [after],
     take: (row) => {
-      const [key, seq, modRevision, createRevision, version, lease, checksum, isLinked] = row as LatestRow;
-      if (!areBytes(key) || Buffer.compare(key, after) <= 0)
-        throw inconsistency(db.name, "keys are out of order", after);
-      if (isLinked !== 1) throw inconsistency(db.name, "a key has lost its value", key);
-      const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
-      if (checksum === null ? needsChecksums : checksum !== latestChecksum(key, 0, key.length, numbers)) {
-        throw inconsistency(db.name, "an index entry does not match its checksum", key);
-      }
-      after = key;
-      return key.length;
+      verifyLatestRow(db, row as LatestRow, after, needsChecksums);
+      [after] = row as LatestRow;
+      return after.length;
     },
   });
 }

@@ -1,0 +1,104 @@
+import { crc32c } from "@node-rs/crc32";
+import type { Revision, Span, SpanContext } from "@quorate/common";
+import { emptyHash } from "../body/read/hasher.js";
+import type { BodyJob, HashRequest } from "../body/jobs.js";
+import type { Buckets } from "../head/buckets.js";
+import type { Compactions } from "./compaction.js";
+import type { HashLock } from "./hash-lock.js";
+import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
+import type { HashKvResult, UsageOptions } from "../mvcc.js";
+import type { FileOwner } from "../owner/file-owner.js";
+import { checkReadable, type ReadBounds } from "../read/range.js";
+import type { Scheduler } from "./scheduler.js";
+import type { MvccTelemetry } from "./telemetry.js";
+
+type Parts = Readonly<{
+  store: { readonly bounds: ReadBounds; flush(): Promise<void> };
+  buckets: Buckets;
+  compactions: Compactions;
+  scheduler: Scheduler;
+  owner: FileOwner;
+  lock: HashLock;
+  telemetry: MvccTelemetry;
+}>;
+
+/** Hashes and usage reports. The store thread reads the whole history for them, in paced slices between the flushes. */
+export class Scans {
+  readonly #parts: Parts;
+  #lastId = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** @see `Mvcc.hashKv`. */
+  async hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
+    const { bounds } = this.#parts.store;
+    const { current, compacted } = bounds;
+    const upTo = revision === undefined || revision === 0 ? current : revision;
+    if (upTo < 0) return { hash: emptyHash(), compactRevision: compacted, hashRevision: upTo, revision: current };
+    // As in etcd, a remembered hash answers even when its revision has been compacted since; and it is looked up by the number asked
+    // for, so that "the newest" (0) never finds one, but that of a compaction to 0.
+    const asked = revision ?? (0 as Revision);
+    const stored = this.#parts.compactions.hashAt(asked);
+    if (stored !== undefined) {
+      return { hash: stored.hash, compactRevision: stored.previous, hashRevision: asked, revision: current };
+    }
+    checkReadable(upTo, bounds);
+    const hash = await this.#ofRows(upTo, compacted, parent);
+    return { hash, compactRevision: compacted, hashRevision: upTo, revision: current };
+  }
+
+  /** @see `Mvcc.hash`. */
+  async hash(parent?: SpanContext): Promise<number> {
+    const tables = this.#parts.buckets.content();
+    const { current, compacted } = this.#parts.store.bounds;
+    return crc32c(tables, await this.#ofRows(current, compacted, parent));
+  }
+
+  /** @param flushedRevision compactions beyond it wait, because they would remove rows that count as live. */
+  async usage(query: UsageQuery, flushedRevision: number, { signal, onProgress }: UsageOptions): Promise<UsageReport> {
+    const release = this.#parts.owner.hold({ kind: "reader", revision: flushedRevision });
+    const id = ++this.#lastId;
+    // A view would take its whole buffer to the thread.
+    const first = { ...query, prefix: new Uint8Array(query.prefix) };
+    let progress: number | undefined;
+    const nextJob = (): BodyJob =>
+      signal?.aborted
+        ? { kind: "end-usage", id }
+        : { kind: "usage", id, query: progress === undefined ? first : undefined };
+    const scanning = this.#parts.scheduler.runUntil(nextJob, ({ usage }) => {
+      if (typeof usage !== "number") return true;
+      progress = Math.max(progress ?? 0, usage);
+      onProgress?.(progress);
+      return false;
+    });
+    const { usage } = await scanning.finally(release);
+    if (typeof usage !== "object") throw signal?.reason;
+    return usage;
+  }
+
+  async #ofRows(upTo: Revision, compacted: Revision | undefined, parent: SpanContext | undefined): Promise<number> {
+    const { store, owner, scheduler, compactions, lock, telemetry } = this.#parts;
+    const claim = { kind: "reader", revision: compacted ?? 0 } as const;
+    const release = owner.hold(claim);
+    let span: Span | undefined;
+    const begin = (): HashRequest => {
+      span = telemetry.start("mvcc.hash", { "mvcc.revision": upTo }, { parent });
+      return { upTo, compacted, finished: compactions.finished, isCompaction: false };
+    };
+    const nextJob = () => lock.nextJob(claim, begin);
+    try {
+      await store.flush();
+      const result = await scheduler.runUntil(nextJob, ({ hash }) => hash !== undefined);
+      telemetry.end(span, result);
+      return result.hash as number;
+    } catch (error) {
+      telemetry.fail(span, error as Error);
+      throw error;
+    } finally {
+      lock.release(claim);
+      release(); // This wakes the scheduler, for the next hash too.
+    }
+  }
+}

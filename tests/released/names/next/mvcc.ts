@@ -1,8 +1,0 @@
-export type {
-  HistoryReader,
-  HistoryRetention,
-} from "@quorate/mvcc";
-export type {
-  CopyOptions,
-  CopyPurpose,
-} from "@quorate/mvcc";

@@ -1,13 +1,15 @@
 #!/bin/sh
 # Sets up, builds and runs the checks that need nothing but Node, and ends with a count.
-# Without an argument: house rules, types and the quick tests. With "long": the tests that those leave out.
+# Without an argument: house rules, types and the quick tests. With "heavy": the heavy ones too. With "long": the tests that those leave out.
 set -eu
 cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1 QUORATE_TESTS="${1:-quick}"
+export QUORATE_HEAVY=skip
+[ "$QUORATE_TESTS" != heavy ] || QUORATE_TESTS=quick QUORATE_HEAVY=run
 case $QUORATE_TESTS in
   quick) steps="test:scripts tidy unused check:scripts check:exports docs:check check test:packages" ;;
   long) steps="test:packages" ;;
-  *) echo "usage: npm test, or npm run test:long" >&2; exit 2 ;;
+  *) echo "usage: npm test [-- heavy], or npm run test:long" >&2; exit 2 ;;
 esac
 sh scripts/setup.sh
 log=$(mktemp)
@@ -24,5 +26,6 @@ failed=$(grep -c '^FAILED: pnpm run ' "$log" || true)
 [ "$2" -le "$failed" ] || failed=$2
 [ "$failed" -eq 0 ] || node scripts/ci/quote-failures.mjs "$log"
 [ "$QUORATE_TESTS" = long ] || printf '\nThe long suites were not run: npm run test:long\n'
+[ "$QUORATE_TESTS $QUORATE_HEAVY" != "quick skip" ] || echo "Nor were the heavy ones: npm test -- heavy"
 echo "total: $1 passed, $failed failed, $3 skipped"
 [ "$failed" -eq 0 ]

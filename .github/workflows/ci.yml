@@ -30,7 +30,7 @@ jobs:
           package-manager-cache: false
       - name: Fetch etcd's Raft test scripts
         run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
-      - run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test
+      - run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test -- heavy
 
   # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, systemd) cannot run here.
   nightly:

@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defaultExclude } from "vitest/config";
+import { heavyTests } from "./heavy-tests.mjs";
 
 /** Only a test that hangs reaches this limit, however busy the machine is. */
 const hangMs = 600_000;
@@ -12,6 +13,12 @@ const mode = process.env.QUORATE_TESTS;
 const runsShortened = /"fast-check"|QUORATE_TESTS/;
 /** Such a file replaces modules or global state, or measures the memory of its process. */
 const needsOwnProcess = /vi\.(mock|resetModules|stubGlobal)\(|setGlobal|memoryUsage|process\.env\.\w+ = /;
+
+function skippedHeavyFiles() {
+  if (process.env.QUORATE_HEAVY !== "skip") return [];
+  const directory = process.cwd().split("/").slice(-2).join("/");
+  return (heavyTests[directory] ?? []).map((pattern) => `test/**/${pattern}.test.{ts,mjs}`);
+}
 
 /** @param {RegExp} pattern */
 function testFilesWith(pattern) {
@@ -34,7 +41,7 @@ export function sharedConfig({ long = [], exclude = defaultExclude, ...own } = {
     passWithNoTests: mode === (long.length > 0 ? "quick" : "long"),
     restoreMocks: true,
     unstubEnvs: true,
-    exclude: mode === "quick" ? [...exclude, ...long] : exclude,
+    exclude: mode === "quick" ? [...exclude, ...long, ...skippedHeavyFiles()] : exclude,
     ...(mode === "long" && { include: [...long, ...testFilesWith(runsShortened)] }),
     ...own,
   };

@@ -1,8 +1,11 @@
-// Builds a release of etcd, 3.5 or later, from its Go modules.
+// Builds a release of etcd, 3.5 or later, from its Go modules. As a command: build-etcd.ts VERSION DIRECTORY
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+
+/** The etcd that tests and benchmarks compare with. */
+export const referenceRelease = "3.7.5";
 
 /** The server's module has no command that can be built outside etcd's repository. */
 const serverMain = `package main
@@ -17,9 +20,16 @@ func main() { etcdmain.Main(os.Args) }
 `;
 const packages = { etcd: ".", etcdctl: "go.etcd.io/etcd/etcdctl/v3", etcdutl: "go.etcd.io/etcd/etcdutl/v3" };
 
-/** Builds those of `etcd`, `etcdctl` and `etcdutl` that `directory` does not have. @throws if Go fails. */
-export function buildEtcd(release: string, directory: string): void {
-  const missing = Object.entries(packages).filter(([name]) => !existsSync(join(directory, name)));
+/** Builds the reference release once for all suites. @returns the path of its `etcd`. */
+export function buildReference(): string {
+  const directory = join(import.meta.dirname, `../../node_modules/.cache/etcd-${referenceRelease}`);
+  buildEtcd(referenceRelease, directory);
+  return join(directory, "etcd");
+}
+
+/** Builds `etcd`, `etcdctl` and `etcdutl`. Those that `directory` has are kept, unless `replaces`. @throws if Go fails. */
+export function buildEtcd(release: string, directory: string, { replaces = false } = {}): void {
+  const missing = Object.entries(packages).filter(([name]) => replaces || !existsSync(join(directory, name)));
   if (missing.length === 0) return;
   mkdirSync(directory, { recursive: true });
   const source = mkdtempSync(join(tmpdir(), "etcd-source-"));
@@ -29,10 +39,19 @@ export function buildEtcd(release: string, directory: string): void {
     writeFileSync(join(source, "main.go"), serverMain);
     for (const [name, path] of missing) {
       console.log(`building ${name} ${release}`);
-      const words = ["build", "-mod=mod", "-ldflags=-s -w", "-o", join(directory, name), path];
+      const words = ["build", "-mod=mod", "-ldflags=-s -w", "-o", resolve(directory, name), path];
       execFileSync("go", words, { cwd: source, env: { ...process.env, CGO_ENABLED: "0" }, stdio: "pipe" });
     }
   } finally {
     rmSync(source, { recursive: true, force: true });
+  }
+}
+
+if (import.meta.main) {
+  const [release, directory] = process.argv.slice(2);
+  if (release && directory) buildEtcd(release, directory, { replaces: true });
+  else {
+    console.error(`expected a version and a directory, such as: ${referenceRelease} /tmp/etcd`);
+    process.exitCode = 2;
   }
 }

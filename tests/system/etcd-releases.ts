@@ -4,10 +4,10 @@
 import { spawnSync } from "node:child_process";
 import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { buildEtcd } from "../../scripts/ci/build-etcd.ts";
+import { buildEtcd, referenceRelease } from "../../scripts/ci/build-etcd.ts";
 
 /** Between them, they are on both sides of each row of decision 0039. Go cannot fetch 3.4 as a module. */
-const releases = ["installed", "3.5.16", "3.5.37", "3.6.5", "3.6.18", "3.7.4"];
+const releases = ["installed", "3.5.16", "3.5.37", "3.6.5", "3.6.18", referenceRelease];
 const repository = join(import.meta.dirname, "../..");
 
 const { values, positionals } = parseArgs({

@@ -1,11 +1,9 @@
 import { execFile, execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { memberBinary } from "@quorate/tests-harness";
 import { hangMs } from "./connection.js";
 
-const etcdRelease = "3.7.5";
 const root = new URL("../../../", import.meta.url);
 
 /** The releases from which a cluster is upgraded, by commit, because a clone may have no tags. */
@@ -18,15 +16,11 @@ export async function findEtcd(): Promise<string> {
   if (named) {
     const version = execFileSync(named, ["--version"], { encoding: "utf8" }).split("\n")[0];
     if (version?.startsWith("etcd Version: 3.7.")) return named;
-    console.log(`PEER_ETCD is not an etcd 3.7 (${version}); using etcd ${etcdRelease} instead`);
+    console.log(`PEER_ETCD is not an etcd 3.7 (${version}); building one instead`);
   }
-  const directory = fileURLToPath(new URL(`node_modules/.cache/etcd-${etcdRelease}`, root));
   // Node runs the scripts uncompiled, so they are not part of this package's build.
-  const script: { buildEtcd(release: string, directory: string): void } = await import(
-    new URL("scripts/ci/build-etcd.ts", root).href
-  );
-  script.buildEtcd(etcdRelease, directory);
-  return join(directory, "etcd");
+  const script: { buildReference(): string } = await import(new URL("scripts/ci/build-etcd.ts", root).href);
+  return script.buildReference();
 }
 
 /** @throws if the program fails, with its output. */

@@ -1,4 +1,5 @@
 import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } from "@quorate/common";
+import { hasForeignLog } from "@quorate/mvcc/internal";
 import { buildOwnDatabase } from "./build-own-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { checkDigest, openDatabaseFile } from "./database-file.js";
@@ -6,7 +7,7 @@ import { checkStorageVersion, type EtcdDatabase, readMeta } from "./etcd-databas
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
-import { checkStructure, lacksCompanion, lockSource, readablePath } from "./snapshot-source.js";
+import { checkStructure, foreignLogAdvice, lacksCompanion, lockSource, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -47,6 +48,10 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
     if (!options.skipsDigest) checkDigest(snapshot);
     unlock = lockSource(snapshot);
     const mayBeStale = lacksCompanion(snapshot);
+    if (hasForeignLog(snapshot)) {
+      const fields = { path: `${snapshot}-wal`, advice: foreignLogAdvice };
+      ports.logger.warn("ignored a SQLite log that belongs to another state of the database", fields);
+    }
     const at = readablePath(snapshot, () => paths.scratch);
     if (options.skipsDigest) checkStructure(snapshot, at);
     const source = openDatabaseFile(at);

@@ -7,6 +7,9 @@ import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { isOpenInSqlite, lockEtcd } from "./member-locks.js";
 
+export const foreignLogAdvice =
+  "the database and its -wal file were copied at different times; if the member still exists, stop it and copy both again";
+
 /**
  * A path at which a database file can be opened. SQLite creates companion files beside a database
  * even to read it, so one of ours in a read-only place is copied, with its `-wal` file. One whose `-wal`
@@ -45,9 +48,11 @@ function isWritable(directory: string): boolean {
  */
 export function checkStructure(path: string, at: string): void {
   if (isOwnDatabase(at)) {
-    const advice = lacksCompanion(path)
-      ? `; if it is a copy of member/snap/db, copy db-wal to ${path}-wal as well`
-      : "";
+    const advice = hasForeignLog(path)
+      ? `; ${foreignLogAdvice}`
+      : lacksCompanion(path)
+        ? `; if it is a copy of member/snap/db, copy db-wal to ${path}-wal as well`
+        : "";
     const [damage] = damageOf(path, at);
     if (damage !== undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: damage + advice });
     return;
@@ -90,6 +95,6 @@ export function lacksCompanion(path: string): boolean {
   return (
     isOwnDatabase(path) &&
     !endsWithDigest(path) &&
-    ((statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0 || hasForeignLog(path))
+    (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0
   );
 }

@@ -94,15 +94,22 @@ describe.each([
   });
 });
 
-it("judges a log without new stamps, as 0.3.0 writes it, by the applied index", async () => {
+it.each([
+  ["applied_index", 1],
+  ["history_rows", -1],
+  ["finished_plus_one", 1],
+])("judges a log without new stamps, as 0.3.0 writes it, by %s", async (name, step) => {
   const store = await running(1);
+  await compactFully(store, store.revision);
   await store.close();
   const db = new Database(store.mirrorPlace.path);
-  const apply = db.prepare("UPDATE meta SET value = value + 1 WHERE name = 'applied_index'");
+  const apply = db.prepare("UPDATE meta SET value = value + ? WHERE name = ?").bind(step, name);
   apply.run();
   const early = imageOf(store);
   apply.run();
+  const late = imageOf(store);
   db.close();
+  expect(hasForeignLog(place({ ...late, db: imageOf(store).db }))).toBe(false);
   expect([early, { ...early, db: imageOf(store).db }].map(place).map(hasForeignLog)).toEqual([false, true]);
 });
 

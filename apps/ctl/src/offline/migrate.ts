@@ -1,5 +1,7 @@
+import type { Logger } from "@quorate/common";
 import { memberPaths, readMeta } from "@quorate/datadir";
 import { changeBuckets } from "@quorate/mvcc";
+import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { readDatabase } from "./readable-file.js";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
@@ -37,18 +39,21 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
     }
     const { database } = memberPaths(context.flags["data-dir"]);
     const waiting = { world: context.world, timeoutMs: waitMs(context), etcdPanic: "logged" } as const;
-    const change = await withFileFailures(() => whenFree(database, waiting, () => setVersion(database, `${target}.0`)));
     const log = consoleLog(context.world);
+    const change = await withFileFailures(() =>
+      whenFree(database, waiting, () => setVersion(database, `${target}.0`, log)),
+    );
     if (change === "none") log.info("storage version up-to-date", { "storage-version": target });
     else log.info("updated storage version", { "new-storage-version": `${target}.0` });
     return undefined;
   },
 });
 
-function setVersion(path: string, version: string): "none" | "changed" {
+function setVersion(path: string, version: string, log: Logger): "none" | "changed" {
   const [kind, present = "3.5.0"] = readDatabase(path, (file) => [file.kind, readMeta(file).storageVersion] as const);
   if (kind === "etcd") throw new CommandFailure(ExitCode.Error, `${path} is etcd's own: use the etcdutl of that etcd`);
   if (present === version) return "none";
+  setForeignLogAside(path, log);
   changeBuckets(path, [{ bucket: "meta", key: "storageVersion", value: Buffer.from(version) }]);
   return "changed";
 }

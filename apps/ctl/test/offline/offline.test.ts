@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { silentLogger } from "@quorate/common";
 import { checkDigest, openDatabaseFile, readEtcdLog, writeEtcdLog } from "@quorate/datadir";
+import { openKeyValueStore } from "@quorate/mvcc";
 import { InternalRaftRequest } from "@quorate/proto";
 import { lockDirectory } from "@quorate/wal";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -207,4 +208,43 @@ describe("etcdutl", () => {
     expect(await runOffline(...argv)).toEqual({ exitCode: 1, stdout: "", stderr: `Error: ${message}\n`, log: [] });
     expect(existsSync("new")).toBe(false);
   });
+});
+
+describe("a database beside the db-wal of an older state", () => {
+  const warning = "warn ignored a SQLite log that belongs to another state of the database";
+  const revisionOf = async (path: string): Promise<number> =>
+    JSON.parse((await runOffline("snapshot", "status", path, "-w", "json")).stdout).revision;
+
+  /** The log ends at revision 582, and the database at 584. */
+  async function copyInTwoPasses() {
+    const dataDir = await restore();
+    const path = `${dataDir}/member/snap/db`;
+    const store = openKeyValueStore(path, { storeThread: false });
+    await store.put("a", "1");
+    const staleLog = readFileSync(`${path}-wal`);
+    for (const key of ["b", "c"]) await store.put(key, "2");
+    await store.close();
+    writeFileSync(`${path}-wal`, staleLog);
+    return { dataDir, path, staleLog };
+  }
+
+  it("is read and restored without that log, and both files stay unchanged", async () => {
+    const { path, staleLog } = await copyInTwoPasses();
+    const [database, target] = [readFileSync(path), `${directory}/again`];
+    expect(await revisionOf(path)).toBe(584);
+    const { log } = await runOffline("snapshot", "restore", path, "--skip-hash-check", "--data-dir", target);
+    expect(log.filter((line) => line.startsWith("warn"))).toEqual([warning]);
+    expect(await revisionOf(`${target}/member/snap/db`)).toBe(584);
+    expect([readFileSync(path).equals(database), readFileSync(`${path}-wal`).equals(staleLog)]).toEqual([true, true]);
+  });
+
+  it.each([["migrate", "--target-version=3.6"], ["defrag"]])(
+    "has the log set aside by %s, with a warning",
+    async (...words) => {
+      const { dataDir, path, staleLog } = await copyInTwoPasses();
+      expect((await runOffline(...words, "--data-dir", dataDir)).log).toContain(warning);
+      expect(readFileSync(`${path}-wal.foreign`).equals(staleLog)).toBe(true);
+      expect(await revisionOf(path)).toBe(584);
+    },
+  );
 });

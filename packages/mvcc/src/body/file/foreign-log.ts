@@ -38,9 +38,8 @@ export function hasForeignLog(path: string): boolean {
     if (own === undefined) return false; // The log completes a new file, or repairs a torn page.
     if (header.readUInt16BE(journalModeAt) === 0x0101) return true;
     let isForeign = false;
-    for (const { stamp, previousStamp, appliedIndex } of committedStates(log)) {
-      // Releases up to 0.3.0 leave the stamps as they are.
-      if ([stamp, previousStamp].includes(own.stamp) && appliedIndex >= own.appliedIndex) return false;
+    for (const state of committedStates(log)) {
+      if ([state.stamp, state.previousStamp].includes(own.stamp) && hasReached(state, own)) return false;
       isForeign = true;
     }
     return isForeign;
@@ -49,6 +48,14 @@ export function hasForeignLog(path: string): boolean {
   } finally {
     for (const file of files) closeSync(file);
   }
+}
+
+/** Releases up to 0.3.0 leave the stamps as they are. Between two entries, only a compaction moves these numbers. */
+function hasReached(log: BodyState, file: BodyState): boolean {
+  if (log.appliedIndex !== file.appliedIndex) return log.appliedIndex > file.appliedIndex;
+  return (
+    log.finishedPlusOne >= file.finishedPlusOne && log.lastSeq - log.historyRows >= file.lastSeq - file.historyRows
+  );
 }
 
 /** @see https://sqlite.org/fileformat2.html#walformat */

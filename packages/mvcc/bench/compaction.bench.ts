@@ -11,14 +11,14 @@ import { DataGenerator, type ValueKind } from "@quorate/tests-data";
 const [root = ".", keys = "10000", overwrites = "0.5", kind = "random", order = "random"] = process.argv.slice(2);
 const [warmCycles, cycles, checkpointsPerCycle] = [2, 3, 5];
 
-/** Megabytes written, write operations, and CPU milliseconds. */
+/** Megabytes written, write operations, CPU milliseconds, and elapsed milliseconds. */
 function counters(): number[] {
   const { dev } = statSync(root);
   const stat = readFileSync(`/sys/dev/block/${(dev >> 8) & 0xfff}:${dev & 0xff}/stat`, "utf8")
     .trim()
     .split(/\s+/);
   const { user, system } = process.cpuUsage();
-  return [(Number(stat[6]) * 512) / 1e6, Number(stat[4]), (user + system) / 1000];
+  return [(Number(stat[6]) * 512) / 1e6, Number(stat[4]), (user + system) / 1000, performance.now()];
 }
 
 async function measure(name: string, options: Partial<MvccOptions>): Promise<void> {
@@ -36,7 +36,7 @@ async function measure(name: string, options: Partial<MvccOptions>): Promise<voi
   const put = (n: number) =>
     apply((one) => one.put({ key: Buffer.from(`/pods/${n}`), value: data.pick(values), lease: undefined }));
   for (let n = 0; n < Number(keys); n++) put(n);
-  const sums = { writes: [0, 0, 0], compaction: [0, 0, 0] };
+  const sums = { writes: [0, 0, 0, 0], compaction: [0, 0, 0, 0] };
   for (let cycle = -warmCycles; cycle < cycles; cycle++) {
     let [last, next] = [counters(), 0];
     const charge = async (phase: keyof typeof sums): Promise<void> => {
@@ -56,10 +56,11 @@ async function measure(name: string, options: Partial<MvccOptions>): Promise<voi
     await charge("compaction");
   }
   const phases = Object.entries(sums).map(([phase, sum]) => `${phase} ${sum.map(Math.round).join(" / ")}`);
-  console.log(`${name}: ${phases.join(", ")} (MB / operations / CPU ms); ${JSON.stringify(store.size())}`);
+  console.log(`${name}: ${phases.join(", ")} (MB / operations / CPU ms / ms); ${JSON.stringify(store.size())}`);
   await store.close();
   rmSync(directory, { recursive: true });
 }
 
 await measure("in place", { compactionRewriteBytes: Number.MAX_SAFE_INTEGER });
 await measure("rewrite", { compactionRewriteBytes: 0 });
+await measure("as the store chooses", {});

@@ -1,3 +1,4 @@
+import { countBefore } from "../record/count-before.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 
 /** What is ordered: something with a key. */
@@ -64,14 +65,7 @@ export class KeyOrder<Entry extends OrderedKey> {
 
   /** The last block that begins at or before the key; the first one when none does. */
   #blockOf(key: string): number {
-    let low = 0;
-    let high = this.#blocks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (((this.#blocks[middle] as Block<Entry>).entries[0] as Entry).key <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return Math.max(0, countBefore(this.#blocks, ({ entries }) => (entries[0]?.key ?? "") <= key) - 1);
   }
 
   #cut(place: number): void {
@@ -127,12 +121,5 @@ function changeWithin(entries: readonly OrderedKey[], span: TextSpan): number {
 
 /** The first place whose key is not below `key`. */
 function lowerBound(entries: readonly OrderedKey[], key: string): number {
-  let low = 0;
-  let high = entries.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((entries[middle] as OrderedKey).key < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countBefore(entries, (entry) => entry.key < key);
 }

@@ -56,7 +56,7 @@ export class IndexSearch implements HistorySearch {
 
   read(from: Revision, limits: Omit<HistoryLimits, "range">): HistoryBatch {
     assert(this.step() === "found" && from >= this.#from && from < this.end, "a search is read where it has looked");
-    const firstSeq = from === this.#from ? this.#firstSeq : this.#seqOf(from);
+    const firstSeq = from === this.#from ? this.#firstSeq : this.#store.view.seqOf(from);
     const seqs = this.#seqs.filter((seq) => seq >= firstSeq);
     return collectBatch(changesAt(this.#store, seqs, this.#span), (this.end - 1) as Revision, limits);
   }
@@ -69,8 +69,8 @@ export class IndexSearch implements HistorySearch {
   *#search(): Steps<boolean> {
     const { head, view } = this.#store;
     if (isEmptySpan(this.#span)) return true;
-    this.#firstSeq = this.#seqOf(this.#from);
-    this.#endSeq = this.#seqOf(this.end);
+    this.#firstSeq = this.#store.view.seqOf(this.#from);
+    this.#endSeq = this.#store.view.seqOf(this.end);
     if (this.#workMax <= 0 || view.body.count(this.#span) > this.#workMax) return false;
     yield* head.order();
     for (let rest = this.#searchBuffer(this.#span); rest !== undefined; rest = this.#searchBuffer(rest)) yield;
@@ -177,11 +177,5 @@ export class IndexSearch implements HistorySearch {
       this.end = row.revision as Revision;
       return;
     }
-  }
-
-  #seqOf(revision: Revision): number {
-    const { head, view } = this.#store;
-    if (revision <= view.body.revision) return view.body.seqOf(revision);
-    return head.changesFrom(revision).next().value?.seq ?? head.active.state.lastSeq + 1;
   }
 }

@@ -12,13 +12,11 @@ export class PinnedRevision implements RevisionReader {
   readonly #firstSeq: number;
 
   constructor(store: RevisionHost, revision: Revision, hasPrevious: boolean) {
-    const { view, head } = store;
     this.#store = store;
     this.#revision = revision;
     this.hasPrevious = hasPrevious;
     this.close = store.pin((revision - 1) as Revision);
-    const inHead = revision > view.body.revision ? head.changesFrom(revision).next().value : undefined;
-    this.#firstSeq = inHead?.seq ?? view.body.seqOf(revision);
+    this.#firstSeq = store.view.seqOf(revision);
   }
 
   *changes(first: number, last: number): Generator<Change & { seq: number }> {

@@ -61,6 +61,12 @@ export class ReadView {
     return found?.version === 0 ? undefined : found;
   }
 
+  /** The first `seq` at or after a revision, or the next one that will be given away. */
+  seqOf(revision: Revision): number {
+    if (revision <= this.body.revision) return this.body.seqOf(revision);
+    return this.#head.changesFrom(revision).next().value?.seq ?? this.#head.active.state.lastSeq + 1;
+  }
+
   /** The record of a key that was found just now. */
   recordOf(found: Pick<FoundKey, "seq" | "record">): Uint8Array {
     return found.record ?? this.#head.change(found.seq)?.record ?? this.body.record(found.seq);

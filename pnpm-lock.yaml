@@ -794,6 +794,9 @@ importers:
 
   tests/sim:
     dependencies:
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../../packages/backup
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client

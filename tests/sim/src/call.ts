@@ -1,4 +1,4 @@
-import { assert } from "@quorate/common";
+import { assert, type Span } from "@quorate/common";
 import { type CallKind, Code, emptyMetadata, Metadata, type PeerInfo, type Status } from "@quorate/transport";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import type { SlowReader } from "./slow-reader.js";
@@ -26,7 +26,7 @@ abstract class CallBase {
   readonly metadata: Metadata;
   readonly peer: PeerInfo;
   readonly deadlineMs = undefined;
-  readonly span = undefined;
+  span: Span | undefined;
   context: unknown = undefined;
   /** As the observer of the transport. */
   onEnded: ((status: Status) => void) | undefined;

@@ -12,6 +12,7 @@ pnpm sim --minutes M [--from N] searches for M minutes, from a random seed or fr
 pnpm sim --seeds K [--from N]   searches K seeds
 pnpm sim --plan FILE [--trace]  lives through a plan that a failure has left behind
   --plant NAME                  with a bug planted on purpose: has to fail
+  --coverage                    fails unless the runs reach enough lines of the store and the features
   --no-members                  without changes of the members
   --no-shrink                   leaves a failing run as long as it is`;
 
@@ -23,6 +24,7 @@ const { values } = parseArgs({
     from: { type: "string" },
     plan: { type: "string" },
     plant: { type: "string" },
+    coverage: { type: "boolean" },
     trace: { type: "boolean" },
     "no-members": { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -33,10 +35,14 @@ const { values } = parseArgs({
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.help === true) say(usage);
-else process.exitCode = await main();
+else {
+  checkNodeVersion("The simulation");
+  const report = values.coverage === true ? await (await import("./coverage.js")).startCoverage(say) : undefined;
+  process.exitCode = await main();
+  if ((await report?.()) === false) process.exitCode ||= 1;
+}
 
 async function main(): Promise<number> {
-  checkNodeVersion("The simulation");
   const { plant, plants } = await import("./plants.js");
   // Everything that loads code with a planted bug comes after this.
   const isPlanted = values.plant === undefined ? undefined : plant(values.plant);

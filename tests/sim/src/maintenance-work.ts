@@ -56,6 +56,8 @@ export function makeMaintenanceSteps(seed: number, faultsMs: number): Step[] {
 /** An operator who copies, verifies and inspects the members. A copy verifies itself, so a wrong overlap shows as corruption. */
 export class MaintenanceWork {
   readonly counts = { ...noOverlaps };
+  /** Those that clients have received whole, without their digests. */
+  readonly snapshots: Uint8Array[] = [];
   readonly #world: SimWorld;
 
   constructor(world: SimWorld) {
@@ -124,7 +126,10 @@ export class MaintenanceWork {
       message: (bytes) => blobs.push(SnapshotResponse.decode(bytes).blob),
       ended: (status) => {
         const digest = blobs.pop() ?? empty;
-        if (status?.code === Code.OK && !createHash("sha256").update(Buffer.concat(blobs)).digest().equals(digest)) {
+        if (status?.code !== Code.OK) return;
+        const snapshot = Buffer.concat(blobs);
+        this.snapshots.push(snapshot);
+        if (!createHash("sha256").update(snapshot).digest().equals(digest)) {
           throw new SimFailure("snapshots are whole", `that of ${at} does not match its digest`);
         }
       },

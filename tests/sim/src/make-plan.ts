@@ -102,12 +102,14 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   steps.push(...corruptions);
   const hasMaintenance = options.hasMaintenance === true && mixed.length > 0;
   if (hasMaintenance) steps.push(...makeMaintenanceSteps(seed, faultsMs));
+  const hasOldFormat = hasMaintenance && corruptions.length === 0 && disks !== "alone" && seed % 2 === 1;
+  if (hasOldFormat) steps.push({ atMs: faultsMs / 2, who: "world", action: { kind: "stop", member: 0, downMs: 200 } });
   steps.sort((a, b) => a.atMs - b.atMs);
   const extras: Partial<Setting> = {
     ...(rooms.length > 0 ? { hasGuests: true } : {}),
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
     ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009, hasFlood: true } : {}),
-    ...(hasMaintenance ? { hasMaintenance } : {}),
+    ...(hasMaintenance ? { hasMaintenance, hasBackup: seed % 3 > 0, hasOldFormat } : {}),
     ...(corruptions.length > 0 ? { hasCorruption: true } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };

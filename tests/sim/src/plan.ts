@@ -123,6 +123,10 @@ export type Setting = Readonly<{
   hasCorruption?: boolean | undefined;
   /** The stores run their copies and scrubs in slices, and an operator keeps them busy. */
   hasMaintenance?: boolean | undefined;
+  /** The members upload a continuous backup. */
+  hasBackup?: boolean | undefined;
+  /** The first member accepts only data format 1 until it is restarted, so the records are converted during the run. */
+  hasOldFormat?: boolean | undefined;
 }>;
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { checkHistory } from "@quorate/testkit";
 import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
@@ -10,6 +13,7 @@ import { OperationLog } from "./operation-log.js";
 import { PastStates } from "./past-states.js";
 import type { Plan } from "./plan.js";
 import { ProgressCheck } from "./progress-check.js";
+import { checkRestored } from "./restored-snapshot.js";
 import { SimFailure } from "./sim-failure.js";
 import { RoomWork } from "./room-work.js";
 import { SimWorld } from "./sim-world.js";
@@ -45,6 +49,9 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Requests that passed the queued requests of a flooding client. */
     readsPassed: number;
     writesPassed: number;
+    /** Snapshots and continuous backups that were restored and compared with the cluster. */
+    restoredSnapshots: number;
+    restoredBackups: number;
     /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
     volumeFaults?: number;
     joins?: number;
@@ -83,6 +90,7 @@ class Run {
   readonly #maintenance: MaintenanceWork;
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
+  readonly #restored = { restoredSnapshots: 0, restoredBackups: 0 };
   #rejected: unknown;
 
   constructor(plan: Plan, trace: Trace) {
@@ -123,12 +131,13 @@ class Run {
       await this.#suffer();
       await this.#converge();
       this.#checkEnd();
+      if (this.#plan.setting.hasMaintenance === true) await this.#checkRestores();
     } catch (error) {
       // What was rejected came first: a start that has failed would only show as a wait in vain.
       failure = this.#failureOf(this.#rejected ?? error);
     } finally {
       process.off("unhandledRejection", reject);
-      await this.#world.cluster.dispose();
+      await this.#world.cluster.dispose().finally(this.#world.archive?.close);
     }
     if (failure !== undefined) this.#world.note(`failed: ${failure.rule}: ${failure.text}`);
     const counts = this.#counts();
@@ -170,6 +179,7 @@ class Run {
   async #converge(): Promise<void> {
     const { cluster } = this.#world;
     this.#world.note("the troubles are over");
+    if (this.#world.archive !== undefined) this.#world.archive.isFailing = false;
     await this.#nemesis.end();
     let limitMs = this.#world.nowMs() + convergenceMs;
     const within = async (what: string, isSo: () => boolean): Promise<void> => {
@@ -199,6 +209,8 @@ class Run {
     if (this.#plan.setting.hasMaintenance === true) {
       limitMs += 2 * convergenceMs; // A slow reader may delay a compaction by 30 s.
       await within("maintenance does not end", () => this.#maintenance.isIdle());
+      const openSpans = () => cluster.running.flatMap((id) => [...(cluster.get(id).tracer?.open.values() ?? [])]);
+      await within("a span of the store does not end", () => !openSpans().some((name) => name.startsWith("mvcc.")));
     }
     const isLevel = (): boolean =>
       new Set(cluster.running.map((id) => this.#member(id).state.mvcc.applied.index)).size === 1;
@@ -283,6 +295,30 @@ class Run {
     }
   }
 
+  async #checkRestores(): Promise<void> {
+    const { archive, cluster, truth } = this.#world;
+    const directory = mkdtempSync(join(tmpdir(), "quorate-sim-restore-"));
+    try {
+      const history = { revisions: truth.revisions, past: new PastStates(truth.revisions) };
+      for (const snapshot of this.#maintenance.snapshots.slice(-2)) {
+        await checkRestored(snapshot, directory, history);
+        this.#restored.restoredSnapshots++;
+      }
+      if (archive === undefined) return;
+      for (let waitedMs = 0; !(await archive.has(truth.revision)); waitedMs += 500) {
+        if (waitedMs > convergenceMs) throw new SimFailure("converges", "the backup lacks the last revision");
+        await this.#advance(500);
+      }
+      const { hash } = await cluster.finished(
+        this.#member(cluster.running[0] as MemberId).state.mvcc.hashKv(undefined),
+      );
+      await archive.verify(directory, hash);
+      this.#restored.restoredBackups++;
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  }
+
   #member(id: MemberId): { state: { mvcc: Mvcc; lessor: Lessor } } {
     return this.#world.cluster.get(id).member;
   }
@@ -325,6 +361,7 @@ class Run {
       ...this.#mixed.counts,
       ...this.#flood.counts,
       ...this.#maintenance.counts,
+      ...this.#restored,
     };
   }
 }

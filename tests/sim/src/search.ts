@@ -32,6 +32,8 @@ const none: SearchCounts = {
   writesPassed: 0,
   exactResponses: 0,
   refusals: 0,
+  restoredSnapshots: 0,
+  restoredBackups: 0,
   ...noOverlaps,
 };
 

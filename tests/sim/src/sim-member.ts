@@ -8,11 +8,13 @@ import {
   type OpenPorts,
   openMember,
   silentObserver,
+  simulatedOptions,
 } from "@quorate/server";
 import type { MemberWorld, SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
 import type { SimStream, SimUnary } from "./call.js";
 import type { Setting } from "./plan.js";
+import { SimTracer } from "./sim-tracer.js";
 import type { Trace } from "./trace.js";
 import type { Truth } from "./truth.js";
 
@@ -36,6 +38,8 @@ export class RestartForRepair extends Error {}
 /** The process of one member, as the simulation handles it. */
 export class SimMember implements SimulatedProcess {
   readonly member: StartedMember;
+  /** Present if unary calls are traced. */
+  tracer: SimTracer | undefined;
   readonly #services = new GrpcServices({ borrowsMessages: true });
   /** Those that are open, or whose client has not read everything yet. */
   readonly #calls: Set<SimUnary | SimStream>;
@@ -117,6 +121,7 @@ export class SimMember implements SimulatedProcess {
     void member.removed.then(() => witness.removed(id));
     const process = new SimMember(member, calls, () => hasWriteFailed);
     if (options.slowRequestMs !== undefined) process.#recordingClock = world.clock;
+    if (ports.tracer instanceof SimTracer) process.tracer = ports.tracer;
     return process;
   }
 
@@ -143,6 +148,7 @@ export class SimMember implements SimulatedProcess {
 
   /** Hands a unary call to its handler. */
   unary(call: SimUnary, message: Uint8Array): void {
+    call.span = this.tracer?.startSpan(call.path);
     const clock = this.#recordingClock;
     if (clock !== undefined) {
       const startMs = clock.monotonicMs();
@@ -212,36 +218,15 @@ const plainPasswords = {
 const founder = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: [`http://10.0.0.${id}:2380`] });
 
 const memberDefaults: Omit<MemberOptions, "databasePath"> = {
+  ...simulatedOptions,
   name: "",
   identity: { member: 0n as MemberId, cluster: clusterId },
   initialMembers: [],
   clientURLs: [],
-  walDirectory: "/wal",
-  tickMs: 100,
-  electionTicks: 10,
-  isPreVoteOn: true,
-  requestTimeoutMs: 7000,
-  requestBytesMax: 1_572_864,
-  txnOperationsMax: 128,
-  quotaBytes: 2_147_483_648,
-  quotaShown: 2_147_483_648,
-  snapshotCount: 10_000,
-  catchUpEntries: 5000,
   segmentsKept: 0,
   segmentBytesMax: 16_384,
   slowApplyMs: 1_000_000,
-  watchProgressMs: 600_000,
   compactionBatchLimit: 5,
-  compactionSleepMs: 10,
-  // Simulated work takes no time, so the default budget would never interleave the steps of responses.
-  scheduling: { budgetMs: 0.4 },
-  unsafeNoSync: false,
-  hasLogThread: false,
-  hasStoreThread: false,
-  version: "3.7.1",
-  learnersMax: 1,
-  isReconfigStrict: true,
-  storageVersion: "3.7.0",
   auth: { takesCertificateNames: true },
 };
 

@@ -6,7 +6,9 @@ import type { Status } from "@quorate/transport";
 import { type Caller, type Client, type Ending, root, SimStream, SimUnary } from "./call.js";
 import { drawLimits } from "./drawn-limits.js";
 import type { Setting } from "./plan.js";
+import { SimArchive } from "./sim-archive.js";
 import { memberOptions, SimMember } from "./sim-member.js";
+import { SimTracer } from "./sim-tracer.js";
 import { type Pace, SlowReader } from "./slow-reader.js";
 import type { Trace } from "./trace.js";
 import { type LeaseJudge, Truth } from "./truth.js";
@@ -30,6 +32,7 @@ export class SimWorld {
   readonly truth: Truth;
   readonly trace: Trace;
   readonly setting: Setting;
+  readonly archive: SimArchive | undefined;
   /** For what clients draw while the run goes on. */
   readonly random: SimulatedRandom;
   /** Called for a member whose machine has lost its power by itself. */
@@ -53,6 +56,7 @@ export class SimWorld {
   }) {
     const { open = SimMember.open } = options;
     this.setting = options.setting;
+    this.archive = options.setting.hasBackup === true ? new SimArchive(options.seed) : undefined;
     this.trace = options.trace;
     this.truth = new Truth(options.leases);
     const witness = {
@@ -73,12 +77,10 @@ export class SimWorld {
         const known = this.#joiners.get(world.member);
         const options = memberOptions(this.setting, world.member, this.#founders);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
-        return open(
-          world,
-          { ...options, ...joining, ...this.#nextLimits(world.member) },
-          witness,
-          this.#storePorts(world),
-        );
+        return open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
+          ...this.#storePorts(world),
+          ...this.archive?.portsOf(world),
+        });
       },
       onDark: (member) => {
         this.connectionsLost(member);
@@ -259,10 +261,11 @@ export class SimWorld {
     };
   }
 
-  /** Makes the store run all its jobs as it does with threads, a slice at a time. */
+  /** Makes the store run all its jobs as it does with threads, a slice at a time. Half of these processes trace. */
   #storePorts({ clock }: MemberWorld): Partial<OpenPorts> & Pick<MvccPorts, "scheduleSlice" | "freeBytes"> {
     if (this.setting.hasMaintenance !== true) return {};
     return {
+      tracer: this.random.chance(0.5) ? new SimTracer() : undefined,
       scheduleSlice: (run) => void clock.after(this.random.pick([0, 5, 150]), run),
       measureFreeBytes: async () => 1e12,
       // Now and then a rewrite or the block file finds no space.
@@ -273,11 +276,12 @@ export class SimWorld {
   #nextLimits(member: MemberId): Partial<MemberOptions> {
     const { limitsSeed } = this.setting;
     if (limitsSeed === undefined) return {};
+    const isOld = this.setting.hasOldFormat === true && member === 1n && !this.#limitRandoms.has(member);
     const random = this.#limitRandoms.get(member) ?? new SimulatedRandom(limitsSeed + 1009 * Number(member % 65_536n));
     this.#limitRandoms.set(member, random);
     const limits = drawLimits(random, this.setting);
     this.note(`${member} starts with ${JSON.stringify(limits.memory)}`);
-    return limits;
+    return isOld ? { ...limits, dataFormatMax: 1 } : limits;
   }
 
   #client(at: MemberId, caller: Caller, pace: Pace | undefined): Client {

@@ -21,3 +21,11 @@ it("overlaps copies, scrubs, slow readers, compactions and defragmentations, and
   }
   expect(missing).toEqual([]);
 });
+
+it("restores snapshots and the continuous backup after faults, and repeats that exactly", async () => {
+  const plan = plans.find(({ setting }) => setting.hasBackup) ?? expect.fail("no plan has a backup");
+  const result = await runPlan(plan);
+  expect(result).toMatchObject({ failure: undefined, counts: { restoredBackups: 1 } });
+  expect(result.counts.restoredSnapshots).toBeGreaterThan(0);
+  expect(await runPlan(plan)).toEqual(result);
+});

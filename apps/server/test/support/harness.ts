@@ -22,6 +22,7 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "@quorate/transport";
+import { simulatedOptions } from "../../src/start/simulated-options.js";
 import {
   type CoreObserver,
   type MemoryGauge,
@@ -94,38 +95,13 @@ type Life = {
 
 /** What a member of a test is, but for the directory of its database. */
 export const defaultOptions: Omit<MemberOptions, "databasePath"> = {
+  ...simulatedOptions,
   name: "one",
   identity: { member: memberId, cluster: clusterId },
   initialMembers: [{ id: memberId, name: "one", peerURLs: ["http://localhost:2380"] }],
   clientURLs: ["http://localhost:2379"],
-  walDirectory: "/wal",
-  tickMs: 100,
-  electionTicks: 10,
-  isPreVoteOn: true,
-  requestTimeoutMs: 7000,
-  requestBytesMax: 1_572_864,
-  txnOperationsMax: 128,
-  quotaBytes: 2_147_483_648,
-  quotaShown: 2_147_483_648,
-  snapshotCount: 10_000,
-  catchUpEntries: 5000,
-  segmentsKept: 1,
-  segmentBytesMax: 65_536,
-  slowApplyMs: 100,
-  watchProgressMs: 600_000,
-  compactionBatchLimit: 1000,
-  compactionSleepMs: 10,
   // Allocating the default caches would take a third of the time of most tests.
   cacheBytes: 4_000_000,
-  // Simulated work takes no time, so the default budget would never interleave the steps of responses.
-  scheduling: { budgetMs: 0.4 },
-  unsafeNoSync: false,
-  hasLogThread: false,
-  hasStoreThread: false,
-  version: "3.7.1",
-  learnersMax: 1,
-  isReconfigStrict: true,
-  storageVersion: "3.7.0",
 };
 
 /**

@@ -57,6 +57,8 @@ func sendNoise(ctx context.Context, client *clientv3.Client, random *rand.Rand, 
 	switch *noiseRequest {
 	case "put":
 		err = write(ctx, client, random, value)
+	case "get":
+		_, err = client.Get(ctx, keyAt(random.Intn(*keys)))
 	case "delete":
 		_, err = client.Delete(ctx, "key/", all)
 	case "list":

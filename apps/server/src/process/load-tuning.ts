@@ -2,24 +2,22 @@ import process from "node:process";
 import { setFlagsFromString } from "node:v8";
 import type { Clock, Timer } from "@quorate/common";
 
-/**
- * `light`: the usual load of a control plane, under which optimizing code costs more than it saves.
- * `heavy`: throughput counts. `heavy-limited`: the same, but the compiler would take its CPU time from requests.
- */
-export type Load = "light" | "heavy" | "heavy-limited";
+/** `light` is the usual load of a control plane. Under a `heavy` one, throughput counts. */
+export type Load = "light" | "heavy";
 
 /** V8 complains about flags that it does not have. */
 const hasGrowthFactor = process.versions.v8.startsWith("13.6.");
 const hasThresholds = /^1[34]\.6\./.test(process.versions.v8);
 
-/** The middle column has V8's defaults. */
-const thresholds: Readonly<Record<string, Readonly<Record<Load, number>>>> = {
-  "invocation-count-for-maglev": { light: 1000, "heavy-limited": 400, heavy: 100 },
-  "invocation-count-for-turbofan": { light: 20_000, "heavy-limited": 3000, heavy: 1000 },
-  "minimum-invocations-after-ic-update": { light: 500, "heavy-limited": 500, heavy: 100 },
+/** The calls of a function after which each compiler optimizes it. `light` has V8's defaults. */
+const thresholds = {
+  heavy: { maglev: 100, turbofan: 1000 },
+  light: { maglev: 400, turbofan: 3000 },
+  // Without a spare core, the compiler takes its CPU time from requests.
+  limited: { maglev: 400, turbofan: 20_000 },
 };
 
-const lookEveryMs = 250;
+const lookEveryMs = 500;
 /** V8 rejects code that is cached after a flag has changed, so this is later than `run-bundled.ts` saves it. */
 const firstLookMs = 700;
 /** A light load stays below these rates, apart from a burst such as the start of an API server. */
@@ -31,14 +29,20 @@ const light = {
 };
 const heavyLastsMs = 15_000;
 const spareCoreFromMillicores = 1500;
+/** A smaller limit has no space for larger young generations and for eager compilation. */
+const spareMemoryFromBytes = 192 * 1024 * 1024;
 
 /** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
-export function tuneRuntime(load: Load): void {
+export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores: number; limitBytes: number }): void {
+  const hasSpace = limitBytes >= spareMemoryFromBytes;
+  const setting = hasSpace && millicores >= spareCoreFromMillicores ? load : "limited";
   // A parallel minor collection takes more CPU time, and waits for helper threads that may be throttled.
-  setFlagsFromString(load === "heavy" ? "--parallel-scavenge" : "--no-parallel-scavenge");
-  if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "light" ? 1 : 2}`);
-  if (hasThresholds)
-    for (const [name, values] of Object.entries(thresholds)) setFlagsFromString(`--${name}=${values[load]}`);
+  setFlagsFromString(setting === "heavy" ? "--parallel-scavenge" : "--no-parallel-scavenge");
+  if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
+  if (!hasThresholds) return;
+  setFlagsFromString("--minimum-invocations-after-ic-update=100");
+  for (const [compiler, calls] of Object.entries(thresholds[setting]))
+    setFlagsFromString(`--invocation-count-for-${compiler}=${calls}`);
 }
 
 /** Totals since any fixed moment. `activeMs` is the elapsed time in which the main thread had work. */
@@ -47,10 +51,7 @@ type Work = Readonly<{ entries: number; cpuMs: number; activeMs: number }>;
 export type LoadWatch = Timer & Readonly<{ isLight(): boolean }>;
 
 /** Classifies a member's load, and reports the first result and each change. */
-export function watchLoad(
-  { work, millicores, changed }: { work(): Work; millicores: number; changed(load: Load): void },
-  clock: Clock,
-): LoadWatch {
+export function watchLoad({ work, changed }: { work(): Work; changed(load: Load): void }, clock: Clock): LoadWatch {
   let last = { atMs: clock.monotonicMs(), ...work() };
   let heavyUntilMs = Number.NEGATIVE_INFINITY;
   let load: Load | undefined;
@@ -65,7 +66,7 @@ export function watchLoad(
       if (excess[name] === burst) heavyUntilMs = now.atMs + heavyLastsMs;
     }
     last = now;
-    const next = now.atMs >= heavyUntilMs ? "light" : millicores >= spareCoreFromMillicores ? "heavy" : "heavy-limited";
+    const next = now.atMs >= heavyUntilMs ? "light" : "heavy";
     if (next !== load) changed(next);
     load = next;
   };

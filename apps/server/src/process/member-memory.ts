@@ -10,12 +10,10 @@ import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
-import { type Load, type LoadWatch, tuneRuntime, watchLoad } from "./load-tuning.js";
+import { type LoadWatch, tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
-/** A smaller limit has no space for larger young generations and for eager compilation. */
-const tunedFromBytes = 192 * 1024 * 1024;
 
 /** @returns why the directory of `--block-file-dir` cannot be used. */
 export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
@@ -72,8 +70,8 @@ export function followLoad(
       activeMs: performance.eventLoopUtilization().active,
     };
   };
-  const changed = (load: Load): void => tuneRuntime(limitBytes < tunedFromBytes ? "light" : load);
-  const load = watchLoad({ work, millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, changed }, clock);
+  const limits = { millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, limitBytes };
+  const load = watchLoad({ work, changed: (next) => tuneRuntime(next, limits) }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },
     ownMemory(() => mvcc.releasePages()),

@@ -7,8 +7,8 @@ it.each([
   ["the start of an API server", { entries: 300, cpuMs: 1000, seconds: 1 }, Infinity, []],
   ["one client that writes without pause", { entries: 800, cpuMs: 300, seconds: 1 }, Infinity, ["heavy", "light"]],
   ["many reads", { entries: 0, cpuMs: 1000, seconds: 60 }, 2000, ["heavy", "light"]],
-  ["many writes under a CPU limit", { entries: 800, cpuMs: 500, seconds: 60 }, 500, ["heavy-limited", "light"]],
-  ["a saturated member under a low limit", { entries: 90, cpuMs: 100, seconds: 60 }, 100, ["heavy-limited", "light"]],
+  ["many writes under a CPU limit", { entries: 800, cpuMs: 500, seconds: 60 }, 500, ["heavy", "light"]],
+  ["a saturated member under a low limit", { entries: 90, cpuMs: 100, seconds: 60 }, 100, ["heavy", "light"]],
 ])("classifies %s", async (_, rates, millicores, expected) => {
   const clock = new SimulatedClock();
   const fromMs = clock.monotonicMs() + 5000;
@@ -18,7 +18,7 @@ it.each([
     return { activeMs, entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
   };
   const loads: string[] = [];
-  watchLoad({ work, millicores, changed: (load) => loads.push(load) }, clock);
+  watchLoad({ work, changed: (load) => loads.push(load) }, clock);
   await clock.advance(100_000);
   expect(loads).toEqual(["light", ...expected]);
 });

@@ -19,6 +19,7 @@ export type MemoryView = Readonly<{
   usedBytes(): number;
   /** Of buffers, including unused ones that V8 has not collected yet. In a quiet process that can take long. */
   bufferBytes(): number;
+  releaseCaches(): void;
   collect(): void;
   giveBack(): Promise<void>;
 }>;
@@ -36,6 +37,7 @@ export class SpareMemory {
   #restingBytes = 0;
   #neededBufferBytes = 0;
   #roundsLeft = 0;
+  #isHeavy = false;
 
   constructor(ports: { clock: Clock; isLight(): boolean }, view: MemoryView) {
     this.#ports = ports;
@@ -53,13 +55,17 @@ export class SpareMemory {
   }
 
   async #look(): Promise<void> {
-    if (this.#ports.isLight()) await this.#release();
+    const wasHeavy = this.#isHeavy;
+    this.#isHeavy = !this.#ports.isLight();
+    if (!this.#isHeavy) await this.#release({ wasHeavy });
     this.#lookLater();
   }
 
-  async #release(): Promise<void> {
+  async #release({ wasHeavy }: { wasHeavy: boolean }): Promise<void> {
+    // The caches that a heavy load has filled become garbage only now.
+    if (wasHeavy) this.#view.releaseCaches();
     const [usedBytes, bufferBytes] = [this.#view.usedBytes(), this.#view.bufferBytes()];
-    const hasGarbage = bufferBytes - this.#neededBufferBytes >= garbageBytesMin;
+    const hasGarbage = wasHeavy || bufferBytes - this.#neededBufferBytes >= garbageBytesMin;
     const hasGrown = usedBytes - this.#restingBytes >= grownBytesMin;
     if (hasGarbage) this.#view.collect();
     if (hasGarbage || hasGrown) this.#roundsLeft = rounds;
@@ -80,6 +86,7 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
   return {
     usedBytes: anonymousBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
+    releaseCaches,
     collect: collectSmallHeap,
     giveBack: async () => {
       releaseCaches();

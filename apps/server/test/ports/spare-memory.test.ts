@@ -8,12 +8,13 @@ const megabyte = 1_048_576;
 
 function watch() {
   const clock = new SimulatedClock();
-  const seen = { resident: 90, isLight: true, given: 0, collected: 0, buffers: 10 };
+  const seen = { resident: 90, isLight: true, given: 0, released: 0, collected: 0, buffers: 10 };
   const spare = new SpareMemory(
     { clock, isLight: () => seen.isLight },
     {
       usedBytes: () => seen.resident * megabyte,
       bufferBytes: () => seen.buffers * megabyte,
+      releaseCaches: () => void seen.released++,
       collect: () => {
         seen.collected += 1;
         seen.buffers = 90;
@@ -47,7 +48,7 @@ describe("SpareMemory", () => {
     seen.isLight = true;
     // V8 lets go of some of it only when it has been quiet for a while.
     await clock.advance(100_000);
-    expect(seen.given).toBe(8);
+    expect(seen).toMatchObject({ given: 8, released: 1, collected: 1 });
     // What is left is needed: only what comes on top of it counts.
     seen.resident = 151;
     await clock.advance(30_000);

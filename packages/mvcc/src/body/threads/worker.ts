@@ -10,7 +10,7 @@ import type { WriterSettings } from "../format/schema.js";
 import type { FromThread, SentError, ThreadStart, ToThread } from "./thread-body.js";
 
 /** An idle thread checks this often that the database still has its name. */
-const idleCheckMs = 500;
+const idleCheckMs = 1000;
 const noSpaceRetryMs = 1000;
 
 // The store thread: the only writer of the database file.
@@ -42,7 +42,7 @@ port.on("message", (message: ToThread) => {
   } catch (error) {
     answer({ kind: "failed", error: toSend(error) });
   }
-  boundGarbage(garbageBytesMax);
+  boundGarbage(garbageBytesMax / (message.job.kind === "release-pages" ? 4 : 1));
 });
 
 function open(start: ThreadStart): BodyExecutor {

@@ -151,9 +151,9 @@ export class TlsAcceptor {
         return socket.destroyed ? undefined : this.refusalOf(socket);
       });
     }
-    const isGiven = Object.keys(socket.getPeerCertificate()).length > 0;
-    if (!isGiven) return mode === "verify" ? "tls: client didn't provide a certificate" : undefined;
-    const reason = this.whyUnverified(socket);
+    const { fingerprint256 } = socket.getPeerCertificate();
+    if (fingerprint256 === undefined) return mode === "verify" ? "tls: client didn't provide a certificate" : undefined;
+    const reason = this.whyUnverified(socket, fingerprint256);
     if (reason !== undefined) return `tls: failed to verify certificate: ${reason}`;
     return this.options.checkClient?.(socket, () => this.deviates(socket));
   }
@@ -166,11 +166,10 @@ export class TlsAcceptor {
   }
 
   /** A resumed session is verified like a new one, since its certificates may have expired or been revoked meanwhile. */
-  private whyUnverified(socket: TLSSocket): string | undefined {
+  private whyUnverified(socket: TLSSocket, fingerprint256: string): string | undefined {
     const { authorities, verifier } = this;
     if (authorities === undefined || verifier === undefined)
       return socket.authorized ? undefined : reasonOfRefusal(socket);
-    const { fingerprint256 } = socket.getPeerCertificate();
     const isResumed = socket.isSessionReused();
     const presented = presentedCertificates(socket, isResumed ? this.resumableChains.get(fingerprint256) : undefined);
     const reason = verifier({ role: "client", presented, isAuthorized: socket.authorized, authorities });

@@ -17,6 +17,9 @@ let originMs: number | undefined;
 export class RealClock implements Clock {
   readonly #monotonicMs: () => number;
   readonly #coarse = new Set<CoarseTimer>();
+  /** When the first of them is due, and the timer that runs it if no other does. */
+  #coarseDueMs = Number.POSITIVE_INFINITY;
+  #fallback: Timer | undefined;
 
   /** @param monotonicMs for programs that are over before `performance`, which Node loads when it is first used, is worth its time. */
   constructor(monotonicMs: () => number = () => performance.now()) {
@@ -53,7 +56,7 @@ export class RealClock implements Clock {
         return;
       }
       // Coarse timers run first, so those that repeat at this timer's interval are due again when it is.
-      for (const coarse of this.#coarse) if (coarse.dueMs < nowMs) coarse.run();
+      if (this.#coarseDueMs < nowMs) this.#runCoarse(nowMs);
       if (!isCancelled) run();
     };
     const waitMs = delayMs >= paddedFromMs ? Math.ceil(delayMs) + 1 : Math.max(delayMs, 0);
@@ -67,19 +70,29 @@ export class RealClock implements Clock {
   }
 
   #afterCoarse(delayMs: number, run: () => void): Timer {
-    const cancel = (): void => {
-      this.#coarse.delete(coarse);
-      latest.cancel();
-    };
-    const coarse: CoarseTimer = {
-      dueMs: this.#monotonicMs() + Math.max(delayMs, 0),
-      run: () => {
-        cancel();
-        run();
+    const timer = { dueMs: this.#monotonicMs() + Math.max(delayMs, 0), run };
+    this.#coarse.add(timer);
+    if (timer.dueMs < this.#coarseDueMs) this.#awaitCoarse();
+    return {
+      cancel: () => {
+        if (this.#coarse.delete(timer) && timer.dueMs === this.#coarseDueMs) this.#awaitCoarse();
       },
     };
-    const latest = this.after(delayMs + slackMs, coarse.run);
-    this.#coarse.add(coarse);
-    return { cancel };
+  }
+
+  #runCoarse(nowMs: number): void {
+    this.#coarseDueMs = Number.NEGATIVE_INFINITY; // The fallback is set once, after all have run.
+    try {
+      for (const timer of this.#coarse) if (timer.dueMs < nowMs && this.#coarse.delete(timer)) timer.run();
+    } finally {
+      this.#awaitCoarse();
+    }
+  }
+
+  #awaitCoarse(): void {
+    this.#fallback?.cancel();
+    this.#coarseDueMs = Number.POSITIVE_INFINITY;
+    for (const { dueMs } of this.#coarse) this.#coarseDueMs = Math.min(this.#coarseDueMs, dueMs);
+    if (this.#coarse.size > 0) this.#fallback = this.after(this.#coarseDueMs + slackMs - this.#monotonicMs(), () => {});
   }
 }

@@ -3,7 +3,7 @@ import { encodeHardState, type HardState } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
 
 /** How long a commit index waits for an entry to be written with it, in milliseconds. */
-const patienceMs = 20;
+const patienceMs = 500;
 
 /**
  * Writes down how far the log is committed. Nobody waits for that, and it is not synced: a start begins there, but finds out by itself what came later.

@@ -13,6 +13,9 @@ import { openRequestParts, type RequestParts } from "./request-parts.js";
 import { scheduleRequest } from "./schedule/request-queue.js";
 import { startChildSpan } from "./tracing/child-span.js";
 
+/** The most heartbeat intervals between two ticks of an idle member without peers. */
+const idleHeartbeatsMax = 5;
+
 /**
  * The heart of a member: takes requests from its fronts, gets them through the log, applies them,
  * and answers. It runs in one thread and never waits: work that takes time is started here, and
@@ -322,11 +325,24 @@ export class MemberCore implements CoreLink {
   #tick(): void {
     if (!this.#isTicking) return;
     this.#logParts.milestones.ticked();
-    this.#kernel.conditions.ticked();
+    const nextMs = this.#tickIntervalMs();
+    this.#kernel.conditions.ticked(nextMs);
     this.#kernel.inbox.push({ kind: "tick" });
     this.#kernel.proposals.release();
     this.#served.writes.ticked();
     this.#kernel.report.tell();
-    this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#tick());
+    this.#kernel.ports.clock.after(nextMs, () => this.#tick());
+  }
+
+  /** A leader without peers sends no heartbeats, so it needs frequent ticks only to time work that waits, and to end refusals. */
+  #tickIntervalMs(): number {
+    const { raft, log, progress, scheduler, stall, options, ports } = this.#kernel;
+    const isAlone = raft.loneReadIndex !== undefined && raft.confState.learners.length === 0;
+    const isIdle = progress.applied.index === log.lastIndex && scheduler.backlog === 0 && stall.longestWaitMs === 0;
+    const hasMemory = (ports.memoryGauge?.pressure() ?? "none") === "none";
+    const { heartbeatMs, electionTicks } = options.raft;
+    return (
+      heartbeatMs * (isAlone && isIdle && hasMemory ? Math.min(Math.ceil(electionTicks / 2), idleHeartbeatsMax) : 1)
+    );
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, IdMap, type Logger, RefusalLog, type Timer, type Tracer } from "@quorate/common";
+import { type Clock, IdMap, type Logger, RefusalLog, type Tracer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
 import { type Fault, publicError } from "@quorate/state-machine";
@@ -20,6 +20,7 @@ import {
   responseBoundsOf,
 } from "../core/contract/core-options.js";
 import type { RequestIds } from "../core/wire/request-ids.js";
+import { CallDeadlines } from "./call-deadlines.js";
 import { CallRecorder, type RequestMemory } from "./call-recorder.js";
 import { LargeReplies, type PiecewiseCall } from "./large-replies.js";
 import { LeaderStreams } from "./leader-streams.js";
@@ -45,10 +46,6 @@ export interface WatchReader {
   end(fault: Fault): void;
 }
 
-/** Calls that came between one sweep and the next. Their deadlines count from the first of the two. */
-type Arrivals = { readonly sinceMs: number; serials: number[] };
-
-const sweepMs = 100;
 /** One key that hardly exists. */
 const probeQuery: RangeQuery = { range: { kind: "key", key: new Uint8Array([0]) }, limit: 1, keysOnly: true };
 const firstState: FrontState = {
@@ -80,15 +77,12 @@ export class Front {
   readonly recorder: CallRecorder;
   readonly refusedLeases: RefusalLog;
   readonly tracer: Tracer | undefined;
-  readonly #clock: Clock;
   readonly #calls = new IdMap<Asker>();
   readonly #largeReplies: LargeReplies;
   readonly #chunkReaders = new IdMap<ChunkReader>();
   readonly #watchReaders = new Map<number, WatchReader>();
   readonly #streams = new Set<{ end(fault: Fault): void }>();
-  /** The oldest first. The last one takes the calls that come. */
-  #arrivals: Arrivals[] = [];
-  #sweeper: Timer | undefined;
+  readonly #deadlines: CallDeadlines;
   #state = firstState;
 
   constructor(
@@ -108,13 +102,15 @@ export class Front {
     this.bounds = responseBoundsOf(options);
     this.#largeReplies = new LargeReplies(parts.link, this.bounds);
     this.tracer = ports.tracer;
-    this.#clock = ports.clock;
     this.recorder = new CallRecorder(parts.memory, ports);
     this.refusedLeases = new RefusalLog("refused leases", ports);
-    this.#arrivals.push({ sinceMs: ports.clock.monotonicMs(), serials: [] });
     const electionMs = electionTimeoutMs(options.raft);
     this.leaderStreams = new LeaderStreams(() => this.#state.leader !== undefined, { electionMs }, ports);
-    this.#sweeper = ports.clock.after(sweepMs, () => this.#sweep(), "coarse");
+    this.#deadlines = new CallDeadlines(
+      { isOpen: (serial) => this.#calls.has(serial), expire: (serial, waitedMs) => this.#expire(serial, waitedMs) },
+      this.limits.requestTimeoutMs,
+      ports.clock,
+    );
   }
 
   /** What the core last said of itself. */
@@ -168,7 +164,7 @@ export class Front {
   /** The same with a number that is chosen already. */
   expectAs(serial: number, call: Asker): void {
     this.#calls.set(serial, call);
-    this.#newest().serials.push(serial);
+    this.#deadlines.add(serial);
   }
 
   /**
@@ -290,8 +286,6 @@ export class Front {
 
   /** Refuses all that waits. Nothing is remembered after this. */
   stop(): void {
-    this.#sweeper?.cancel();
-    this.#sweeper = undefined;
     this.leaderStreams.stop();
     // A caller inside the process may react to its failure with another request.
     while (this.pending > 0) {
@@ -301,7 +295,7 @@ export class Front {
       }
       for (const [serial] of this.#chunkReaders.entries()) this.#fail(serial, { code: "server/stopped" });
     }
-    this.#newest().serials = [];
+    this.#deadlines.clear();
   }
 
   #reply(serial: number, parts: readonly Uint8Array[]): void {
@@ -352,24 +346,6 @@ export class Front {
     reader?.fail(fault);
   }
 
-  #newest(): Arrivals {
-    return this.#arrivals[this.#arrivals.length - 1] as Arrivals;
-  }
-
-  #sweep(): void {
-    const nowMs = this.#clock.monotonicMs();
-    const newest = this.#newest();
-    newest.serials = newest.serials.filter((serial) => this.#calls.has(serial)); // most are answered by now
-    const isDue = ({ sinceMs }: Arrivals): boolean => sinceMs + this.limits.requestTimeoutMs <= nowMs;
-    const due = this.#arrivals.filter(isDue);
-    this.#arrivals = this.#arrivals.slice(due.length);
-    this.#arrivals.push({ sinceMs: nowMs, serials: [] });
-    for (const { sinceMs, serials } of due) {
-      for (const serial of serials) this.#expire(serial, Math.max(0, nowMs - sinceMs - sweepMs));
-    }
-    this.#sweeper = this.#clock.after(sweepMs, () => this.#sweep(), "coarse");
-  }
-
   #expire(serial: number, waitedMs: number): void {
     const call = this.#calls.get(serial);
     if (call === undefined) return;
@@ -378,7 +354,7 @@ export class Front {
       return this.forget(serial);
     }
     // What gets on, such as a large range, is not given up. Its caller is looked after again.
-    this.#newest().serials.push(serial);
+    this.#deadlines.add(serial);
     if (!this.#largeReplies.has(serial)) this.link.send({ kind: "give-up", serial, waitedMs });
   }
 }

@@ -8,7 +8,8 @@ const spareBytes = 4_194_304;
 const roomBytesMin = 8_388_608;
 /** A start needs this much at once. A quota or a lack of inodes shows in no figure, only in a write. */
 const startBytes = 131_072;
-const lookMs = 1000;
+/** The disks are checked once a second, or less often while they have space for that many seconds of fast writes. */
+const look = { msMin: 1000, msMax: 10_000, bytesPerMs: 1_000_000 };
 /** How long the result of a test write counts while the figure stays low. A failed one takes the last space for a moment. */
 const probeValidMs = { written: 60_000, full: 5000 };
 const spareName = "spare-room";
@@ -34,6 +35,7 @@ export class DiskRoom {
   readonly #files: SpaceFiles;
   readonly #probes = new Map<string, Probe>();
   #nextLookMs = 0;
+  #leastFreeBytes = 0;
   #looking: Promise<void> | undefined;
   #hasRoom = true;
   #freeBytes: number | undefined;
@@ -55,7 +57,7 @@ export class DiskRoom {
     else await this.#files.remove(this.#spare);
   }
 
-  /** The result of the last look. Starts the next one once a second, and never waits for the disk. */
+  /** The result of the last look. Starts the next one when it is due, and never waits for the disk. */
   hasRoom(): boolean {
     if (this.#looking === undefined && this.#ports.clock.monotonicMs() >= this.#nextLookMs) void this.look();
     return this.#hasRoom;
@@ -70,15 +72,18 @@ export class DiskRoom {
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined;
-      this.#nextLookMs = this.#ports.clock.monotonicMs() + lookMs;
+      const safeMs = Math.min(this.#leastFreeBytes / look.bytesPerMs, look.msMax);
+      this.#nextLookMs = this.#ports.clock.monotonicMs() + Math.max(look.msMin, safeMs);
     });
     return this.#looking;
   }
 
   async #look(): Promise<void> {
     const { logger } = this.#ports;
+    this.#leastFreeBytes = Number.POSITIVE_INFINITY;
     for (const path of this.#directories) {
       const freeBytes = await this.#files.freeBytes(path);
+      this.#leastFreeBytes = Math.min(this.#leastFreeBytes, freeBytes ?? 0);
       const isFull = freeBytes !== undefined && (await this.#isFull(path, freeBytes));
       if (path === this.#directories[0])
         this.#freeBytes = isFull || Number(freeBytes) >= roomBytesMin ? freeBytes : undefined;

@@ -109,7 +109,7 @@ describe("the puts of one turn", () => {
       const byServer = streamed.mock.contexts.filter((socket) =>
         Boolean((socket as Socket & { server?: unknown }).server),
       );
-      await harness.advance(50); // no entry comes after the last sync: the commit index is written alone, and nobody waits for that
+      await harness.advance(550); // no entry comes after the last sync: the commit index is written alone, and nobody waits for that
       expect({ writes: disk.write, syncs: disk.sync, counted: counts.get("wal.sync.duration") }).toEqual({
         writes: syncs + 1,
         syncs,

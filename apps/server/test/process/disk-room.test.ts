@@ -120,3 +120,19 @@ describe("DiskRoom", () => {
     expect(statSync(join(directory, "spare-room")).size).toBe(4 * megabyte);
   });
 });
+
+it.each([
+  [plenty / 10, 60],
+  [5e9, 12],
+  [1e12, 6],
+])("checks disks with %d bytes free %d times a minute", async (reported, times) => {
+  const { state, start } = build({ "/data": { reported: 1e12, real: plenty }, "/log": { reported, real: plenty } });
+  const room = await start();
+  state.looks = 0;
+  while (state.nowMs < 60_000) {
+    state.nowMs += 500;
+    room.hasRoom();
+    await new Promise(setImmediate);
+  }
+  expect(state.looks).toBe(2 * times);
+});

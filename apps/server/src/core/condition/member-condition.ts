@@ -40,21 +40,15 @@ type ConditionPorts = Readonly<{
 export class MemberConditions {
   readonly #parts: ConditionParts;
   readonly #ports: ConditionPorts;
-  readonly #intervalMs: number;
   readonly #quotaBytes: number;
   readonly #busy = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0 }));
   readonly #delays = new TickDelays();
   readonly #included: (() => Partial<MemberCondition>)[] = [];
-  #tickedMs: number | undefined;
+  #tickDueMs: number | undefined;
 
-  constructor(
-    parts: ConditionParts,
-    options: { raft: { heartbeatMs: number }; store: { quotaBytes: number | undefined } },
-    ports: ConditionPorts,
-  ) {
+  constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
     this.#parts = parts;
     this.#ports = ports;
-    this.#intervalMs = options.raft.heartbeatMs;
     this.#quotaBytes = options.store.quotaBytes ?? 0;
     parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));
   }
@@ -65,10 +59,10 @@ export class MemberConditions {
   }
 
   /** The clock of the core ticks. When that is late, the thread was busy with something else. */
-  ticked(): void {
+  ticked(nextInMs: number): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    const lateMs = nowMs - (this.#tickedMs ?? nowMs) - this.#intervalMs;
-    this.#tickedMs = nowMs;
+    const lateMs = nowMs - (this.#tickDueMs ?? nowMs);
+    this.#tickDueMs = nowMs + nextInMs;
     this.#delays.add(nowMs, lateMs);
     const { stages, leadership } = this.#parts;
     const isThrottled = this.#ports.cpuLimit?.isThrottled === true;

@@ -59,7 +59,7 @@ export class ClusterVersion {
   look(): void {
     this.#timer?.cancel();
     if (this.#isStopped) return;
-    this.#timer = this.#clock.after(lookEveryMs, () => this.look());
+    this.#timer = this.#clock.after(lookEveryMs, () => this.look(), "coarse");
     if (!this.#parts.leadership.isLeader || this.#isAsking) return;
     if (!this.#parts.state.compatibility.mayChangeClusterVersion) return;
     if (this.#others().length === 0) return this.#decide([this.#own]);

@@ -55,7 +55,7 @@ export class Downgrade implements RequestOwner {
   }
 
   start(): void {
-    if (this.#checkMs > 0) this.#timer = this.#clock.after(this.#checkMs, () => this.#look());
+    if (this.#checkMs > 0) this.#timer = this.#clock.after(this.#checkMs, () => this.#look(), "coarse");
   }
 
   stop(): void {

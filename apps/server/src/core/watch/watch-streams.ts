@@ -55,6 +55,7 @@ const headBytes = 64;
 const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
 /** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
 const heldMax = 100_000;
+const progressBatchMsMax = 500;
 
 /** One watcher of a stream, as its client knows it. */
 export type Watch = {
@@ -566,7 +567,11 @@ export class WatchStreams {
       }
       nextMs = Math.min(nextMs, stream.progressAtMs - now);
     }
-    this.#progress = this.#clock.after(Math.max(1, nextMs), () => this.#tickProgress(), "coarse");
+    this.#progress = this.#clock.after(
+      Math.max(1, nextMs, this.#progressBatchMs),
+      () => this.#tickProgress(),
+      "coarse",
+    );
   }
 
   #notify(stream: Stream): void {
@@ -578,9 +583,14 @@ export class WatchStreams {
     }
   }
 
-  /** The interval and up to a tenth more, so that not all streams are notified at once. */
+  /** Notifications that fall due within this time share a wake-up. */
+  get #progressBatchMs(): number {
+    return Math.min(this.#progressMs / 10, progressBatchMsMax);
+  }
+
+  /** The interval and, with the wait for a batch, up to a tenth more, so that not all streams are notified at once. */
   #nextProgress(): number {
-    const spread = this.#random.integer(0, Math.floor(this.#progressMs / 10));
+    const spread = this.#random.integer(0, Math.floor(this.#progressMs / 10 - this.#progressBatchMs));
     return this.#clock.monotonicMs() + this.#progressMs + spread;
   }
 

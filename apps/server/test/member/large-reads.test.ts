@@ -156,6 +156,21 @@ describe("RangeStream over many keys", () => {
     await harness.must("KV/Compact", { revision: 41n, physical: true });
   });
 
+  it("stops cleanly while requests wait for a compaction, which the next start finishes", async () => {
+    const harness = await mustStart();
+    await harness.must("KV/Put", { key: "a" });
+    harness.member.state.mvcc.openSnapshot();
+    await harness.must("KV/Put", { key: "a" });
+    const compaction = harness.begin("KV/Compact", { revision: 3n, physical: true });
+    await harness.advance(100);
+    const defragmentation = harness.begin("Maintenance/Defragment", {});
+    await harness.advance(100);
+    await harness.stop();
+    expect([harness.fatal, compaction.status?.code, defragmentation.status?.code]).toEqual([[], 14, 14]);
+    await harness.start();
+    await harness.finished(harness.member.state.mvcc.whenCompacted());
+  });
+
   it("has a compaction wait for it for 30 s in all, although its client keeps reading", async () => {
     const harness = await mustStart();
     const reader = await stalledStream(harness);

@@ -136,7 +136,7 @@ export class WatchHub<Handle> {
   /**
    * Call it just before the store is compacted to `revision`. The watchers that would miss events or previous
    * values, and that `keeps` accepts, continue as if there had been no compaction. Watchers added later do not.
-   * @returns undefined when there are none. Otherwise the caller reviews it until it has ended.
+   * @returns undefined when there are none. Otherwise the caller reviews it until it has ended. Only for the server; it can change in any release.
    */
   retain(
     revision: Revision,

@@ -1,4 +1,4 @@
-import { isPassing, type Mvcc } from "@quorate/mvcc";
+import { isPassing, type Mvcc, MvccError } from "@quorate/mvcc";
 import { CompactionRequest } from "@quorate/proto";
 import type { EntryView } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
@@ -23,6 +23,8 @@ export function whenCompacted(
     // The compaction is applied. Its rows have gone with a file that a snapshot has replaced, or go
     // when the disk has room again.
     if (isPassing(error)) return tell();
+    // The member has stopped and told its callers so. Its next start resumes the compaction.
+    if (error instanceof MvccError && error.fault.code === "mvcc/closed") return;
     ports.fatal(error instanceof Error ? error : new Error(String(error)));
   });
 }

@@ -216,7 +216,7 @@ export class LogCompaction {
       () => this.#record(),
       (error: unknown) => {
         this.#isSaving = false;
-        if (isDamage(error)) return; // The store has reported it.
+        if (this.#isStopped || isDamage(error)) return; // The store reports its own failures.
         if (isPassing(error)) return; // the log keeps what it has, and it is tried again with a later entry
         this.#fatal(error instanceof Error ? error : new Error(String(error)));
       },

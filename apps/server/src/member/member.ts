@@ -211,7 +211,8 @@ function stateOf(
   return loadState(
     { ...identity, mvcc, lessor, auth, authSpans: authTracer && new AuthSpans(authTracer), leaseSpans },
     {
-      knownMembers: settings.knownMembers,
+      // An --initial-cluster that has changed since the bootstrap derives the IDs of members that never existed.
+      knownMembers: settings.identity.cluster === identity.cluster ? settings.knownMembers : undefined,
       expelled: recovered.expelled,
       migration: recovered.migration,
     },

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type PeerHistory, predates } from "../../src/features/maintenance/origin-claim.js";
+import { type OriginClaim, type PeerHistory, predates } from "../../src/features/maintenance/origin-claim.js";
 import { answerOf, type Question } from "../../src/start/ask-peers.js";
 
 const claim = { kind: "log", isFresh: false, started: ["1", "2"] } as const;
@@ -26,9 +26,16 @@ it.each<[string, Partial<PeerHistory>, string]>([
   expect(answerOf({ ...peer, ...changes }, question, 2000)).toBe(answer);
 });
 
-it("does not take a peer that replays its log for one of the same cluster", () => {
-  const answers = [undefined, ["1"], []].map((unstarted) =>
-    predates(1n, claim, { ...claim, generation: "a", started: ["2"], unstarted }),
-  );
-  expect(answers).toEqual(["unknown", "yes", "no"]);
+it.each<[string, Partial<OriginClaim>, string]>([
+  ["waits for it in a new cluster", { generation: "a", started: ["2"], unstarted: ["1"] }, "yes"],
+  ["replays its log", { generation: "a", started: ["2"] }, "unknown"],
+  ["replays its first entries", { started: [] }, "unknown"],
+  ["has a leader, and has applied no request", { started: [], unstarted: ["1", "2", "3"] }, "unknown"],
+  ["has not published its own URLs", { generation: "a", started: ["3"], unstarted: ["1", "2"] }, "unknown"],
+  ["has never had a leader", { isFresh: true, started: [], unstarted: ["1", "2"] }, "no"],
+  ["is joining", { generation: "a", started: ["3"], unstarted: [] }, "no"],
+  ["lags in the same cluster", { started: ["2"], unstarted: ["1"] }, "no"],
+  ["runs version 0.3.0", { isFresh: undefined, started: ["2"] }, "no"],
+])("finds out whether a member without a generation predates a peer that %s", (_, changes, answer) => {
+  expect(predates(1n, claim, 2n, { ...claim, ...changes })).toBe(answer);
 });

@@ -159,7 +159,7 @@ export class OriginCheck implements OriginJudge {
   /** Both sides judge alike, because messages travel in both directions of a connection that either has opened. */
   #objection(from: MemberId, own: OriginClaim, theirs: OriginClaim): string | undefined {
     const { member } = this.#parts.state;
-    const predating = [predates(member, own, theirs), predates(from, theirs, own)];
+    const predating = [predates(member, own, from, theirs), predates(from, theirs, member, own)];
     if (isConflict(own, theirs) || predating.includes("yes")) {
       const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
       const how = isSecond
@@ -172,7 +172,7 @@ export class OriginCheck implements OriginJudge {
       this.#differs(from, other, advice);
       return `${this.#explain([other])}. ${advice}`;
     }
-    if (predating.includes("unknown")) return "the origins are compared once the log has been replayed";
+    if (predating.includes("unknown")) return "the origins are compared once both members have applied their logs";
     if (hasLostLog(from, theirs, own)) return `member ${this.#nameOf(from)} has run before, but its log is new`;
     if (!hasLostLog(member, own, theirs)) return undefined;
     this.#parts.origin.logLost(`member ${this.#nameOf(from)} has seen this member run, but its log is new`);
@@ -187,7 +187,7 @@ export class OriginCheck implements OriginJudge {
     const members = state.membership.list();
     const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
     // A member that is still joining has yet to learn who has run.
-    const listed = started.includes(state.member.toString(16)) ? idsOf(members) : [];
+    const listed = members.some(({ id }) => id === state.member) ? idsOf(members) : [];
     const unstarted = applied.index >= this.#opened.commit ? listed.filter((id) => !started.includes(id)) : undefined;
     const isEmpty = this.#origin === undefined && applied.index === 0 && log.at(1 as LogIndex) === undefined;
     const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();

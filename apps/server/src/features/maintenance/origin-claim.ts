@@ -103,14 +103,22 @@ export function hasLostLog(member: bigint, its: OriginClaim, peer: OriginClaim):
 
 /**
  * Whether the member has run in a cluster from before generations were recorded, while the peer's cluster still waits
- * for its first start. That is unknown until the peer has replayed its log.
+ * for its first start. That is unknown until the peer has replayed its log and completed its own first start.
  */
-export function predates(member: bigint, its: OriginClaim, peer: OriginClaim): "yes" | "no" | "unknown" {
+export function predates(
+  member: bigint,
+  its: OriginClaim,
+  peerId: bigint,
+  peer: OriginClaim,
+): "yes" | "no" | "unknown" {
   const id = member.toString(16);
   const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
-  if (!isOld || peer.kind !== "log" || peer.generation === undefined || peer.started?.includes(id) !== false)
-    return "no";
-  return peer.unstarted === undefined ? "unknown" : peer.unstarted.includes(id) ? "yes" : "no";
+  // `hasLostLog` judges a peer with a fresh log.
+  if (!isOld || peer.kind !== "log" || peer.isFresh !== false || peer.started?.includes(id) !== false) return "no";
+  if (peer.unstarted === undefined) return "unknown";
+  if (!peer.unstarted.includes(id)) return "no";
+  if (peer.unstarted.includes(peerId.toString(16))) return "unknown";
+  return peer.generation === undefined ? "no" : "yes";
 }
 
 /** Completes a sentence that begins with the name of the member. */

@@ -6,8 +6,10 @@ import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./process/daemon.js";
 import { endAtOnce } from "./process/end-at-once.js";
 import { endWithParent } from "./process/end-with-parent.js";
+import { keepSignalsAsFirstProcess } from "./process/first-process.js";
 import { nameProcess } from "./process/process-name.js";
 import { realProcess, realProcessView, realWait } from "./process/real-process.js";
+import { endOnSignalsAsFirstProcess } from "./process/signals.js";
 
 const ports = {
   clock: new RealClock(),
@@ -17,6 +19,7 @@ const ports = {
   process: realProcessView,
 };
 
+keepSignalsAsFirstProcess();
 nameProcess();
 // As etcd. The default action would write the keys into a core file, and does not apply to PID 1.
 process.on("SIGQUIT", () => endAtOnce(2));
@@ -29,8 +32,10 @@ async function run(): Promise<boolean> {
   const world = { ...realProcess(), defersLog: true };
   const program = otherPrograms.find((name) => name === world.argv[0]);
   if (program !== undefined) {
+    const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
     const { runProgram } = await import("./proxy/run-program.js");
     await runProgram(program, { ...ports, world, hostname: hostname() });
+    restoreSignals();
     return false;
   }
   let isServing = false;

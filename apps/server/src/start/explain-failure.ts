@@ -7,6 +7,7 @@ import type { MigrationFault } from "@quorate/state-machine";
 import type { WalFault } from "@quorate/wal";
 import {
   type AdvisedMember,
+  addMember,
   emptyDirectories,
   repairPath,
   replaceMember,
@@ -62,6 +63,13 @@ function newerRelease(path: string, found: number, supported: number): Sentences
   };
 }
 
+function locked(path: string): Sentences {
+  return {
+    cause: `another program holds a lock on ${path}`,
+    advice: `Stop that program ("fuser ${path}" shows it), then start the member again.`,
+  };
+}
+
 function missingLog({ log, data, database, config }: Place): Sentences {
   const usual = directoriesOf(data, undefined).log;
   const find =
@@ -86,7 +94,7 @@ const sameBackup = "Check that --data-dir and --wal-dir belong to the same membe
 const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "migration/stopped": (_, { config }) => ({
     cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,
-    advice: `Run "quoratectl migration check" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster first.`,
+    advice: `Run "quoratectl migration check" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster, which removes all others; then ${emptyDirectories(config)}, ${addMember(config)}.`,
   }),
   "migration/over-quota": ({ bytes, quotaBytes }, { config }) => ({
     cause: `the cluster's data takes ${formatGoBytes(bytes)} of this member's quota of ${formatGoBytes(quotaBytes)}, and a full member stops all writes`,
@@ -170,10 +178,13 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "wal/locked": internal,
   "wal/gap": internal,
 
-  "mvcc/cannot-open": ({ path, reason }) => ({
-    cause: `the database ${path} cannot be opened`,
-    advice: `${path} must be a regular file that the member's user can read and write, like the files beside it. ${repairPath(dirname(path), reason)}`,
-  }),
+  "mvcc/cannot-open": ({ path, reason }) =>
+    reason === "database is locked"
+      ? locked(path)
+      : {
+          cause: `the database ${path} cannot be opened`,
+          advice: `${path} must be a regular file that the member's user can read and write, like the files beside it. ${repairPath(dirname(path), reason)}`,
+        },
   "mvcc/foreign-file": ({ path }, { data, config }) => ({
     cause: `${path} is not a database of Quorate`,
     advice: `${importEtcd(data)} If the file is a snapshot, move it out of ${data} and give it to "quorateutl snapshot restore". ${replaceOrRestore(config, "the file was overwritten")}`,
@@ -191,10 +202,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
     cause: `there is no free space for ${path}`,
     advice: repairPath(dirname(path), "ENOSPC"),
   }),
-  "mvcc/locked": ({ path }) => ({
-    cause: `another program holds a lock on ${path}`,
-    advice: `Stop that program ("fuser ${path}" shows it), then start the member again.`,
-  }),
+  "mvcc/locked": ({ path }) => locked(path),
   "mvcc/compacted": internal,
   "mvcc/future-revision": internal,
   "mvcc/key-not-found": internal,

@@ -1,14 +1,13 @@
-// Signals at each step at which a start can wait. With PEER_ETCD, that etcd must meet the same expectations.
+// Signals at each step of a start. With PEER_ETCD, that etcd must meet the same expectations.
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findFreePort, type MemberOptions, MemberProcess, memberBinary } from "@quorate/tests-harness";
+import { findFreePort, type MemberOptions, MemberProcess, memberBinary, until } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { scratchDirectory } from "../process/scratch.js";
 import { dropEntries } from "./short-log.js";
-import { launchHosts, stopAll } from "./site.js";
+import { etcdBinary, expectHealthy, type Host, hasEtcd, hasNamespaces, launchHosts, stopAll, under } from "./site.js";
 
 const ignored = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGPIPE", "SIGWINCH", "SIGTSTP", "SIGCONT"] as const;
 const ends = {
@@ -85,8 +84,53 @@ describe.each(programs)("$name", ({ binary, steps }) => {
     for (const [signal, end] of Object.entries(ends)) {
       expect(await exitAfter(binary, ignored, signal), signal).toMatchObject(end);
     }
-    const withNohup = join(scratchDirectory(), "start");
-    writeFileSync(withNohup, `#!/bin/sh\nexec nohup '${binary}' "$@"\n`, { mode: 0o755 });
-    expect(await exitAfter(withNohup, ["SIGHUP"], "SIGTERM")).toMatchObject(ends.SIGTERM);
+    expect(await exitAfter(under("nohup", binary), ["SIGHUP"], "SIGTERM")).toMatchObject(ends.SIGTERM);
   });
+});
+
+const firstProcess = "unshare --map-root-user --pid --fork --kill-child --mount-proc";
+
+/** A command under which a member gets these signals when it logs `text`, or without one, before its own code runs. */
+function signalled(text: string, signals: readonly string[]): string {
+  const preload = join(import.meta.dirname, "signal-at.cjs");
+  return `env NODE_OPTIONS='--require ${preload}' SIGNAL_AT='${text}' SIGNALS=${signals}`;
+}
+
+async function exitUnder(command: string, host: Host, ...flags: string[]) {
+  host.binary = under(command);
+  const member = await host.start(...flags);
+  host.binary = undefined;
+  await until("the member to exit", () => !member.isRunning, { everyMs: 20 });
+  return member.exit;
+}
+
+describe.each([
+  { step: "convert", text: "conversion progress", binary: etcdBinary, flags: ["--migrate-from-etcd"] },
+  { step: "check", text: "checking the database", flags: [] },
+  { step: "open", text: '"step":"open"', flags: [] },
+])("the step $step, which does not wait", ({ step, text, binary, flags }) => {
+  it.for([false, true])("ends at each signal, and loses nothing (as PID 1: %s)", async (isFirst, { skip }) => {
+    skip(binary !== undefined && !hasEtcd(), "needs etcd");
+    skip(isFirst && !hasNamespaces(), "needs user namespaces");
+    const [host] = await launchHosts(1, binary);
+    await host.stop();
+    if (step === "check") writeFileSync(host.path("snap/db.suspect"), "");
+    const reset = host.copy();
+    for (const [signal, end] of Object.entries(ends)) {
+      reset();
+      const command = signalled(text, [...ignored.filter((one) => one !== "SIGTSTP"), signal]);
+      const exit = await exitUnder(isFirst ? `${firstProcess} ${command}` : command, host, ...flags);
+      expect(exit, signal).toMatchObject(isFirst && "signal" in end ? { code: 0 } : end);
+      await host.start(...flags);
+      await expectHealthy([host]);
+      await host.stop();
+    }
+  });
+});
+
+it("ends as PID 1 at a SIGTERM during Node's own start", async ({ skip }) => {
+  skip(!hasNamespaces(), "needs user namespaces");
+  const [host] = await launchHosts(1, under(firstProcess));
+  await host.process?.stop("SIGKILL");
+  expect(await exitUnder(`${firstProcess} ${signalled("", ["SIGTERM"])}`, host)).toMatchObject({ code: 0 });
 });

@@ -1,9 +1,9 @@
-import { execFile } from "node:child_process";
-import { cpSync, rmSync } from "node:fs";
+import { execFile, spawnSync } from "node:child_process";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createClient } from "@quorate/client";
-import { eventually, findFreePort, MemberProcess, until } from "@quorate/tests-harness";
+import { eventually, findFreePort, MemberProcess, memberBinary, until } from "@quorate/tests-harness";
 import { expect, onTestFinished } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
 
@@ -11,6 +11,17 @@ export type Refusal = Readonly<{ error: string; advice: string }>;
 
 export async function runTool(name: "quoratectl" | "quorateutl", ...words: string[]): Promise<string> {
   return (await promisify(execFile)(join(import.meta.dirname, "../../../../bin", name), words)).stdout;
+}
+
+export const etcdBinary = process.env.PEER_ETCD ?? "etcd";
+export const hasEtcd = (): boolean => spawnSync(etcdBinary, ["--version"]).status === 0;
+export const hasNamespaces = (): boolean => spawnSync("unshare", ["-rnpf", "--mount-proc", "ip", "link"]).status === 0;
+
+/** Writes a script that runs a member under a shell command, such as `nohup`. @returns its path. */
+export function under(command: string, binary = memberBinary()): string {
+  const path = join(scratchDirectory(), "start");
+  writeFileSync(path, `#!/bin/sh\nexec ${command} '${binary}' "$@"\n`, { mode: 0o755 });
+  return path;
 }
 
 /** A machine with fixed ports and a data directory. Each start may have other flags. */
@@ -22,12 +33,19 @@ export class Host {
   /** All hosts of its cluster. */
   readonly all: readonly Host[];
   process: MemberProcess | undefined;
+  /** The program of the next start. Default: Quorate. */
+  binary: string | undefined;
 
   constructor(all: readonly Host[], clientPort: number, peerPort: number) {
     this.all = all;
     this.name = `m${all.length + 1}`;
     this.clientUrl = `http://127.0.0.1:${clientPort}`;
     this.peerUrl = `http://127.0.0.1:${peerPort}`;
+  }
+
+  /** The path of a file in the member directory. */
+  path(name: string): string {
+    return join(this.data, "member", name);
   }
 
   get joinFlag(): string {
@@ -42,7 +60,12 @@ export class Host {
   async start(...flags: string[]): Promise<MemberProcess> {
     await this.stop();
     const [clientPort, peerPort] = [this.clientUrl, this.peerUrl].map((url) => Number(new URL(url).port));
-    const process = await MemberProcess.prepare({ clientPort, peerPort, flags: [...this.#identity, ...flags] });
+    const process = await MemberProcess.prepare({
+      binary: this.binary,
+      clientPort,
+      peerPort,
+      flags: [...this.#identity, ...flags],
+    });
     process.explain(/^/); // These tests assert what their faults lead to.
     onTestFinished(() => process.dispose());
     process.start();
@@ -54,12 +77,18 @@ export class Host {
     await this.process?.stop();
   }
 
-  /** Waits until the process has failed. @returns its last line. */
+  /** Waits until the process has failed. @returns its last line with advice. */
   async failure(): Promise<Refusal> {
     const process = this.process as MemberProcess;
-    await until(`${this.name} to exit`, () => !process.isRunning);
+    await until(
+      () => `${this.name} to exit:\n${process.log.slice(-1500)}`,
+      () => !process.isRunning,
+      { everyMs: 20 },
+    );
     expect((await process.exit).code).toBeGreaterThan(0);
-    return JSON.parse(process.log.split("\n").findLast((line) => line.includes('"level":"fatal"')) ?? process.log);
+    return JSON.parse(
+      process.log.split("\n").findLast((line) => line.includes('"advice":')) ?? expect.fail(process.log),
+    );
   }
 
   async refusal(...flags: string[]): Promise<Refusal> {
@@ -83,6 +112,10 @@ export class Host {
 
   async restore(snapshot: string, ...flags: string[]): Promise<void> {
     this.remove();
+    await this.restoreInPlace(snapshot, ...flags);
+  }
+
+  async restoreInPlace(snapshot: string, ...flags: string[]): Promise<void> {
     await runTool("quorateutl", "snapshot", "restore", snapshot, ...this.#identity, ...flags);
   }
 
@@ -113,9 +146,13 @@ export async function prepareHosts(size: number): Promise<Hosts> {
   return all as unknown as Hosts;
 }
 
+async function untilReady(hosts: readonly Host[]): Promise<void> {
+  await Promise.all(hosts.map((host) => host.process?.waitForLog("ready to serve client requests")));
+}
+
 export async function startAll(hosts: readonly Host[], ...flags: string[]): Promise<void> {
   for (const host of hosts) await host.start(...flags);
-  for (const host of hosts) await host.process?.waitForLog("ready to serve client requests");
+  await untilReady(hosts);
 }
 
 export async function stopAll(hosts: readonly Host[]): Promise<void> {
@@ -123,9 +160,10 @@ export async function stopAll(hosts: readonly Host[]): Promise<void> {
 }
 
 /** A running cluster in which the key "colour" is "red". */
-export async function launchHosts(size: number): Promise<Hosts> {
+export async function launchHosts(size: number, binary?: string, ...flags: string[]): Promise<Hosts> {
   const hosts = await prepareHosts(size);
-  await startAll(hosts);
+  for (const host of hosts) host.binary = binary;
+  await startAll(hosts, ...flags);
   await hosts[0].put("red");
   await expectHealthy(hosts);
   return hosts;
@@ -144,7 +182,7 @@ export async function restoreAll(hosts: Hosts): Promise<string> {
 
 /** Exactly these hosts vote, and each takes a write and has this colour. */
 export async function expectHealthy(hosts: readonly Host[], colour = "red"): Promise<void> {
-  for (const host of hosts) await host.process?.waitForLog("ready to serve client requests");
+  await untilReady(hosts);
   for (const { clientUrl } of hosts) {
     await using client = createClient({ endpoints: clientUrl });
     await eventually(() => client.text.put("probe", ""));

@@ -35,6 +35,7 @@ export type ClusterHarnessOptions = Readonly<{
   tracer?: (member: MemberId) => Tracer;
   verboseTracer?: ((member: MemberId) => Tracer) | undefined;
   backup?: (world: MemberWorld) => CreateBackup | undefined;
+  ports?: (world: MemberWorld) => Partial<Parameters<typeof openMember>[1]>;
   /** True for a member that was expected to stop itself. */
   onFatal?: (member: MemberId, error: Error) => boolean;
 }>;
@@ -220,6 +221,7 @@ export class ClusterHarness {
         tracer: tracer?.(id),
         verboseTracer: verboseTracer?.(id),
         createBackup: this.#given.backup?.(world),
+        ...this.#given.ports?.(world),
       },
     );
     const services = new GrpcServices({ borrowsMessages: true });

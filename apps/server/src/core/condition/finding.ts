@@ -1,6 +1,52 @@
 import { type Fact, Finding, type MemberCondition } from "@quorate/proto";
 
-type Words = Readonly<{ severity: number; kind: string; sentence: string; advice: string; about: readonly bigint[] }>;
+export const findingKinds = [
+  "backup-failing",
+  "backup-gap",
+  "backup-lag",
+  "backup-not-configured",
+  "backup-standby",
+  "busy-member",
+  "certificate-expired",
+  "certificate-expiring",
+  "clocks-apart",
+  "corrupt-database",
+  "corrupt-wal",
+  "cpu-saturated",
+  "cpu-throttled",
+  "cut-link",
+  "different-data",
+  "disk-full",
+  "disk-stalled",
+  "dominant-client",
+  "leader-should-move",
+  "measuring-prefixes",
+  "member-away",
+  "member-behind",
+  "near-quota",
+  "no-leader",
+  "old-data-format",
+  "prefix-fills-quota",
+  "probable-bug",
+  "quota-reached",
+  "repaired",
+  "repairing",
+  "slow-client",
+  "slow-disk",
+  "slow-link",
+  "slow-request",
+  "slow-watcher",
+] as const;
+
+export type FindingKind = (typeof findingKinds)[number];
+
+type Words = Readonly<{
+  severity: number;
+  kind: FindingKind;
+  sentence: string;
+  advice: string;
+  about: readonly bigint[];
+}>;
 
 export function finding(
   { about, ...words }: Words,

@@ -44,7 +44,7 @@ function describe(uses: readonly Use[], nowMs: number): Finding {
   const common = {
     kind: leftMs < 0 ? "certificate-expired" : "certificate-expiring",
     about: distinct(({ member }) => member.memberId),
-  };
+  } as const;
   const facts = { subject, serial, expiry, source: distinct(({ certificate }) => certificate.source).join(), files };
   if (source === clientSource) {
     const sentence = `A client of ${members} uses the certificate "${subject}", which ${when} (${expiry}).`;

@@ -51,7 +51,13 @@ export function findSilent(members: Members): Finding[] {
         ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded.`
         : `Member ${member.memberName} is unreachable from all other members.`;
       const advice = `Restart it, or check its host and network. ${ifLost}`;
-      const words = { severity: Severity.WARNING, kind: "member-away", sentence, advice, about: [member.memberId] };
+      const words = {
+        severity: Severity.WARNING,
+        kind: "member-away",
+        sentence,
+        advice,
+        about: [member.memberId],
+      } as const;
       return finding(words, { member: member.memberName });
     });
 }

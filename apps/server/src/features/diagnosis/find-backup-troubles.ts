@@ -1,6 +1,6 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { duration } from "./explain-request.js";
-import { finding } from "../../core/condition/finding.js";
+import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A backup that is this far behind, beyond what is allowed, is critical. */
 const criticalLagUs = 300_000_000n;
@@ -14,7 +14,7 @@ export function findBackupTroubles(members: readonly MemberCondition[]): Finding
 }
 
 function judge({ backup, memberId, memberName: member, leader, learner }: MemberCondition): Finding[] {
-  const found = (severity: number, kind: string, sentence: string, advice: string): Finding[] => [
+  const found = (severity: number, kind: FindingKind, sentence: string, advice: string): Finding[] => [
     finding({ severity, kind, sentence, advice, about: [memberId] }, { member }),
   ];
   if (backup === undefined) {

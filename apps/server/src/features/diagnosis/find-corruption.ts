@@ -1,11 +1,11 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { duration } from "./explain-request.js";
-import { finding } from "../../core/condition/finding.js";
+import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A repair is mentioned for as long as it counts against the limit of repairs. */
 const mentionedMs = 7 * 24 * 3_600_000;
 const checkDisk = "Check its disk and memory (see dmesg).";
-const bugAdvice = "Report it with the member's log. Overwrite or delete the key, and compact.";
+const bugAdvice = "Report it with the member's log. Overwrite or delete the key, then run: compaction, scrub.";
 const restore = 'If no other member has intact data, restore a backup with "quorateutl snapshot restore".';
 
 /** Reports corruption, and repairs that are under way or recent. */
@@ -13,7 +13,7 @@ export function findCorruption(members: readonly MemberCondition[], nowMs: numbe
   return members.flatMap(({ integrity, memberId, memberName: member }) => {
     if (integrity === undefined) return [];
     const { corruption, walCorruption, repairState, repairs, repairReason } = integrity;
-    const found = (severity: number, kind: string, sentence: string, advice: string): Finding[] => [
+    const found = (severity: number, kind: FindingKind, sentence: string, advice: string): Finding[] => [
       finding({ severity, kind, sentence, advice, about: [memberId] }, { member, repairs }),
     ];
     if (repairState !== "") {

@@ -15,7 +15,7 @@ import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage, isRoundTripCpuBound, isThrottled } from "./find-cpu-shortage.js";
 import { findSlowClients } from "./slow-clients.js";
-import { finding, isNearQuota } from "../../core/condition/finding.js";
+import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** What a diagnosis is made from. */
 export type Evidence = Readonly<{
@@ -64,7 +64,7 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   if (alarm === AlarmType.NOSPACE) {
     const sentence = `The database quota is exceeded: member ${name} has raised the NOSPACE alarm, and writes are rejected.`;
     const advice =
-      "Delete unneeded keys, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members.";
+      "Delete unneeded keys, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members, then run: alarm disarm.";
     return [finding({ severity: Severity.CRITICAL, kind: "quota-reached", sentence, advice, about }, { member: name })];
   }
   if (alarm !== AlarmType.CORRUPT) return [];
@@ -85,7 +85,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   const found: Finding[] = [];
   const tell = (
     severity: number,
-    kind: string,
+    kind: FindingKind,
     [sentence, advice]: readonly [string, string],
     facts: Readonly<Record<string, string | number | bigint>>,
   ): void => {
@@ -165,7 +165,7 @@ function judgeLink(
   if (at === undefined) return [];
   const [one, other] = about.map((id) => (id === at.memberId ? at : member).memberName) as [string, string];
   const { roundTripUs, clockDifferenceUs } = peer;
-  const make = (kind: string, sentence: string, advice: string): Finding =>
+  const make = (kind: FindingKind, sentence: string, advice: string): Finding =>
     finding(
       { severity: Severity.WARNING, kind, sentence, advice, about },
       { one, other, roundTripUs, clockDifferenceUs },
@@ -213,7 +213,7 @@ function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
     sentence: `${explanation}.${more}`,
     advice: `Show its spans: trace ${id}`,
     about: [memberId],
-  };
+  } as const;
   return [finding(words, { id })];
 }
 

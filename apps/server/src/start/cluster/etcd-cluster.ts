@@ -31,7 +31,7 @@ export async function judgeCluster(
   if (!config.migrateFromEtcd) {
     return {
       error: `${found}, and --migrate-from-etcd is not set`,
-      advice: `To join this cluster, run "quoratectl migration check", then start member ${config.name} with ${migrationSetting}.`,
+      advice: `To join this cluster, run "quoratectl migration check". If its only objection is that this member has never started, start member ${config.name} with ${migrationSetting}.`,
     };
   }
   const tooOld = versions.find(({ cluster }) => /^3\.[0-3]\./.test(cluster ?? ""));

@@ -196,6 +196,67 @@ test("a new cluster is restored to a time on a timeline, with a separate log dir
   assert.equal(await ctl(podUrl, "get", "greeting"), "greeting\nhello\n");
 });
 
+test("a pod that restores the backup again does not vote under its old ID, and rejoins", {
+  ...options,
+  timeout: 300_000,
+}, async () => {
+  await using stack = new AsyncDisposableStack();
+  const archive = `file://${stack.use(temporaryDirectory()).path}`;
+  const { work, member, url, ctl, startPod } = await setUp(stack, `--backup-url=${archive}`);
+  await eventually(() => ctl(url, "backup", "now"));
+  member.signal("SIGTERM");
+  await member.ended;
+  const list = await run([join(work, "quorateutl"), "backup", "list", archive]);
+  const prepare = async (name: string) => {
+    const own = await memberAddresses();
+    return { name, url: own.url, peer: own.flags.at(-1)?.split("=").at(-1) ?? "", data: join(work, name) };
+  };
+  const [intact, emptied, lagging] = [await prepare("intact"), await prepare("emptied"), await prepare("lagging")];
+  const pods = [intact, emptied, lagging];
+  const start = (pod: typeof intact) =>
+    startPod({
+      ETCD_NAME: pod.name,
+      ETCD_DATA_DIR: pod.data,
+      ETCD_LISTEN_CLIENT_URLS: pod.url,
+      ETCD_ADVERTISE_CLIENT_URLS: pod.url,
+      ETCD_LISTEN_PEER_URLS: pod.peer,
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: pod.peer,
+      ETCD_INITIAL_CLUSTER: pods.map(({ name, peer }) => `${name}=${peer}`).join(),
+      ETCD_BACKUP_URL: archive,
+      CLUSTER_CLIENT_URLS: pods.map((one) => one.url).join(),
+      CLUSTER_RESTORE_REVISION: "2",
+      CLUSTER_RESTORE_TIMELINE: /^timeline ([0-9a-f-]+)/m.exec(list)?.[1] ?? assert.fail(list),
+    });
+  const idAt = async (at: string) => /^(\w+), started, emptied, .*false$/m.exec(await ctl(at, "member", "list"))?.[1];
+  const open = "now serving peer/client/metrics";
+
+  // The first pod finds no cluster, so it restores the backup and has the ID that a second restore derives.
+  const first = start(emptied);
+  await first.script.printed(open);
+  const [second, third] = [start(intact), start(lagging)];
+  for (const { script } of [first, second, third]) await script.printed(ready);
+  const oldId = (await idAt(lagging.url)) ?? assert.fail("the pod is not a voter");
+  third.script.signal("SIGTERM");
+  await third.script.ended;
+  await eventually(() => ctl(intact.url, "put", "greeting", "acknowledged"));
+  await Promise.all([first.kill(), second.kill()]);
+
+  // Together, these two would be a quorum that lacks the write.
+  rmSync(emptied.data, { recursive: true });
+  const restored = start(emptied).script;
+  await restored.printed("the data was restored");
+  await restored.printed(open);
+  start(lagging);
+  await restored.printed("has seen this member run");
+  assert.notEqual(await restored.ended, 0);
+  const restarted = start(emptied).script;
+  await restarted.printed("waiting to join the cluster");
+  start(intact);
+  await restarted.printed(ready);
+  for (const pod of pods) assert.equal(await ctl(pod.url, "get", "greeting"), "greeting\nacknowledged\n");
+  assert.notEqual((await idAt(intact.url)) ?? oldId, oldId);
+});
+
 test("a pod is ready only with authentication, and gives root the Secret's password", options, async () => {
   await using stack = new AsyncDisposableStack();
   const { work, podUrl, ctl, startPod } = await setUp(stack);

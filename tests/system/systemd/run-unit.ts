@@ -1,4 +1,4 @@
-// The steps of systemd.ts, which starts this in new namespaces. Usage: run-unit.ts WORK
+// The steps of systemd.ts, which starts this in new namespaces. Usage: run-unit.ts WORK [KUBE_BENCH_DIRECTORY]
 import assert from "node:assert/strict";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +6,7 @@ import { eventually } from "../../harness/dist/index.js";
 import { Background, executable, root, run } from "../binary/processes.ts";
 import { isolate } from "../sandbox/isolate.ts";
 import { runSteps } from "../sandbox/steps.ts";
+import { checkBenchmark } from "./kube-bench.ts";
 
 const units = "/run/units";
 const log = "/run/member.log";
@@ -90,7 +91,13 @@ const steps = {
   },
 };
 
-await runSteps(steps, async (error) => {
+const kubeBench = process.argv[3];
+const benchmark = kubeBench && {
+  "kube-bench passes section 2 of the CIS benchmark with the guide's TLS settings, and not without": () =>
+    checkBenchmark(kubeBench, { inside, restart }),
+};
+
+await runSteps({ ...steps, ...benchmark }, async (error) => {
   const status = await systemctl("show", "quorate", "--property=Result,ExecMainStatus").catch(String);
   console.log(readFileSync(log, "utf8").slice(-4000), status, error);
 });

@@ -2,7 +2,7 @@
 
 /**
  * The test files that `npm test` leaves out and `npm test -- heavy` adds, by package: those that run whole clusters
- * or real processes, or fill large databases. A pattern is a path at any depth below `test`, without `.test.ts`.
+ * or real processes, or fill large databases. A pattern is a path below `test`, without `.test.ts`.
  * @type {Readonly<Record<string, readonly string[]>>}
  */
 export const heavyTests = {
@@ -13,12 +13,12 @@ export const heavyTests = {
     "member/{large-reads,postponed-watchers,fairness}",
     "embed/member",
     "start/plan",
-    "snapshot-receiver",
+    "core/snapshot/snapshot-receiver",
   ],
   "packages/datadir": ["convert-in-place"],
   "packages/mvcc": [
-    "{defragment-online,defragment-size,compaction-rewrite,rewrite-turns,live-backup,install,mount-point}",
-    "{usage,piece-scan,lost-writes,large-write,block-file,search,thread-body,locks,page-walk,write-back}",
+    "**/{defragment-online,defragment-size,compaction-rewrite,rewrite-turns,live-backup,install,mount-point}",
+    "**/{usage,piece-scan,lost-writes,large-write,block-file,search,thread-body,locks,page-walk,write-back}",
   ],
   "packages/replica": ["{operations,snapshots,network,adoption}"],
   "packages/transport": ["http2/splits"],

@@ -17,7 +17,7 @@ const needsOwnProcess = /vi\.(mock|resetModules|stubGlobal)\(|setGlobal|memoryUs
 function skippedHeavyFiles() {
   if (process.env.QUORATE_HEAVY !== "skip") return [];
   const directory = process.cwd().split("/").slice(-2).join("/");
-  return (heavyTests[directory] ?? []).map((pattern) => `test/**/${pattern}.test.{ts,mjs}`);
+  return (heavyTests[directory] ?? []).map((pattern) => `test/${pattern}.test.{ts,mjs}`);
 }
 
 /** @param {RegExp} pattern */

@@ -63,6 +63,7 @@ function readKey(
   read: (input: Buffer) => KeyObject,
 ): KeyObject | undefined {
   if (file === undefined) return undefined;
+  if (file.length === 0) throw invalid(`the ${name} key cannot be read: the file is empty`);
   try {
     return read(Buffer.from(normalizedPem(file)));
   } catch (cause) {

@@ -83,6 +83,11 @@ describe("JwtTokens", () => {
     expect(() => new JwtTokens({ method: "HS256" }, { privateKey: saved.publicKey }, ports)).toThrow("a public key");
   });
 
+  it("says that a key file is empty", () => {
+    const ports = { clock: new HandClock() };
+    expect(() => new JwtTokens({ method: "ES256" }, files({ privateKey: "" }), ports)).toThrow("the file is empty");
+  });
+
   it.each(pairs)("%s: signs, and knows its own tokens until they end", (method, pair) => {
     const clock = new HandClock();
     const tokens = new JwtTokens({ method, ttlMs: 10_000 }, files(pair), { clock });

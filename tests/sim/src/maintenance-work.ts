@@ -95,8 +95,9 @@ export class MaintenanceWork {
     const world = this.#world;
     world.note(`operator at ${at}: ${kind}`);
     const inStore = (work: (mvcc: Mvcc) => void): void => {
-      // These bypass the member's handling of corruption.
-      if (world.setting.hasCorruption !== true) world.cluster.enter(at, ({ member }) => work(member.state.mvcc));
+      // These bypass the member's handling of corruption, and of a stop.
+      if (world.setting.hasCorruption === true) return;
+      world.cluster.enter(at, ({ member, isStopping }) => isStopping || work(member.state.mvcc));
     };
     switch (kind) {
       case "snapshot":

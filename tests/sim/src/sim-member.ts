@@ -40,6 +40,7 @@ export class SimMember implements SimulatedProcess {
   readonly member: StartedMember;
   /** Present if unary calls are traced. */
   tracer: SimTracer | undefined;
+  isStopping = false;
   readonly #services = new GrpcServices({ borrowsMessages: true });
   /** Those that are open, or whose client has not read everything yet. */
   readonly #calls: Set<SimUnary | SimStream>;
@@ -131,6 +132,7 @@ export class SimMember implements SimulatedProcess {
   }
 
   async stop(): Promise<void> {
+    this.isStopping = true;
     this.member.endStreams();
     await this.member.handOver();
     await this.member.stop();

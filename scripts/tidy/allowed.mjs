@@ -85,6 +85,7 @@ export const floors = {
   "apps/server/src": [
     "main.ts",
     "index.ts",
+    "internal.ts",
     "replay.ts",
     "embed",
     "compose.ts",

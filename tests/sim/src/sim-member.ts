@@ -8,8 +8,8 @@ import {
   type OpenPorts,
   openMember,
   silentObserver,
-  simulatedOptions,
 } from "@quorate/server";
+import { simulatedOptions } from "@quorate/server/internal";
 import type { MemberWorld, SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
 import type { SimStream, SimUnary } from "./call.js";

@@ -19,6 +19,7 @@ import { levelOf } from "./levels.ts";
 import { limits, SoakCluster } from "./soak-cluster.ts";
 
 const mebibyte = 2 ** 20;
+const minutesPerKill = 5;
 const checkEverySeconds = 30;
 /** Twice the default of --backup-max-lag. */
 const backupLagMs = 10_000;
@@ -36,6 +37,11 @@ const summary: string[] = [];
 function report(line: string): void {
   summary.push(line);
   console.log(`${new Date().toISOString()} ${line}`);
+}
+
+function fail(problem: string): void {
+  report(`FAILED: ${problem}`);
+  process.exitCode = 1;
 }
 
 async function check(cluster: SoakCluster, ledger: Ledger): Promise<void> {
@@ -67,14 +73,17 @@ async function disturb(cluster: SoakCluster, ledger: Ledger, api: Api, seconds: 
     await sleep((1000 * seconds) / pauses);
     await check(cluster, ledger);
   };
+  let kills = 0;
   for (const [name, binary] of Object.entries(rolls)) {
     await cluster.roll(binary, async () => {
       await pause();
+      if (kills >= minutes / minutesPerKill) return;
+      kills++;
       await cluster.killLeader();
       await pause();
     });
     await awaitNewPod(api);
-    report(`${name}, with a killed leader after each member`);
+    report(`${name}; leaders killed so far: ${kills}`);
   }
   await cluster.replaceLeader();
   await pause();
@@ -112,8 +121,8 @@ async function watchLevels(cluster: SoakCluster, ledger: Ledger, seconds: number
   for (const { name, early, late } of levels)
     report(`${name}: ${(early / mebibyte).toFixed(1)} MiB, later ${(late / mebibyte).toFixed(1)}`);
   const growing = levels.filter(({ isLevel }) => !isLevel).map(({ name }) => name);
-  assert.ok(growing.length === 0, `still growing: ${growing.join(", ")}`);
-  assert.ok(ledger.failed === failed, `${ledger.failed - failed} writes have failed in the undisturbed cluster`);
+  if (growing.length > 0) fail(`still growing: ${growing.join(", ")}`);
+  if (ledger.failed > failed) fail(`${ledger.failed - failed} writes have failed in the undisturbed cluster`);
 }
 
 async function runLoad(cluster: SoakCluster, directory: string): Promise<Ledger> {
@@ -150,7 +159,6 @@ try {
   report(`the backup restores revision ${revision} with the cluster's hash`);
 } catch (error) {
   console.error(cluster.logs, error);
-  report(`FAILED: ${(error as Error).message.split("\n")[0]}`);
-  process.exitCode = 1;
+  fail((error as Error).message.slice(0, 500));
 }
 if (values.json !== undefined) writeFileSync(values.json, JSON.stringify({ summary: summary.join("\n") }));

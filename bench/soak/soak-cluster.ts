@@ -34,7 +34,13 @@ export class SoakCluster {
       ...kubeadmFlags(directory),
       ...[`--backup-url=file://${this.archive}`, `--backup-key-file=${directory}/backup.key`],
       // With these, the WAL and the archive reach their final size within minutes.
-      ...["--max-wals=2", "--backup-base-interval=2m", "--backup-retention-count=2"],
+      ...[
+        "--snapshot-count=1000",
+        "--snapshot-catchup-entries=1000",
+        "--max-wals=2",
+        "--backup-base-interval=2m",
+        "--backup-retention-count=2",
+      ],
     ];
     const optionsOf = (name: string) => {
       this.#groups.set(

@@ -165,7 +165,8 @@ export class Nemesis {
   #stop(member: MemberId, downMs: number): void {
     const { cluster } = this.#world;
     const life = cluster.machine(member).life;
-    if (cluster.find(member) === undefined || life?.isPaused === true) return;
+    // As in the daemon, a second signal starts no second stop.
+    if (cluster.find(member)?.isStopping !== false || life?.isPaused === true) return;
     const isStill = (): boolean =>
       life !== undefined && this.#world.isThere(member) && cluster.machine(member).life === life;
     cluster.stop(member).then(

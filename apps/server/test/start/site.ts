@@ -132,6 +132,10 @@ export class Host {
     return lines.find((line) => line.includes(peerUrl))?.split(",")[0] ?? "";
   }
 
+  async lead(): Promise<void> {
+    await this.ctl("move-leader", await this.idOf(this), `--endpoints=${this.all.map(({ clientUrl }) => clientUrl)}`);
+  }
+
   async put(colour: string): Promise<void> {
     await using client = createClient({ endpoints: this.clientUrl });
     await eventually(() => client.text.put("colour", colour));

@@ -100,16 +100,17 @@ export const dataRows: readonly Row[] = [
   row("raft/log-lost", "mount it and start the member again", async ({ host, other, refused }) => {
     const unmount = host.copy();
     // The other member leads, and for long enough to remember what this one has acknowledged.
-    await stopAll(host.all);
-    await other.start("--election-timeout=5000");
-    await startAll(host.all.slice(1), "--election-timeout=50000", "--initial-election-tick-advance=false");
+    await startAll([host]);
+    await startAll([other], "--election-timeout=50000");
+    await other.lead();
     await host.put("red");
     await host.stop();
     const mount = host.copy();
     unmount();
     await refused();
     mount();
-    await startAll(host.all);
+    await startAll([host]);
+    await startAll([other]);
   }),
   row("recover/log-lost", ["mount it, delete", "being rolled back or emptied"], async ({ host, refused }) => {
     writeFileSync(host.path("snap/log-outdated"), "");

@@ -106,7 +106,7 @@ export const newMemberRows: readonly Row[] = [
   }),
   row("recover/not-a-member", "Force the new cluster on another member", async ({ host, other, refused }) => {
     await startAll([host], host.joinFlag);
-    await host.ctl("move-leader", await other.idOf(host), `--endpoints=${host.all.map(({ clientUrl }) => clientUrl)}`);
+    await host.lead();
     await other.ctl("member", "remove", await other.idOf(host));
     await host.process?.exit;
     await stopAll(host.all);

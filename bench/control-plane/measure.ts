@@ -10,6 +10,7 @@ export async function measure(binary: string, scenario: Scenario, seconds: numbe
   await using cleanup = new AsyncDisposableStack();
   const plane = await startPlane(binary, scenario, cleanup);
   const startCpuSeconds = Math.max(...plane.members.map(({ pid }) => cpuSecondsOf(pid)));
+  await plane.alignLeader();
   const kubelets = cleanup.use(new Kubelets(plane.api));
   await kubelets.start(scenario.nodes);
   await sleep(1000 * (seconds + 10)); // At the default length, two compactions remove the history of the set-up.

@@ -1,15 +1,16 @@
 // A store with kubeadm's flags, probes and mutual TLS, and the Kubernetes servers on top of it, all on loopback.
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Cluster, findFreePort, type MemberProcess, ProgramProcess, until } from "../../tests/harness/dist/index.js";
 import { ControlGroup } from "../control-group.ts";
 import { Api, token } from "./api.ts";
 import type { Scenario } from "./scenarios.ts";
 
-export type Plane = Readonly<{ api: Api; members: readonly MemberProcess[] }>;
+export type Plane = Readonly<{ api: Api; members: readonly MemberProcess[]; alignLeader(): Promise<void> }>;
 type Place = Readonly<{ directory: string; cleanup: AsyncDisposableStack }>;
 
 const probeEverySeconds = { readyz: 1, livez: 10, metrics: 30 };
@@ -26,7 +27,18 @@ export async function startPlane(binary: string, scenario: Scenario, cleanup: As
   const api = await startKubernetes(members.slice(0, 1), { directory, cleanup });
   for (const [path, seconds] of Object.entries(probeEverySeconds))
     for (const url of probeUrls) cleanup.use(setInterval(() => probe(`${url}/${path}`, api.failures), 1000 * seconds));
-  return { api, members };
+  return { api, members, alignLeader: () => leadFromFirst(members, directory) };
+}
+
+/** A follower has a higher latency and a lower cost, so chance must not decide which kind the API server uses. */
+async function leadFromFirst(members: readonly MemberProcess[], cwd: string): Promise<void> {
+  if (members.length === 1) return;
+  const tls = ["--cacert=ca.crt", "--cert=tls.crt", "--key=tls.key", "--dial-timeout=30s", "--command-timeout=30s"];
+  const flags = [`--endpoints=${members.map(({ clientUrl }) => clientUrl)}`, ...tls];
+  const run = (...words: string[]) =>
+    promisify(execFile)(join(import.meta.dirname, "../../bin/quoratectl"), [...flags, ...words], { cwd });
+  const [, id = ""] = (await run("endpoint", "status")).stdout.split(", ");
+  await run("move-leader", id);
 }
 
 export function makeCertificates(directory: string): void {

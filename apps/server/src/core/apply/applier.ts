@@ -107,8 +107,6 @@ export class Applier {
   readonly #queue: ApplyQueue;
   /** Entries up to this one were in the log when the member started. */
   readonly #lastOfStart: number;
-  /** The serial of the last entry of this member's own in the run that is being applied. */
-  #lastOwn: number | undefined;
   /** The local client's write that has just been applied. */
   #finishedWrite: Write | undefined;
   readonly #onPart: ApplyContext["onPart"] = (changes) => {
@@ -135,8 +133,6 @@ export class Applier {
         onRoom: (run) => mvcc.onHeadDrained(run),
         applied: (entry) => {
           parts.progress.backlog = this.#queue.backlog;
-          if (this.#lastOwn !== undefined) parts.proposals.applied(this.#lastOwn);
-          this.#lastOwn = undefined;
           parts.milestones.applied(entry);
         },
       },
@@ -285,7 +281,6 @@ export class Applier {
     stages.applied(index, nowMs, tookMs);
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
-      this.#lastOwn = view.serial;
       this.#finishedWrite = this.#parts.writes.find(view.serial);
       progress.ownBufferedBytes += Math.max(0, state.mvcc.headBytes() - bufferedBefore);
     }

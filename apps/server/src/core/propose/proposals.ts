@@ -12,7 +12,6 @@ import type { RequestIds } from "../wire/request-ids.js";
 import { type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
 import { PermissionBarrier } from "./permission-barrier.js";
-import { ReturningWriters } from "./returning-writers.js";
 
 /**
  * Delay before a change of the members is proposed again while another one is in progress, in
@@ -46,7 +45,6 @@ export class Proposals {
   readonly barrier: PermissionBarrier;
   readonly #parts: ProposalParts;
   readonly #held: HeldProposals;
-  readonly #writers: ReturningWriters;
   readonly #clock: Clock;
   readonly #observe: Pick<CoreObserver, "proposalFailed">;
   readonly #changes = new Map<number, PendingChange>();
@@ -59,7 +57,6 @@ export class Proposals {
     this.#parts = parts;
     this.barrier = new PermissionBarrier({ ...parts, fail: (serial, fault) => this.#refuse(serial, fault) });
     this.#held = new HeldProposals(options, ports);
-    this.#writers = new ReturningWriters(parts.inbox, ports);
     this.#clock = ports.clock;
     this.#observe = ports.observe;
   }
@@ -67,8 +64,9 @@ export class Proposals {
   /** Proposes a client's request. @param entry encoded with the same serial. */
   propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
     this.#parts.spans.proposed(serial, caller);
-    if (!this.#parts.requests.hasPermissionCheck(serial)) this.#writers.propose(serial, entry);
-    else this.#submit({ kind: "propose", data: entry, proposalId: serial });
+    const input = { kind: "propose", data: entry, proposalId: serial } as const;
+    if (this.#parts.requests.hasPermissionCheck(serial)) this.#submit(input);
+    else this.#parts.inbox.push(input);
   }
 
   /** True while proposals wait for a leader, or for the end of a transfer. */
@@ -78,13 +76,7 @@ export class Proposals {
 
   /** Has everything stepped now that was proposed so far. */
   flush(): void {
-    this.#writers.flush();
     this.#parts.inbox.stepNow();
-  }
-
-  /** A run of entries is applied. @param serial of the last one that this member has proposed. */
-  applied(serial: number): void {
-    this.#writers.answered(serial);
   }
 
   /**
@@ -192,7 +184,6 @@ export class Proposals {
   }
 
   stop(): void {
-    this.#writers.stop();
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 

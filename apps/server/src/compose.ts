@@ -258,7 +258,6 @@ class ServingMember implements RunningMember {
         receivingSnapshot: () => this.#heapGrowth?.expectBuffers(),
       },
       noteFile: openNoteFile(join(this.#directories.member, "changes")),
-      flush,
       // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
       turn: (run, after) =>
         this.#ports.turn(() => {

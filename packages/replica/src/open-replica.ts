@@ -60,19 +60,17 @@ async function openResources<Value>(
   try {
     if (system.disk === undefined) opened.push((await lock(settings.directory, system)).release);
     let { network } = system;
-    let flush: (() => void) | undefined;
     if (network === undefined) {
       const listening = await listen(settings, system);
       opened.push(listening.stop);
       network = listening.network;
-      flush = () => listening.network.flush();
     }
     const all = { ...system, network, disk: system.disk ?? new SnapshotDisk() };
     const failed = Promise.withResolvers<never>();
     failed.promise.catch(() => {});
     let handleFatal: (error: Error) => void = failed.reject;
     const fatal = (error: Error): void => handleFatal(error);
-    const { storage, restart } = await Storage.open(settings, { ...all, flush, fatal }, system.disk === undefined);
+    const { storage, restart } = await Storage.open(settings, { ...all, fatal }, system.disk === undefined);
     opened.push(() => storage.close());
     // Nothing may be sent before this run's epoch is on disk.
     await Promise.race([storage.sync(), failed.promise]);

@@ -75,7 +75,7 @@ export class Storage {
   /** @param ports `disk` is used for the log unless `thread` is set. */
   static async open(
     settings: Settings,
-    ports: Ports & Pick<WalPorts, "fatal" | "flush">,
+    ports: Ports & Pick<WalPorts, "fatal">,
     thread: boolean,
   ): Promise<{ storage: Storage; restart: Restart }> {
     const { directory, name } = settings;

@@ -25,11 +25,6 @@ export class PendingAppends {
     return this.#waiting.length;
   }
 
-  /** Whether any of them has entries. */
-  get hasEntries(): boolean {
-    return this.#waiting.some(({ entries }) => entries > 0);
-  }
-
   get totals(): { batches: number; syncs: number; entries: number; bytes: number } {
     return { batches: this.#batches, syncs: this.#syncs, entries: this.#entries, bytes: this.#bytes };
   }

@@ -58,11 +58,6 @@ export class SharedReportsReader {
     }
   }
 
-  /** Blocks this thread until there is a report, for `timeoutMs` at most. `drain` handles it. */
-  awaitReport(timeoutMs: number): void {
-    Atomics.wait(this.#words, Word.written, this.#read, timeoutMs);
-  }
-
   /** Nothing is handled any more. */
   close(): void {
     this.#isOver = true;

@@ -1,4 +1,3 @@
-import { performance } from "node:perf_hooks";
 import { checkNumber, type Logger, type LogIndex, withCode } from "@quorate/common";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
@@ -8,8 +7,6 @@ import { PendingAppends } from "./pending-appends.js";
 import type { LogTail, SegmentLogOptions } from "./segment-log.js";
 import { createReportMemory, SharedReportsReader, type ThreadReport } from "./shared-reports.js";
 import { SharedBatchesOwner, type SlotMemory } from "./shared-batches.js";
-import { OtherWork } from "./other-work.js";
-import { ShortWait, shortWaitMs } from "./short-wait.js";
 import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
 
@@ -42,13 +39,9 @@ const threadFile = new URL(
 /** The thread makes little garbage, and what it may use for it stays resident. */
 const maxYoungGenerationSizeMb = 3;
 
-/** What waits for this runs as a microtask. `queueMicrotask` would make an async resource for each. */
-const settled = Promise.resolve();
-
 type ThreadedPorts = Readonly<{
   instruments: Instruments;
   logger: Logger;
-  flush?: (() => void) | undefined;
   fatal: (error: Error) => void;
 }>;
 
@@ -62,8 +55,6 @@ export class ThreadedWal implements Wal {
   readonly #pending: PendingAppends;
   readonly #batches: SharedBatchesOwner;
   readonly #reports: SharedReportsReader;
-  readonly #shortWait = new ShortWait();
-  readonly #otherWork = new OtherWork(() => performance.nodeTiming.idleTime);
   readonly #port: MessagePort;
   readonly #worker: Worker;
   #segments: number;
@@ -97,12 +88,9 @@ export class ThreadedWal implements Wal {
     checkAppend(batch, done);
     if (!this.#isOpen()) return;
     this.#pending.checkOrder(batch);
-    const isAwaited = this.#shortWait.isWorthwhile(batch, this.#pending);
     this.#batches.add(batch);
     this.#pending.addBatch(batch, done);
     this.#batches.wake();
-    // The caller may have more to say to others first.
-    if (isAwaited) void settled.then(() => this.#waitBriefly());
   }
 
   saveSnapshot(snapshot: WalSnapshot, done: () => void): void {
@@ -154,19 +142,6 @@ export class ThreadedWal implements Wal {
     return worker;
   }
 
-  /** A report that takes longer than `shortWaitMs` arrives through the event loop like any other. */
-  #waitBriefly(): void {
-    if (this.#hasFailed || this.#pending.count === 0) return;
-    if (this.#otherWork.isHeavy) return this.#otherWork.noteBatch(performance.now(), 0);
-    this.#ports.flush?.();
-    const fromMs = performance.now();
-    this.#reports.awaitReport(shortWaitMs);
-    const nowMs = performance.now();
-    this.#otherWork.noteBatch(nowMs, nowMs - fromMs);
-    this.#reports.drain();
-    this.#ports.flush?.();
-  }
-
   #send(message: ToLogThread): void {
     this.#port.postMessage(message);
   }
@@ -180,7 +155,6 @@ export class ThreadedWal implements Wal {
     if (this.#hasFailed) return;
     this.#segments = report.segments;
     this.#segmentBytes = report.segmentBytes;
-    if (report.syncMs !== undefined) this.#shortWait.noteSync(report.syncMs);
     // Those who hear of one batch often append to the next: let all of them, so that they share a sync.
     this.#batches.gather(() => this.#pending.complete(report.appends, report));
     if (this.#pending.count === 0) this.#batches.shrink();

@@ -79,10 +79,7 @@ export type WalPorts = Readonly<{
   meter: Meter;
   /** Where salts of segments come from; the system's own source when absent. */
   random?: Random | undefined;
-  /**
-   * Sends what the caller has queued for others. Called before the caller's thread blocks briefly for
-   * the log thread (see `ShortWait`), and afterwards.
-   */
+  /** @deprecated It is never called, because the caller's thread does not wait for the log thread. */
   flush?: (() => void) | undefined;
   /** Is told the duration of each sync, to slow other work on the disk down. */
   pacing?: Pick<Pacing, "noteSync"> | undefined;

@@ -108,8 +108,6 @@ export type MemberPorts = Readonly<{
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Measures that space now. Absent: there is enough for every copy of the database. */
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
-  /** Sends what is queued for members and clients now, and not at the end of this turn of the event loop. */
-  flush?: (() => void) | undefined;
   /** Absent: corruption that the member cannot live with ends it, and only its next start repairs it. */
   restart?: Restart | undefined;
   /** Absent: a member that applies no entries answers its clients with errors. */

@@ -63,8 +63,6 @@ export class Reads {
   readonly #timeouts: RefusalLog;
   readonly #chunkBytes: number;
   #isStopped = false;
-  /** When the last range was read to its end. */
-  #rangedMs = 0;
 
   constructor(parts: ReadParts, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
     this.#parts = parts;
@@ -98,11 +96,7 @@ export class Reads {
     if (scheduler.size >= waitingMax && scheduler.isFlooding(flow))
       return requests.fail(request.serial, { code: "server/too-many-requests" });
     const isOneKey = request.kind === "range" && request.query.range.kind === "key";
-    if (!isOneKey || !scheduler.mayJoin(flow))
-      return scheduleRequest(this.#parts, isOneKey ? "key" : "request", flow, request, this.#answer);
-    this.#rangedMs = 0;
-    this.#answer(request, flow);
-    scheduler.countJoined({ flow, request }, this.#rangedMs || this.#ports.clock.monotonicMs());
+    scheduleRequest(this.#parts, isOneKey ? "key" : "request", flow, request, this.#answer);
   }
 
   stop(): void {
@@ -214,8 +208,7 @@ export class Reads {
   #ranged(span: ReadSpan | undefined, startMs: number, fault: Fault | undefined): void {
     const { clock, observe } = this.#ports;
     span?.end(fault);
-    this.#rangedMs = clock.monotonicMs();
-    observe.ranged((this.#rangedMs - startMs) / 1000, fault === undefined);
+    observe.ranged((clock.monotonicMs() - startMs) / 1000, fault === undefined);
   }
 
   /** A large read takes several turns, in which the caller may have lost the permission for it. */

@@ -30,8 +30,6 @@ const quantumShare = 1 / 16;
 const taskMsMin = 0.001;
 /** When apply has used up the budget, clients still get this part of its time. */
 const clientShareMin = 0.25;
-/** Queueing a get costs a third of serving it, so those of a task that has begun may take up to this many budgets. */
-const joinedBudgets = 2;
 /** One read can hold 2,000 requests. With so many tasks queued, connections add theirs a few at a time. */
 const longQueueTasks = 4096;
 /** Every write and linearizable read waits for apply. On a busy CPU, one preemption would use up a single budget. */
@@ -65,8 +63,6 @@ export class Scheduler {
   /** Whose work is running, and since when that has not been counted. */
   #current: Account | undefined;
   #sinceMs = 0;
-  /** The flow whose queued task is running. */
-  #dueFlow: Flow | undefined;
   #isDue = false;
   #chargedMs = 0;
   #hasAccepted = false;
@@ -124,21 +120,6 @@ export class Scheduler {
     } finally {
       this.#switchTo(outer, task.costMsMin ?? taskMsMin);
     }
-  }
-
-  /**
-   * True when a small piece of work may run inside the current task, and be counted with `countJoined`.
-   * A task of its own would make a get a tenth more expensive.
-   */
-  mayJoin(flow: Flow): boolean {
-    if (this.#current === undefined || this.#clientMs >= joinedBudgets * this.#options.budgetMs) return false;
-    return this.#queue.size === 0 || this.#dueFlow === flow;
-  }
-
-  /** Counts the current task's time up to `untilMs` for another account. */
-  countJoined(account: Account, untilMs: number): void {
-    this.#count(account, untilMs, taskMsMin);
-    if (untilMs > this.#sinceMs) this.#sinceMs = untilMs;
   }
 
   /** The time, to within the current task. Cheaper than the clock. */
@@ -237,7 +218,6 @@ export class Scheduler {
       this.#hasAccepted = false;
       this.#clientMs = 0;
       this.#applyMs = 0;
-      this.#dueFlow = undefined;
       this.#isDue = false;
       if (this.#blockedInput.length > 0) for (const task of this.#blockedInput.splice(0)) this.enqueueInput(task);
       if (this.#queue.size > 0 || this.#resumeApply !== undefined) this.#wake();
@@ -253,7 +233,6 @@ export class Scheduler {
       this.#chargedMs = 0;
       this.#queue.remove(ticket);
       this.#waited(task, sinceMs, this.#clock.monotonicMs());
-      this.#dueFlow = task.flow;
       this.runNow(task);
       this.#queue.charge(ticket, this.#chargedMs);
       this.#acceptUntilMs = this.#sinceMs + this.#options.budgetMs;

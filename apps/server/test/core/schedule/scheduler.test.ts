@@ -138,26 +138,6 @@ describe("Scheduler", () => {
     expect(share("inner")).toBe(0.75);
   });
 
-  it("lets work join a task only in its flow's own turn, and within twice the budget", () => {
-    const { scheduler, time, task, iterate } = build();
-    const [flow, other] = [flowOf("a"), flowOf("b")];
-    const joined: number[] = [];
-    const join = (joining: Flow): void => {
-      let count = 0;
-      for (; scheduler.mayJoin(joining); count++) scheduler.countJoined(task(joining, 0), ++time.nowMs);
-      joined.push(count);
-    };
-    join(flow);
-    scheduler.enqueue(
-      "input",
-      task(flow, 0, () => [other, flow].forEach(join)),
-    );
-    scheduler.enqueue("request", task(other, 1));
-    scheduler.runNow(task(flow, 0, () => join(flow)));
-    iterate(1);
-    expect([joined, scheduler.size]).toEqual([[0, 0, 0, 8], 1]);
-  });
-
   it("stops reading from a connection that has filled the queue, and only from that one", () => {
     const { scheduler, task, iterate } = build({ queuedMax: 50 });
     const queuedAtInput = new Map<number, number>();

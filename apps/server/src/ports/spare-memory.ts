@@ -1,5 +1,5 @@
-import { getHeapSpaceStatistics } from "node:v8";
-import { type Clock, collectGarbage, type Timer } from "@quorate/common";
+import { measureMemory } from "node:vm";
+import type { Clock, Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
 import { anonymousBytes } from "./process-memory.js";
 import { loadSystemCalls } from "./system-calls.js";
@@ -11,8 +11,6 @@ const rounds = 8;
 const grownBytesMin = 2 * mebibyte;
 /** Fewer unused buffers are not worth a collection. */
 const garbageBytesMin = 64 * mebibyte;
-/** A collection stops the thread for about a millisecond for each megabyte in use. Larger heaps wait for V8, which does most of it in steps. */
-const oldBytesMax = 64 * mebibyte;
 
 /** The memory of a process. */
 export type MemoryView = Readonly<{
@@ -20,7 +18,7 @@ export type MemoryView = Readonly<{
   /** Of buffers, including unused ones that V8 has not collected yet. In a quiet process that can take long. */
   bufferBytes(): number;
   releaseCaches(): void;
-  collect(): void;
+  collect(): Promise<unknown>;
   giveBack(): Promise<void>;
 }>;
 
@@ -67,11 +65,11 @@ export class SpareMemory {
     const [usedBytes, bufferBytes] = [this.#view.usedBytes(), this.#view.bufferBytes()];
     const hasGarbage = wasHeavy || bufferBytes - this.#neededBufferBytes >= garbageBytesMin;
     const hasGrown = usedBytes - this.#restingBytes >= grownBytesMin;
-    if (hasGarbage) this.#view.collect();
+    if (hasGarbage) await this.#view.collect();
     if (hasGarbage || hasGrown) this.#roundsLeft = rounds;
     this.#neededBufferBytes = hasGarbage ? this.#view.bufferBytes() : Math.min(this.#neededBufferBytes, bufferBytes);
     this.#restingBytes = hasGrown ? usedBytes : Math.min(this.#restingBytes, usedBytes);
-    if (this.#roundsLeft === 0) return;
+    if (this.#roundsLeft === 0 || this.#isStopped) return;
     this.#roundsLeft--;
     await this.#view.giveBack();
   }
@@ -87,7 +85,8 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
     usedBytes: anonymousBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
     releaseCaches,
-    collect: collectSmallHeap,
+    // The only way to start a full collection that runs in steps, instead of stopping the thread.
+    collect: () => measureMemory({ execution: "eager" }),
     giveBack: async () => {
       releaseCaches();
       try {
@@ -98,9 +97,4 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
       }
     },
   };
-}
-
-function collectSmallHeap(): void {
-  const old = getHeapSpaceStatistics().find((space) => space.space_name === "old_space");
-  if (old !== undefined && old.space_used_size <= oldBytesMax) collectGarbage("all");
 }

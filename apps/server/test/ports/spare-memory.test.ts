@@ -15,7 +15,7 @@ function watch() {
       usedBytes: () => seen.resident * megabyte,
       bufferBytes: () => seen.buffers * megabyte,
       releaseCaches: () => void seen.released++,
-      collect: () => {
+      collect: async () => {
         seen.collected += 1;
         seen.buffers = 90;
       },

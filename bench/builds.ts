@@ -13,12 +13,13 @@ import { Server } from "./server.mjs";
 import { markdownTable, median, shown } from "./table.mjs";
 import { inTurns } from "./turns.mjs";
 
-type Figures = Readonly<{ perSecond: number; p99Ms: number; cpuUs: number }>;
+type Figures = Readonly<{ perSecond: number; p99Ms: number; cpuUs: number; megabytes: number }>;
 
 const loads: Record<string, Record<string, string | number>> = {
   ...Object.fromEntries(
     goRows.flatMap(({ load }) => (load ? [[load.id, { ...load.flags, total: load.writes / 2 }]] : [])),
   ),
+  huge: { clients: 8, value: 500_000, total: 120 },
   pool: { clients: 8, connections: 8, total: 2000 },
   gets: { role: "noise", request: "get", clients: 400, connections: 4, total: 10_000 },
 };
@@ -48,6 +49,10 @@ async function runBurst(server: Server, id: string, seed: number): Promise<Figur
   const endpoints = server.ports.map((port: number) => `http://127.0.0.1:${port}`);
   const flags = Object.entries({ ...loads[id], endpoints, seed }).map(([name, value]) => `-${name}=${value}`);
   const beforeUs = cpuUsOf(server);
+  let megabytes = 0;
+  using _sampler = setInterval(() => {
+    megabytes = Math.max(megabytes, server.memory("RssAnon") / members);
+  }, 20);
   const { stdout } = await promisify(execFile)(program, flags, { maxBuffer: 2 ** 28 });
   await sleep(settleMs);
   const result = JSON.parse(stdout) as Burst | Noise;
@@ -56,7 +61,7 @@ async function runBurst(server: Server, id: string, seed: number): Promise<Figur
     "requests" in result
       ? result.requests
       : { count: result.latenciesUs.length, p99Ms: Number(samplesOf([result])[0]?.p99us) / 1000 };
-  return { perSecond: count / result.seconds, p99Ms, cpuUs: (cpuUsOf(server) - beforeUs) / count };
+  return { perSecond: count / result.seconds, p99Ms, megabytes, cpuUs: (cpuUsOf(server) - beforeUs) / count };
 }
 
 try {
@@ -68,13 +73,12 @@ try {
     );
     const lines = samples.map((bursts, at) => [
       binaries[at],
-      ...(["perSecond", "p99Ms", "cpuUs"] as const).map((name) => {
+      ...(["perSecond", "p99Ms", "cpuUs", "megabytes"] as const).map((name) => {
         const figures = bursts.map((burst, turn) => burst[name] / (at === 0 ? 1 : Number(samples[0]?.[turn]?.[name])));
         return `${at === 0 ? "" : "× "}${shown(median(figures))}`;
       }),
-      shown((servers[at] as Server).memory("RssAnon") / members),
     ]);
-    console.log(`${markdownTable([id, "requests/s", "p99, ms", "CPU µs a request", "anonymous MB"], lines)}\n`);
+    console.log(`${markdownTable([id, "requests/s", "p99, ms", "CPU µs a request", "peak anonymous MB"], lines)}\n`);
   }
 } finally {
   for (const server of servers) await server.destroy();

@@ -38,7 +38,7 @@ Profiles from \`perf record\` and per-thread CPU times, with 50,000 pods unless 
 | snapshot | streamed, and decompressed straight into etcd's pages | CPU time: the snapshot's thread takes 4 s, half of it in zstd, and the main thread 2.7 s, two fifths in SHA-256. etcd sends its file unchanged, in 4.5 s of CPU time. Checking the tables and computing the layout take 0.6 s before the first byte. |
 | compaction | [a rewrite of the file](../docs/decisions/0058-writes-on-rationed-disks.md) | Three passes read all values. With 1,100,000 pods the hash takes 27% of the time, finding the rows 15%, and copying and verifying them 58%. What stays is written once, so 700 MB of incompressible values need 5.3 s at 125 MiB/s. etcd only marks pages as free. |
 | new member | [the file itself is sent](../docs/decisions/0017-snapshots-between-members.md) | CPU time of both members. Verification takes a third to a half of the sender's, and SHA-256 and copies a quarter of the receiver's. |
-| write p99 during these steps | threads with a lower priority | Both cores are busy. After a reboot, V8's compiler takes another 1.2 s during the list. Beyond the preload, the main thread waits for the pages of each updated pod. |
+| write p99 during these steps | separate threads for reads and copies | Both cores are busy. After a reboot, V8's compiler takes another 1.2 s during the list. Beyond the preload, the main thread waits for the pages of each updated pod. |
 
 | prototype | gain | why it is not in the product |
 | --- | --- | --- |

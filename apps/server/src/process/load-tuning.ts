@@ -9,10 +9,9 @@ export type Load = "light" | "heavy";
 const hasGrowthFactor = process.versions.v8.startsWith("13.6.");
 const hasThresholds = /^1[34]\.6\./.test(process.versions.v8);
 
-/** The calls of a function after which each compiler optimizes it. `light` has V8's defaults. */
+/** The calls of a function after which each compiler optimizes it. V8's defaults are 400 and 3000. */
 const thresholds = {
-  heavy: { maglev: 100, turbofan: 1000 },
-  light: { maglev: 400, turbofan: 3000 },
+  spare: { maglev: 100, turbofan: 1000 },
   // Without a spare core, the compiler takes its CPU time from requests.
   limited: { maglev: 400, turbofan: 20_000 },
 };
@@ -35,9 +34,7 @@ const spareMemoryFromBytes = 192 * 1024 * 1024;
 /** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
 export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores: number; limitBytes: number }): void {
   const hasSpace = limitBytes >= spareMemoryFromBytes;
-  const setting = hasSpace && millicores >= spareCoreFromMillicores ? load : "limited";
-  // A parallel minor collection takes more CPU time, and waits for helper threads that may be throttled.
-  setFlagsFromString(setting === "heavy" ? "--parallel-scavenge" : "--no-parallel-scavenge");
+  const setting = hasSpace && millicores >= spareCoreFromMillicores ? "spare" : "limited";
   if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
   if (!hasThresholds) return;
   setFlagsFromString("--minimum-invocations-after-ic-update=100");

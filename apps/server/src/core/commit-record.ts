@@ -2,8 +2,8 @@ import type { Clock } from "@quorate/common";
 import { encodeHardState, type HardState } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
 
-/** How long a commit index waits for an entry to be written with it, in milliseconds. */
-const patienceMs = 500;
+/** How long a commit index waits for an entry to be written with it, in milliseconds. A member without peers commits its whole log at a start anyway. */
+const patience = { withPeers: 20, alone: 500 };
 
 /**
  * Writes down how far the log is committed. Nobody waits for that, and it is not synced: a start begins there, but finds out by itself what came later.
@@ -23,7 +23,8 @@ export class CommitRecord {
   }
 
   /** Only the commit index of this state is new. */
-  postpone(state: HardState): void {
+  postpone(state: HardState, { isAlone } = { isAlone: false }): void {
+    const patienceMs = isAlone ? patience.alone : patience.withPeers;
     if (this.#waiting === undefined) this.#dueMs = this.#clock.monotonicMs() + patienceMs;
     this.#waiting = state;
     if (!this.#isTimed) this.#lookAfter(patienceMs);
@@ -34,6 +35,11 @@ export class CommitRecord {
     const state = newer ?? this.#waiting;
     this.#waiting = undefined;
     return state;
+  }
+
+  /** A change of members is committed. A start that does not know this may wait for a quorum that no longer exists. */
+  sync(): void {
+    this.#write({ mustSync: true });
   }
 
   /** Writes what still waits. */
@@ -55,9 +61,9 @@ export class CommitRecord {
     this.#clock.after(delayMs, look, "coarse");
   }
 
-  #write(): void {
+  #write({ mustSync } = { mustSync: false }): void {
     const state = this.take(undefined);
     if (state === undefined || this.#isStopped) return;
-    this.#wal.append({ entries: [], mustSync: false, state: encodeHardState(state) }, () => {});
+    this.#wal.append({ entries: [], mustSync, state: encodeHardState(state) }, () => {});
   }
 }

@@ -256,6 +256,7 @@ export class Driver {
     this.#observe.committed?.(entries);
     const last = entries[entries.length - 1] as Entry;
     if (last.index > progress.commit) progress.commit = last.index;
+    if (entries.some(({ kind }) => kind !== "normal")) this.#commitRecord.sync();
     applier.push(entries);
     this.#parts.milestones.committed(entries);
   }
@@ -304,7 +305,7 @@ export class Driver {
    * holds as soon as the writes before it are durable.
    */
   #followLastWrite(request: PersistRequest, after: readonly Envelope[]): void {
-    if (request.hardState !== undefined) this.#commitRecord.postpone(request.hardState);
+    if (request.hardState !== undefined) this.#commitRecord.postpone(request.hardState, { isAlone: !this.#hasPeers() });
     if (request.done === undefined && after.length === 0) return;
     const write: Write = { request, after, timing: undefined, following: [] };
     if (this.#lastWrite === undefined) this.#acknowledge(write);

@@ -21,11 +21,11 @@ describe("CommitRecord", () => {
   it("writes the last commit index alone when no entry comes", async () => {
     const { record, written, clock } = buildRecord();
     for (const commit of [5, 6, 7]) record.postpone(state(commit));
-    await clock.advance(499);
+    await clock.advance(19);
     expect(written).toEqual([]);
     await clock.advance(1);
     expect(written).toEqual([7]);
-    await clock.advance(1000);
+    await clock.advance(100);
     expect(written).toEqual([7]);
   });
 
@@ -36,7 +36,7 @@ describe("CommitRecord", () => {
     record.postpone(state(6));
     expect(record.take(state(7))).toEqual(state(7));
     expect(record.take(undefined)).toBeUndefined();
-    await clock.advance(1000);
+    await clock.advance(100);
     expect(written).toEqual([]);
   });
 
@@ -45,20 +45,33 @@ describe("CommitRecord", () => {
     record.postpone(state(5));
     record.stop();
     record.postpone(state(6));
-    await clock.advance(1000);
+    await clock.advance(100);
     expect(written).toEqual([5]);
   });
 
   it("writes nothing alone while entries follow each other, and the last index in its time", async () => {
     const { record, written, clock } = buildRecord();
-    for (let commit = 1; commit <= 300; commit++) {
+    for (let commit = 1; commit <= 30; commit++) {
       record.take(undefined);
       record.postpone(state(commit));
       await clock.advance(3);
     }
-    await clock.advance(496);
+    await clock.advance(16);
     expect(written).toEqual([]);
     await clock.advance(1);
-    expect(written).toEqual([300]);
+    expect(written).toEqual([30]);
   });
+});
+
+it("waits longer without peers, and syncs a change of members at once", async () => {
+  const clock = new SimulatedClock();
+  const synced: unknown[] = [];
+  const record = new CommitRecord({ append: ({ mustSync }) => void synced.push(mustSync) }, { clock });
+  record.postpone(state(5), { isAlone: true });
+  await clock.advance(499);
+  expect(synced).toEqual([]);
+  await clock.advance(1);
+  record.postpone(state(6));
+  record.sync();
+  expect(synced).toEqual([false, true]);
 });

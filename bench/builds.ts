@@ -20,6 +20,7 @@ const loads: Record<string, Record<string, string | number>> = {
     goRows.flatMap(({ load }) => (load ? [[load.id, { ...load.flags, total: load.writes / 2 }]] : [])),
   ),
   huge: { clients: 8, value: 500_000, total: 120 },
+  sustained: { clients: 1000, connections: 100, value: 2048, total: 60_000 },
   pool: { clients: 8, connections: 8, total: 2000 },
   gets: { role: "noise", request: "get", clients: 400, connections: 4, total: 10_000 },
 };

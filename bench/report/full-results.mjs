@@ -8,6 +8,7 @@ import { designNotes, podsProfiles } from "./notes.ts";
 import { podsVariantsText } from "./pods.ts";
 import { podsTargetsText } from "./pods-targets.ts";
 import { releaseText } from "./release.ts";
+import { rulesText } from "./rules.ts";
 import { mark, provenance, titleOf } from "./runs.ts";
 import { scaleText } from "./scale.mjs";
 import { schedulingText } from "./scheduling.ts";
@@ -179,6 +180,7 @@ export function makeFullResults(data) {
     scaleText(scale),
     threadsText(bench),
     schedulingText(data.scheduling),
+    rulesText,
     budgetsText(bench, micro),
     profileText(profile),
     designNotes,

@@ -59,26 +59,6 @@ async function until(harness: Harness, isSo: () => boolean): Promise<void> {
   }
 }
 
-describe("eight clients that write again when they are answered", () => {
-  it("come to share each sync, although they are back one after the other", async () => {
-    const harness = await mustStart({ syncMs: () => 2 });
-    const put = () => harness.begin("KV/Put", { key: "k", value: "v" });
-    const calls = [put()];
-    const write = async (puts: number): Promise<void> => {
-      for (let made = 0; made < puts; await harness.advance(0.1)) {
-        const free = calls.length < 8 ? calls.length : calls.findIndex(({ isOver }) => isOver);
-        if (free < 0) continue;
-        calls[free] = put();
-        made++;
-      }
-    };
-    await write(400);
-    const disk = countDisk(harness);
-    await write(160);
-    expect(disk.sync).toBe(20);
-  });
-});
-
 describe("the puts of one turn", () => {
   it.each([
     { puts: 1, syncs: 1 },

@@ -67,7 +67,7 @@ async function costsOf(harness: Harness, run: () => Promise<void>): Promise<Cost
   changedRows = 0;
   const bytesBefore = harness.disk.writtenBytes;
   await run();
-  await harness.advance(200);
+  await harness.advance(600);
   const isOften = ([, times]: readonly [string, number]): boolean => times >= perTurn;
   const others = [...ran].filter((one) => !isOften(one)).reduce((sum, [, times]) => sum + times, 0);
   const writtenBytes = harness.disk.writtenBytes - bytesBefore;

@@ -1,0 +1,37 @@
+// The section of bench/RESULTS.md about the rules and runtime settings. Each figure needs a modified build, so it is written by hand.
+
+export const rulesText = `## What each rule gains
+
+Each row compares a build without the rule with one that has it, on two AMD EPYC cores on 2026-12-30. Unless stated, figures are ratios from \`node bench/builds.ts\` with one member and the named load.
+Identical builds usually differed by up to 0.1 in throughput, CPU time and memory, sometimes by 0.25, and by up to 0.35 in p99.
+"Replay" is the recorded requests of a control plane with 30 nodes, sent to several builds at once; there CPU time differed by 0.01.
+
+| stays | without it |
+| --- | --- |
+| fair scheduling | see [beside a noisy client](../docs/performance.md#beside-a-noisy-client) |
+| an occasional small write passes the queue | \`bench neighbors\`, \`large-puts\`, two runs: the victim's p99 is 520 and 601 ms instead of 77 and 82 |
+| queued writes leave part of the write buffer free | the same: 609 and 661 ms |
+| the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
+| early optimization with spare cores | \`single\`, on a new member: throughput 0.91 and 0.95 in two runs, p99 1.2 and 1.3 |
+| late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
+| young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
+| probes and scrapes bypass Fetch | replay, two runs: 1 and 8 MiB more |
+| \`--heap-growing-percent\` | \`sustained\`: peak memory 1.48 |
+| \`MALLOC_ARENA_MAX=1\` | \`sustained\`: peak memory 1.14 |
+| \`--scavenger-max-new-space-capacity-mb\` | \`huge\`: peak memory 1.21, throughput 0.73 |
+| \`--external-memory-accounted-in-global-limit\` | \`large\` and \`huge\`: CPU time 1.25 and 1.22 |
+| \`--v8-pool-size\`, \`--max-semi-space-size\` | no difference beyond the noise. They stay as the bounds that the CPU and memory limits rely on |
+
+These gained less than the noise on a local disk, and are not in the product:
+
+| rule | throughput without it, with one member and with three |
+| --- | --- |
+| holding the writes of a small client pool for one sync | \`pool\`: 1.03, 0.92 |
+| blocking the main thread for a fast sync | \`single\`: 0.90, 1.04 |
+| a wider window while all writers are equally heavy | \`many\`: 1.08, 0.89 |
+| running a get inside the task that has read it | \`gets\`: 1.06 |
+| all four together, in longer runs | \`single\`, one member: 1.00; \`many\` and \`pool\`, three members: 1.01 and 1.01 |
+| \`--no-allocation-site-pretenuring\` | \`sustained\`: 1.06, with peak memory 0.98 |
+| serial minor collections | replay: CPU time 1.01 |
+
+Thread priorities are left out because they [starve a member under a CPU limit](../docs/decisions/0061-cost-follows-the-load.md).`;

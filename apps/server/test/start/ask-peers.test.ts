@@ -34,6 +34,7 @@ it.each<[string, Partial<OriginClaim>, string]>([
   ["has not published its own URLs", { generation: "a", started: ["3"], unstarted: ["1", "2"] }, "unknown"],
   ["has never had a leader", { isFresh: true, started: [], unstarted: ["1", "2"] }, "no"],
   ["is joining", { generation: "a", started: ["3"], unstarted: [] }, "no"],
+  ["was stopped while it joined the same cluster", { started: ["3"], unstarted: ["1", "2"] }, "no"],
   ["lags in the same cluster", { started: ["2"], unstarted: ["1"] }, "no"],
   ["runs version 0.3.0", { isFresh: undefined, started: ["2"] }, "no"],
 ])("finds out whether a member without a generation predates a peer that %s", (_, changes, answer) => {

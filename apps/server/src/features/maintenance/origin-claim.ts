@@ -115,10 +115,11 @@ export function predates(
   const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
   // `hasLostLog` judges a peer with a fresh log.
   if (!isOld || peer.kind !== "log" || peer.isFresh !== false || peer.started?.includes(id) !== false) return "no";
+  // A new cluster has a generation as soon as any member has published its URLs.
+  if (peer.generation === undefined && peer.started.length > 0) return "no";
   if (peer.unstarted === undefined) return "unknown";
   if (!peer.unstarted.includes(id)) return "no";
-  if (peer.unstarted.includes(peerId.toString(16))) return "unknown";
-  return peer.generation === undefined ? "no" : "yes";
+  return peer.unstarted.includes(peerId.toString(16)) ? "unknown" : "yes";
 }
 
 /** Completes a sentence that begins with the name of the member. */

@@ -272,3 +272,17 @@ describe("a cluster whose members change", () => {
     expect(idsOf(harness, survivor)).toEqual([survivor]);
   });
 });
+
+it("remembers the removal of its only peer after a crash just afterwards", async () => {
+  const harness = await mustStart({ options: { isReconfigStrict: false } });
+  const leader = await harness.led();
+  for (const ID of harness.founders.filter((id) => id !== leader)) {
+    await settled(harness);
+    await harness.must(leader, "Cluster/MemberRemove", { ID });
+  }
+  await harness.cluster.advance(10);
+  for (const id of harness.cluster.running) harness.cluster.crash(id, "power");
+  await harness.start(leader);
+  expect(idsOf(harness, leader)).toEqual([leader]);
+  expect(await refusalOf(harness, leader, "KV/Put", { key: "a" })).toBe("none");
+});

@@ -12,7 +12,7 @@ type Source = Uint8Array | Readonly<{ descriptor: number; bytes: number }> | str
 const key = "quorate/installed-files";
 /** A file of this size is worth a descriptor. About fifteen are, and they have most of the bytes. */
 const openFromBytes = 128 * 1024;
-/** Such a name has a hash of the content, so an upgrade cannot write anything else into the open file. */
+/** Such a name has a hash of the content, so an upgrade cannot write other code into the open file. */
 const hashedName = /-[\w-]{8}\.js(\.places\.json)?$/;
 
 /**

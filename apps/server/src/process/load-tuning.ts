@@ -27,7 +27,7 @@ const light = {
   activeMs: { perMs: 0.8, burst: 4000 },
 };
 const heavyLastsMs = 15_000;
-const spareCoreFromMillicores = 1500;
+const spareCoreFromMillicores = 2000;
 /** A smaller limit has no space for larger young generations and for eager compilation. */
 const spareMemoryFromBytes = 192 * 1024 * 1024;
 

@@ -1,4 +1,5 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { type Clock, collectGarbage, type Logger } from "@quorate/common";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
@@ -70,7 +71,10 @@ export function followLoad(
       activeMs: performance.eventLoopUtilization().active,
     };
   };
-  const limits = { millicores: cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, limitBytes };
+  const limits = {
+    millicores: Math.min(cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, 1000 * availableParallelism()),
+    limitBytes,
+  };
   const load = watchLoad({ work, changed: (next) => tuneRuntime(next, limits) }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },

@@ -16,10 +16,13 @@ const throttledTick = 1 / 8;
 /** Counts the ticks for which work has been waiting while none of it was completed. */
 class Wait {
   ticks = 0;
+  /** The part of them that is blamed on the disk. */
+  diskTicks = 0;
   #completed = -1;
 
   ticked(completed: number, { isWaiting, weight }: { isWaiting: boolean; weight: number }): void {
-    this.ticks = isWaiting && completed === this.#completed ? this.ticks + weight : 0;
+    this.ticks = isWaiting && completed === this.#completed ? this.ticks + 1 : 0;
+    this.diskTicks = this.ticks > 0 ? this.diskTicks + weight : 0;
     this.#completed = isWaiting ? completed : -1;
   }
 }
@@ -65,7 +68,7 @@ export class DiskStall {
 
   /** True when the stall has lasted so long that clients are better served by another member. */
   get isProlonged(): boolean {
-    return this.#waitTicks >= prolongedElections * this.#options.electionTicks;
+    return this.isStalled && this.#waitTicks >= prolongedElections * this.#options.electionTicks;
   }
 
   /** How long the present wait has lasted, also when it is too short to be a stall. */
@@ -101,8 +104,8 @@ export class DiskStall {
     this.#database.ticked(applied.index + steps, { isWaiting: backlog > 0 || this.#isInstalling, weight });
     this.#rememberLongest();
     const before = this.#cause;
-    if (this.#log.ticks >= electionTicks) this.#cause = "log";
-    else this.#cause = this.#database.ticks >= electionTicks ? "database" : undefined;
+    if (this.#log.diskTicks >= electionTicks) this.#cause = "log";
+    else this.#cause = this.#database.diskTicks >= electionTicks ? "database" : undefined;
     if (this.#cause === before) return false;
     if (!this.isStalled) this.#logger.info("disk stall ended", { took: formatGoDuration(waitedMs) });
     else if (before === undefined) {

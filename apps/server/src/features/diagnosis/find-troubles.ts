@@ -32,6 +32,7 @@ export type Evidence = Readonly<{
 
 /** One sync this long is worth a word, whatever the others do. */
 const stuckSyncUs = 1_000_000;
+const throttledStuckUs = 8_000_000;
 const clockDifferenceUsMax = 1_000_000;
 const busyUsMax = 1_000_000;
 const behindMax = 5000;
@@ -102,7 +103,10 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
     tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
   }
-  if (member.diskWaitUs >= stuckSyncUs && member.integrity?.halted !== true) {
+  if (
+    member.diskWaitUs >= (isThrottled(member) ? throttledStuckUs : stuckSyncUs) &&
+    member.integrity?.halted !== true
+  ) {
     const { diskWaitUs } = member;
     const sentence = `The disk of member ${name} is stalled: the member has been waiting for it for ${shown(diskWaitUs)}.`;
     const advice = "Check the device and its free space; the member recovers by itself.";

@@ -16,4 +16,5 @@ it.each([
   stall.writeBegun();
   expect(Array.from({ length: 100 }, () => stall.ticked()).indexOf(true)).toBe(expected);
   expect(stall.cause).toBe("log");
+  expect([stall.waitMs, stall.longestWaitMs, stall.isProlonged]).toEqual([9900, 9900, true]);
 });

@@ -153,7 +153,7 @@ describe("a diagnosis", () => {
 });
 
 it("blames the CPU limit of a throttled leader, and not its disk", () => {
-  const syncs = { syncs: 100n, syncMedianUs: 95_000n, syncMaxUs: 1_200_000n };
+  const syncs = { syncs: 100n, syncMedianUs: 95_000n, syncMaxUs: 1_200_000n, diskWaitUs: 3_000_000n };
   const one = { ...syncs, cpuLimitMillicores: 100n, cpuThrottledPercent: 80n };
   expect(findTroubles(buildEvidence({ one }))).toMatchObject([
     { kind: "cpu-throttled", memberIds: [1n], sentence: expect.stringContaining("limit of 100m in 80 %") },

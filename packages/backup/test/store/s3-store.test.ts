@@ -6,6 +6,7 @@ import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -45,7 +46,7 @@ describe("S3Store", () => {
     const page = `<R><IsTruncated>true</IsTruncated>${next}<Contents><Key>prefix/log/a</Key></Contents></R>`;
     const store = await storeAt((_, response) => response.end(page));
     for (const prefix of ["log/", "log/a"]) {
-      await expect(Array.fromAsync(store.list(prefix))).rejects.toThrow("no new continuation token");
+      await expect(Readable.from(store.list(prefix)).toArray()).rejects.toThrow("no new continuation token");
     }
   });
 

@@ -31,7 +31,7 @@ function open(options: Partial<MvccOptions> = {}, ports: Partial<MvccPorts> = {}
     await store.close();
     rmSync(directory, { recursive: true });
   });
-  return { store, directory, copies: () => readdirSync(directory).filter((name) => name.includes("backup")) };
+  return { store, directory, copies: () => readdirSync(directory).filter((name) => name.includes("quorate-tmp")) };
 }
 
 async function digestOf(copy: StoreCopy) {

@@ -16,9 +16,7 @@ import { inTurns } from "./turns.mjs";
 type Figures = Readonly<{ perSecond: number; p99Ms: number; cpuUs: number; megabytes: number }>;
 
 const loads: Record<string, Record<string, string | number>> = {
-  ...Object.fromEntries(
-    goRows.flatMap(({ load }) => (load ? [[load.id, { ...load.flags, total: load.writes / 2 }]] : [])),
-  ),
+  ...Object.fromEntries(goRows.flatMap(({ load }) => (load ? [[load.id, { ...load.flags, total: load.writes }]] : []))),
   huge: { clients: 8, value: 500_000, total: 120 },
   sustained: { clients: 1000, connections: 100, value: 2048, total: 60_000 },
   pool: { clients: 8, connections: 8, total: 2000 },

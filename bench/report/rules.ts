@@ -12,6 +12,8 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | an occasional small write passes the queue | \`bench neighbors\`, \`large-puts\`, two runs: the victim's p99 is 520 and 601 ms instead of 77 and 82 |
 | queued writes leave part of the write buffer free | the same: 609 and 661 ms |
 | the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
+| a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members. Shorter bursts showed no clear difference |
+| \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
 | early optimization with spare cores | \`single\`, on a new member: throughput 0.91 and 0.95 in two runs, p99 1.2 and 1.3 |
 | late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
 | young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
@@ -28,10 +30,7 @@ These gained less than the noise on a local disk, and are not in the product:
 | --- | --- |
 | holding the writes of a small client pool for one sync | \`pool\`: 1.03, 0.92 |
 | blocking the main thread for a fast sync | \`single\`: 0.90, 1.04 |
-| a wider window while all writers are equally heavy | \`many\`: 1.08, 0.89 |
 | running a get inside the task that has read it | \`gets\`: 1.06 |
-| all four together, in longer runs | \`single\`, one member: 1.00; \`many\` and \`pool\`, three members: 1.01 and 1.01 |
-| \`--no-allocation-site-pretenuring\` | \`sustained\`: 1.06, with peak memory 0.98 |
 | serial minor collections | replay: CPU time 1.01 |
 
 Thread priorities are left out because they [starve a member under a CPU limit](../docs/decisions/0061-cost-follows-the-load.md).`;

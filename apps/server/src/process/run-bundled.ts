@@ -77,4 +77,6 @@ function tuneForServing(): void {
   setFlagsFromString("--heap-growing-percent=35");
   // Starts a minor collection after 16 MiB of new buffers instead of 128 MiB. The young generation keeps its own size.
   if (canBoundYoungBuffers) setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
+  // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
+  setFlagsFromString("--no-allocation-site-pretenuring");
 }

@@ -11,6 +11,7 @@ import type { Scheduler } from "../schedule/scheduler.js";
 import { BufferHold } from "./buffer-hold.js";
 import type { Proposals } from "./proposals.js";
 import { type KeyCounter, visitedKeysOf } from "./visited-keys.js";
+import { WriteBalance } from "./write-balance.js";
 import { WriteWindow } from "./write-window.js";
 
 export type WriteRequest = Extract<ToCore, { kind: "propose" }>;
@@ -64,6 +65,8 @@ const sparseMs = 50;
 const sparseBurst = 4;
 /** The most that the apply of single keys counts there. Rare writes run cold code, and would look too expensive. */
 const bypassShare = 1 / 8;
+/** In minimum windows: the least window while no writer is light, and the work in a period that it takes to know that. */
+const even = { window: 32, work: 4 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -85,7 +88,9 @@ export class WriteQueue implements RequestOwner {
   readonly #clock: Clock;
   readonly #queue: FairQueue<Write>;
   readonly #tickets = new IdMap<Ticket<Write>>();
-  readonly #window: WriteWindow;
+  readonly #narrow: WriteWindow;
+  readonly #wide: WriteWindow;
+  readonly #balance: WriteBalance;
   readonly #hold: BufferHold;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
@@ -102,6 +107,8 @@ export class WriteQueue implements RequestOwner {
   #queuedBytes = 0;
   #isResuming = false;
   #overdueUntilMs = Number.NEGATIVE_INFINITY;
+  /** The index of the last of these writes that was applied. */
+  #lastIndex = 0;
 
   constructor(
     parts: Parts,
@@ -113,7 +120,9 @@ export class WriteQueue implements RequestOwner {
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
     parts.scheduler.writes = this.#queue;
-    this.#window = new WriteWindow(this.#windowMsMin);
+    this.#narrow = new WriteWindow(this.#windowMsMin);
+    this.#wide = new WriteWindow(this.#windowMsMin, even.window);
+    this.#balance = new WriteBalance(even.work * this.#windowMsMin);
     const bufferBytes = options.store.headBytesMax ?? options.memory?.writeBufferBytes ?? Number.POSITIVE_INFINITY;
     this.#hold = new BufferHold(parts.mvcc, bufferBytes, () => this.#fillLater());
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
@@ -171,6 +180,9 @@ export class WriteQueue implements RequestOwner {
     } else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
     this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
     const { index } = this.#parts.progress.applied;
+    const remoteEntries = index - 1 - Math.max(this.#lastIndex, write.appliedIndex);
+    this.#lastIndex = index;
+    this.#balance.count(flow, write.costMs, remoteEntries * entryMs, nowMs);
     // The last write of a batch has waited longest, as one behind it would.
     if (write.next?.proposedMs !== write.proposedMs) {
       const isOverdue = write.proposedMs < this.#overdueUntilMs;
@@ -185,6 +197,10 @@ export class WriteQueue implements RequestOwner {
     if (this.#inFlightMs > this.#window.sizeMs / 2) return;
     this.#bypassedMs = 0;
     this.#fill();
+  }
+
+  get #window(): WriteWindow {
+    return this.#balance.isEven ? this.#wide : this.#narrow;
   }
 
   #fill(): void {

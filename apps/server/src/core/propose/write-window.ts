@@ -1,6 +1,8 @@
-/** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline or for apply may add. */
+/** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
 const growthMax = 128;
 const slack = 20;
+/** In multiples of the least size: how long a committed write should wait for apply. */
+const applySlack = 20;
 /** While queued writes are overdue, the window grows until apply takes this part of a write's latency. */
 const overdue = { applyShare: 1 / 2, growthMax: 8 * growthMax };
 /** The base latency is valid for this many times itself, and at least for the second time. */
@@ -18,14 +20,17 @@ const baseEntries = 256;
  */
 export class WriteWindow {
   readonly #minMs: number;
+  readonly #unitMs: number;
   #sizeMs: number;
   #baseLatencyMs = 0;
   #baseUntilMs = Number.NEGATIVE_INFINITY;
   #isMeasuringBase = false;
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(minMs: number) {
-    this.#minMs = minMs;
+  /** @param units the least size, in minimum windows. */
+  constructor(unitMs: number, units = 1) {
+    this.#unitMs = unitMs;
+    this.#minMs = units * unitMs;
     this.#sizeMs = this.#minMs;
   }
 
@@ -53,7 +58,8 @@ export class WriteWindow {
     const isBase = nowMs >= this.#baseUntilMs && write.aheadMs < 2 * this.#minMs;
     if (isBase || latencyMs < this.#baseLatencyMs) {
       // Flooded members would otherwise take each other's queues for the base, and all windows would grow.
-      const measuredMs = isBase ? latencyMs * Math.min(1, baseEntries / entries) : latencyMs;
+      const entriesMax = (baseEntries * this.#minMs) / this.#unitMs;
+      const measuredMs = isBase ? latencyMs * Math.min(1, entriesMax / entries) : latencyMs;
       const isSuspect = isLimiting && nowMs < this.#baseUntilMs + baseAgeMsMin;
       this.#baseLatencyMs = isSuspect ? Math.min(measuredMs, baseRiseMax * this.#baseLatencyMs) : measuredMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);
@@ -64,8 +70,8 @@ export class WriteWindow {
     if (!isLimiting || this.#isMeasuringBase || write.proposedMs < this.#adjustedMs) return;
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
-    const latencyRatio = (2 * this.#baseLatencyMs + slack * this.#minMs) / latencyMs;
-    const usualRatio = Math.min(latencyRatio, (slack * this.#minMs) / applyBusyMs);
+    const latencyRatio = (2 * this.#baseLatencyMs + slack * this.#unitMs) / latencyMs;
+    const usualRatio = Math.min(latencyRatio, (applySlack * this.#minMs) / applyBusyMs);
     const overdueRatio = isOverdue && latencyMs > 0 ? (overdue.applyShare * latencyMs) / applyBusyMs : 0;
     const ratio = Math.max(usualRatio, overdueRatio);
     // If even the minimum is too slow, a rare fast write has set the base.
@@ -74,6 +80,6 @@ export class WriteWindow {
     // A fast write justifies growth only beyond the work that was in flight with it.
     const grownMs = Math.min((write.aheadMs + write.costMs) * ratio, 2 * this.#sizeMs);
     const sizeMs = ratio < 1 ? this.#sizeMs * Math.max(ratio, 0.5) : Math.max(this.#sizeMs, grownMs);
-    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, (isOverdue ? overdue.growthMax : growthMax) * this.#minMs));
+    this.#sizeMs = Math.max(this.#minMs, Math.min(sizeMs, (isOverdue ? overdue.growthMax : growthMax) * this.#unitMs));
   }
 }

@@ -19,6 +19,8 @@ export type Flow = {
   lastWriteMs: number;
   /** When its last write arrived, or earlier if that followed a pause. */
   wroteAtMs: number;
+  /** Belongs to the `WriteBalance`. */
+  periodWriteMs: number;
   /** Belongs to the `FlowObserver`, which finds its counters here without a lookup. */
   usage: unknown;
 };
@@ -62,7 +64,8 @@ export class Flows {
     if (token === latest.token || token === undefined || auth?.isEnabled !== true) return latest;
     const user = auth.identify(token)?.user;
     if (user === undefined) return latest;
-    const flow = user === latest.name ? { ...latest, token } : createFlow(latest.connection, user, token);
+    const flow =
+      user === latest.name ? { ...latest, token, periodWriteMs: 0 } : createFlow(latest.connection, user, token);
     this.#flows.set(connection, flow);
     this.#lastFlow = flow;
     return flow;
@@ -93,6 +96,7 @@ export function createFlow(connection: ClientConnection, name = connection.certi
     rangeWriteMs: undefined,
     lastWriteMs: 0,
     wroteAtMs: Number.NEGATIVE_INFINITY,
+    periodWriteMs: 0,
     usage: undefined,
   };
 }

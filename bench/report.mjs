@@ -4,6 +4,8 @@
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { planeHeadlines } from "./control-plane/report.ts";
+import { scenarios } from "./control-plane/scenarios.ts";
 import { makeChart } from "./report/chart.ts";
 import { makeFullResults } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
@@ -23,6 +25,7 @@ export function makeReport() {
   const data = {
     bench: currentResults(full, optional("headline")),
     goClient: goClient?.date > full.date ? goClient : full,
+    planes: Object.keys(scenarios).flatMap((name) => optional(`control-plane-${name}`) ?? []),
     release: results("release"),
     failover: results("failover"),
     pods: ["pods", "pods-random"].map(results),
@@ -43,7 +46,11 @@ export function makeReport() {
       read("docs/sizing.md"),
       ...["pods-limited", "pods-30gb"].map((name) => [1, 2, 3].map((run) => results(`${name}-${run}`))),
     ),
-    "README.md": fillReadme(read("README.md"), data.goClient, `\n${podsHeadlines(data.pods)}\n`),
+    "README.md": fillReadme(
+      read("README.md"),
+      data.goClient,
+      `\n${planeHeadlines(data.planes)}\n\n${podsHeadlines(data.pods)}\n`,
+    ),
   };
 }
 

@@ -27,6 +27,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   "control-plane-one": `${plane} one`,
   "control-plane-three": `${plane} three`,
   "control-plane-small": `${plane} small`,
+  "control-plane-tiny": `${plane} tiny`,
   bench: `main.mjs ${peer}`,
   failover: `failover.ts ${peer}`,
   neighbors: `main.mjs neighbors ${peer}`,

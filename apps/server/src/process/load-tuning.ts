@@ -1,6 +1,7 @@
 import process from "node:process";
 import { setFlagsFromString } from "node:v8";
 import type { Clock, Timer } from "@quorate/common";
+import type { Interval } from "./compiler-pause.js";
 
 /** `light` is the usual load of a control plane. Under a `heavy` one, throughput counts. */
 export type Load = "light" | "heavy";
@@ -21,7 +22,7 @@ const lookEveryMs = 500;
 const firstLookMs = 700;
 /** A light load stays below these rates, apart from a burst such as the start of an API server. */
 const light = {
-  entries: { perMs: 0.2, burst: 400 },
+  entries: { perMs: 0.15, burst: 400 },
   cpuMs: { perMs: 0.5, burst: 600 },
   // A member that gets little CPU time is saturated without reaching the other two.
   activeMs: { perMs: 0.8, burst: 4000 },
@@ -42,13 +43,19 @@ export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores
     setFlagsFromString(`--invocation-count-for-${compiler}=${calls}`);
 }
 
+/** A function that becomes hot during the pause is optimized when it reaches its threshold again. */
+export function pauseTurbofan(isPaused: boolean): void {
+  if (hasThresholds) setFlagsFromString(isPaused ? "--no-turbofan" : "--turbofan");
+}
+
 /** Totals since any fixed moment. `activeMs` is the elapsed time in which the main thread had work. */
-type Work = Readonly<{ entries: number; cpuMs: number; activeMs: number }>;
+type Work = Readonly<{ entries: number; cpuMs: number; otherCpuMs: number; activeMs: number }>;
+type Observer = Readonly<{ work(): Work; changed(load: Load): void; measured(last: Interval): void }>;
 
 export type LoadWatch = Timer & Readonly<{ isLight(): boolean }>;
 
 /** Classifies a member's load, and reports the first result and each change. */
-export function watchLoad({ work, changed }: { work(): Work; changed(load: Load): void }, clock: Clock): LoadWatch {
+export function watchLoad({ work, changed, measured }: Observer, clock: Clock): LoadWatch {
   let last = { atMs: clock.monotonicMs(), ...work() };
   let heavyUntilMs = Number.NEGATIVE_INFINITY;
   let load: Load | undefined;
@@ -62,6 +69,11 @@ export function watchLoad({ work, changed }: { work(): Work; changed(load: Load)
       excess[name] = Math.min(Math.max(excess[name] + added, 0), burst);
       if (excess[name] === burst) heavyUntilMs = now.atMs + heavyLastsMs;
     }
+    measured({
+      elapsedMs: now.atMs - last.atMs,
+      entries: now.entries - last.entries,
+      otherCpuMs: now.otherCpuMs - last.otherCpuMs,
+    });
     last = now;
     const next = now.atMs >= heavyUntilMs ? "light" : "heavy";
     if (next !== load) changed(next);

@@ -11,7 +11,8 @@ import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
-import { type LoadWatch, tuneRuntime, watchLoad } from "./load-tuning.js";
+import { compilerPause } from "./compiler-pause.js";
+import { type LoadWatch, pauseTurbofan, tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
@@ -64,10 +65,12 @@ export function followLoad(
   clock: Clock,
 ): LoadWatch {
   const work = () => {
-    const { user, system } = process.cpuUsage();
+    const all = process.cpuUsage();
+    const main = process.threadCpuUsage?.() ?? all;
     return {
       entries: mvcc.applied.index,
-      cpuMs: (user + system) / 1000,
+      cpuMs: (all.user + all.system) / 1000,
+      otherCpuMs: (all.user + all.system - main.user - main.system) / 1000,
       activeMs: performance.eventLoopUtilization().active,
     };
   };
@@ -75,7 +78,8 @@ export function followLoad(
     millicores: Math.min(cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, 1000 * availableParallelism()),
     limitBytes,
   };
-  const load = watchLoad({ work, changed: (next) => tuneRuntime(next, limits) }, clock);
+  const measured = compilerPause(limits.millicores, pauseTurbofan);
+  const load = watchLoad({ work, measured, changed: (next) => tuneRuntime(next, limits) }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },
     ownMemory(() => mvcc.releasePages()),

@@ -15,10 +15,10 @@ it.each([
   const work = () => {
     const seconds = Math.min(Math.max(clock.monotonicMs() - fromMs, 0) / 1000, rates.seconds);
     const activeMs = (1000 * rates.cpuMs * seconds) / Math.min(millicores, 1000);
-    return { activeMs, entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
+    return { activeMs, otherCpuMs: 0, entries: rates.entries * seconds, cpuMs: rates.cpuMs * seconds };
   };
   const loads: string[] = [];
-  watchLoad({ work, changed: (load) => loads.push(load) }, clock);
+  watchLoad({ work, measured: () => {}, changed: (load) => loads.push(load) }, clock);
   await clock.advance(100_000);
   expect(loads).toEqual(["light", ...expected]);
 });

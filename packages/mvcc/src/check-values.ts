@@ -23,6 +23,7 @@ export function checkStoreOptions(options: MvccOptions): void {
     threadYoungBytes: 0,
     preloadBytes: 0,
     readThreads: 0,
+    readThreadsFromBytes: 0,
     readAheadBytes: 0,
     pageBytes: 512,
     checkpointBytes: 0,

@@ -117,7 +117,12 @@ function openStore(
   const { clock } = ports;
   const blockFile = isAlone ? undefined : openBlockFile(options, { clock, files: runtime.files });
   const startThread = () => runtime.startReader(reader, shared.guard.memory);
-  const readLimits = { bytes: options.readAheadBytes ?? 8 * mebibyte, threads: options.readThreads ?? 2 };
+  const readLimits = {
+    bytes: options.readAheadBytes ?? 8 * mebibyte,
+    threads: options.readThreads ?? 2,
+    cores: runtime.cores,
+    fromBytes: options.readThreadsFromBytes ?? 0,
+  };
   const settings = {
     blockBytesMax: caches?.blockBytes ?? Math.floor(cacheBytes / 4),
     recentBytesMax: caches?.recentBytes ?? Math.floor(cacheBytes * 0.375),

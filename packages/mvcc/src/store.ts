@@ -859,6 +859,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   #setSize(size: BodySize): void {
     this.#size = size;
+    this.readPool.storeBytes = this.uncompressedBytes();
     this.view.body.averageRecordBytes = this.uncompressedBytes() / Math.max(size.historyRows, 1);
   }
 }

@@ -28,11 +28,13 @@ class FakeThread {
   }
 }
 
-function open() {
+const limits = { bytes: 1000, threads: 4, cores: 8, fromBytes: 0 };
+
+function open(other: Partial<typeof limits> = {}) {
   const clock = new ManualClock();
   const threads: FakeThread[] = [];
   const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
-  const pool = new ReadPool({ reader: {} as BodyReader, startThread, clock }, { bytes: 1000, threads: 4 });
+  const pool = new ReadPool({ reader: {} as BodyReader, startThread, clock }, { ...limits, ...other });
   const readSome = (workMs: number) => {
     for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
     for (const { done } of threads.flatMap(({ queue }) => queue.splice(0))) done({ piece: { lengths: [1] }, workMs });
@@ -52,6 +54,29 @@ describe("the pool of reader threads", () => {
     clock.advance(30_000);
     pool.prefetch([bytes("a")]);
     expect(threads.map(({ isClosed }) => isClosed)).toEqual(Array(count).fill(true));
+  });
+
+  it.each([
+    [1, 1],
+    [2, 1],
+    [3, 2],
+  ])("has, on %d cores, %d threads until the disk is slow", (cores, count) => {
+    const { threads, readSome } = open({ cores });
+    readSome(1);
+    expect(threads).toHaveLength(count);
+    readSome(1);
+    expect(threads).toHaveLength(4);
+  });
+
+  it("starts no thread for a small store, and reads it in small pieces", () => {
+    const { pool, threads, readSome } = open({ bytes: 2 ** 24, fromBytes: 5000 });
+    const usedAt = (storeBytes: number) => {
+      pool.storeBytes = storeBytes;
+      readSome(0);
+      return [threads.length, pool.pieceBytes(2 ** 18)];
+    };
+    expect(usedAt(4999)).toEqual([0, 2 ** 18]);
+    expect(usedAt(5000)).toEqual([2, 2 ** 20]);
   });
 
   it("overlaps no reads while writes need the disk too", () => {
@@ -84,7 +109,7 @@ describe("the pool of reader threads", () => {
       .fn()
       .mockReturnValueOnce(startReadThread(missing, reader, () => {}))
       .mockReturnValue(next);
-    const pool = new ReadPool({ reader, startThread, clock }, { bytes: 1000, threads: 1 });
+    const pool = new ReadPool({ reader, startThread, clock }, { ...limits, threads: 1 });
     const read = () => pool.read({ kind: "lengths", rows: [1] }, 1);
     await new Promise<void>((resolve) => read().wait?.(resolve));
     expect(read().wait).toBeUndefined();

@@ -15,6 +15,7 @@ export interface PendingPiece {
 }
 
 type Parts = Readonly<{ reader: BodyReader; startThread(): ReadThread; clock: Clock }>;
+type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
 /** Memory that is set aside for a read. `piece` is its result, from `readAtMs` on. */
 type Slot = { bytes: number; piece: Piece | undefined; readAtMs: number | undefined };
@@ -25,7 +26,7 @@ const staleMs = 500;
 const idleMs = 15_000;
 /** No thread starts for this long after one has died, because the cause may last. */
 const restartMs = 5000;
-/** More threads than this only help to overlap reads from the disk. */
+/** More threads than this, or than the cores beside the main thread's, only help to overlap reads from the disk. */
 const cachedThreadsMax = 2;
 /** A thread that takes longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.15;
@@ -46,8 +47,10 @@ const recordCostBytes = 256 * 1024;
  * cache: a read that has no memory, has failed or was evicted runs on the store's own connection.
  */
 export class ReadPool {
+  /** Before compression. */
+  storeBytes = 0;
   readonly #parts: Parts;
-  readonly #limits: Readonly<{ bytes: number; threads: number }>;
+  readonly #limits: Limits;
   #threads: ReadThread[] = [];
   readonly #slots = new Set<Slot>();
   #bytes = 0;
@@ -63,7 +66,7 @@ export class ReadPool {
   #isClosed = false;
   #ended: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: Parts, limits: Readonly<{ bytes: number; threads: number }>) {
+  constructor(parts: Parts, limits: Limits) {
     this.#parts = parts;
     this.#limits = limits;
   }
@@ -75,7 +78,7 @@ export class ReadPool {
 
   /** Each piece costs two messages and a step, so it takes several steps' bytes, unless small steps show that memory is short. */
   pieceBytes(stepBytes: number): number {
-    if (stepBytes < largePieces.stepBytesMin) return stepBytes;
+    if (stepBytes < largePieces.stepBytesMin || this.#isStoreSmall) return stepBytes;
     return Math.max(stepBytes, Math.min(largePieces.steps * stepBytes, largePieces.share * this.#limits.bytes));
   }
 
@@ -181,6 +184,11 @@ export class ReadPool {
     if (this.#slowPieces >= slowPiecesMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
   }
 
+  /** Starting a thread costs more CPU time and memory than reading all of such a store. */
+  get #isStoreSmall(): boolean {
+    return this.storeBytes < this.#limits.fromBytes;
+  }
+
   get #isDiskSlow(): boolean {
     return this.#parts.clock.monotonicMs() < this.#slowUntilMs;
   }
@@ -198,7 +206,7 @@ export class ReadPool {
   }
 
   #chooseThread(): ReadThread | undefined {
-    if (this.#isClosed) return undefined;
+    if (this.#isClosed || this.#isStoreSmall) return undefined;
     this.#noteUse();
     this.#dropDeadThreads();
     const threads = this.#threads;
@@ -206,7 +214,8 @@ export class ReadPool {
     const areWritesCompeting = this.#competingUntilMs > this.#parts.clock.monotonicMs() + competing.fromMs;
     if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
-    const isUseful = threads.length < cachedThreadsMax || this.#isDiskSlow;
+    const hasCore = threads.length < Math.min(cachedThreadsMax, this.#limits.cores - 1);
+    const isUseful = best === undefined || hasCore || this.#isDiskSlow;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
     const started = this.#tryStartThread();
     if (started !== undefined) threads.push(started);

@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { withCode } from "@quorate/common";
 import type { CopyProgram, CopyRequest, MvccPorts } from "../../mvcc.js";
@@ -17,6 +18,7 @@ type Control<Message> = Readonly<{ signal: AbortSignal; receive?: ((message: Mes
 export interface Runtime {
   /** "inline" finishes each job within its call. "simulated" also uses the caller's thread, but `scheduleSlice` interleaves the jobs. */
   readonly kind: "threaded" | "inline" | "simulated";
+  readonly cores: number;
   readonly files: FileCalls;
   openBody(): Body;
   /** Puts another file in the database's place without blocking the caller. */
@@ -38,6 +40,7 @@ export function threadedRuntime(settings: WriterSettings, { logger, fatal, pacin
   const failed = (error: Error): void => logger.warn("a reader thread has failed", { path, error: error.message });
   return {
     kind: "threaded",
+    cores: availableParallelism(),
     files: backgroundCalls,
     openBody: () => openThreadBody(settings, { fatal }),
     replaceBody: (by) => replaceInThread(settings, by, { fatal, noSpace }),
@@ -78,6 +81,7 @@ export function localRuntime(settings: WriterSettings, ports: MvccPorts): Runtim
   }
   return {
     kind: ports.scheduleSlice === undefined ? "inline" : "simulated",
+    cores: 1,
     files: { ...blockingCalls, freeBytes: async (path) => ports.freeBytes?.(path) },
     openBody: () => new LocalBody(settings, ports),
     startReader: (reader) => localReadThread(reader, ports.clock),

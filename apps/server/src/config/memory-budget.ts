@@ -46,7 +46,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
     checkpointBytes: share(8, 96),
     /** Applied entries that no follower is known to need. */
-    logTailBytes: cacheShare(64, 8),
+    logTailBytes: cacheShare(64, 2),
     /** Entries for a follower that lags, and entries that a follower has not applied yet. */
     logBytes: share(16, 256),
     /** Committed entries that this member has not applied yet. */

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from "node:v8";
 import { measureMemory } from "node:vm";
 import type { Clock, Timer } from "@quorate/common";
 import { readMemoryUsage } from "@quorate/telemetry";
@@ -8,6 +9,8 @@ const mebibyte = 1024 * 1024;
 const everyMs = 5000;
 /** Memory is returned this often after it has grown, since V8 frees its part only at later collections. */
 const rounds = 8;
+/** A start leaves as much garbage as a heavy load. It is collected at this look, when clients have reconnected. */
+const lookAfterStart = 12;
 const grownBytesMin = 2 * mebibyte;
 /** Fewer unused buffers are not worth a collection. */
 const garbageBytesMin = 64 * mebibyte;
@@ -35,6 +38,7 @@ export class SpareMemory {
   #restingBytes = 0;
   #neededBufferBytes = 0;
   #roundsLeft = 0;
+  #looks = 0;
   #isHeavy = false;
 
   constructor(ports: { clock: Clock; isLight(): boolean }, view: MemoryView) {
@@ -53,7 +57,7 @@ export class SpareMemory {
   }
 
   async #look(): Promise<void> {
-    const wasHeavy = this.#isHeavy;
+    const wasHeavy = ++this.#looks === lookAfterStart || this.#isHeavy;
     this.#isHeavy = !this.#ports.isLight();
     if (!this.#isHeavy) await this.#release({ wasHeavy });
     this.#lookLater();
@@ -85,8 +89,7 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
     usedBytes: anonymousBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
     releaseCaches,
-    // The only way to start a full collection that runs in steps, instead of stopping the thread.
-    collect: () => measureMemory({ execution: "eager" }),
+    collect: collectAndShrink,
     giveBack: async () => {
       releaseCaches();
       try {
@@ -97,4 +100,12 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
       }
     },
   };
+}
+
+async function collectAndShrink(): Promise<void> {
+  // Otherwise V8 shrinks the young generation only while less than a megabyte is allocated each second.
+  setFlagsFromString("--optimize-for-size");
+  // The only way to start a full collection that runs in steps, instead of stopping the thread.
+  await measureMemory({ execution: "eager" });
+  setFlagsFromString("--no-optimize-for-size");
 }

@@ -1,4 +1,4 @@
-import { setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
@@ -33,14 +33,16 @@ describe("SpareMemory", () => {
     const { clock, seen } = watch();
     await clock.advance(5000);
     expect(seen.given).toBe(1);
-    await clock.advance(100_000);
-    expect(seen.given).toBe(8);
+    await clock.advance(50_000);
+    expect(seen).toMatchObject({ given: 8, collected: 0 });
+    await clock.advance(1_000_000);
+    expect(seen).toMatchObject({ given: 16, collected: 1 });
   });
 
   it("gives back what a busy time has taken, once that is over", async () => {
     const { clock, seen, spare } = watch();
     await clock.advance(100_000);
-    seen.given = 0;
+    Object.assign(seen, { given: 0, released: 0, collected: 0 });
     seen.resident = 400;
     seen.isLight = false;
     await clock.advance(5000);
@@ -65,6 +67,7 @@ describe("SpareMemory", () => {
   it("has V8 look for what work has left, also between two rounds, and not for what is needed", async () => {
     const { clock, seen } = watch();
     await clock.advance(100_000);
+    seen.collected = 0;
     const work = async (buffers: number): Promise<void> => {
       seen.buffers = buffers;
       await clock.advance(15_000);
@@ -92,6 +95,15 @@ describe("SpareMemory", () => {
     // A thread of V8's frees them. By itself V8 would look for them after eight seconds.
     const grown = () => process.memoryUsage().arrayBuffers - before;
     await expect.poll(grown, { timeout: 6000 }).toBeLessThan(megabyte);
+  });
+
+  it("shrinks the young generation of a process that keeps allocating", async () => {
+    const youngBytes = () => getHeapSpaceStatistics().find((space) => space.space_name === "new_space")?.space_size;
+    const survivors = Array.from({ length: 500_000 }, (_, serial) => ({ serial }));
+    const grownBytes = Number(youngBytes());
+    await ownMemory(() => {}).collect();
+    expect(youngBytes()).toBeLessThan(grownBytes / 2);
+    expect(survivors).toHaveLength(500_000);
   });
 
   // Only glibc has the call.

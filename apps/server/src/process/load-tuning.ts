@@ -5,6 +5,7 @@ import type { Interval } from "./compiler-pause.js";
 
 /** `light` is the usual load of a control plane. Under a `heavy` one, throughput counts. */
 export type Load = "light" | "heavy";
+type Limits = Readonly<{ millicores: number; limitBytes: number }>;
 
 /** V8 complains about flags that it does not have. */
 const hasGrowthFactor = process.versions.v8.startsWith("13.6.");
@@ -29,11 +30,11 @@ const light = {
 };
 const heavyLastsMs = 15_000;
 const spareCoreFromMillicores = 2000;
-/** A smaller limit has no space for larger young generations and for eager compilation. */
+/** A smaller limit has no space for larger young generations, nor for TurboFan, which needs up to 30 MB for one function. */
 const spareMemoryFromBytes = 192 * 1024 * 1024;
 
 /** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
-export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores: number; limitBytes: number }): void {
+export function tuneRuntime(load: Load, { millicores, limitBytes }: Limits): void {
   const hasSpace = limitBytes >= spareMemoryFromBytes;
   const setting = hasSpace && millicores >= spareCoreFromMillicores ? "spare" : "limited";
   if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
@@ -44,8 +45,8 @@ export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores
 }
 
 /** A function that becomes hot during the pause is optimized when it reaches its threshold again. */
-export function pauseTurbofan(isPaused: boolean): void {
-  if (hasThresholds) setFlagsFromString(isPaused ? "--no-turbofan" : "--turbofan");
+export function pauseTurbofan(isPaused: boolean, { limitBytes }: Limits): void {
+  if (hasThresholds) setFlagsFromString(isPaused || limitBytes < spareMemoryFromBytes ? "--no-turbofan" : "--turbofan");
 }
 
 /** Totals since any fixed moment. `activeMs` is the elapsed time in which the main thread had work. */

@@ -12,6 +12,8 @@ import type { FromThread, SentError, ThreadStart, ToThread } from "./thread-body
 /** An idle thread checks this often that the database still has its name. */
 const idleCheckMs = 1000;
 const noSpaceRetryMs = 1000;
+/** Less garbage is not worth a full collection, which takes several periods of a small CPU quota. */
+const releasedBytesMin = 3 * 2 ** 20;
 
 // The store thread: the only writer of the database file.
 assert(parentPort !== null, "the store thread is started as a worker");
@@ -42,7 +44,7 @@ port.on("message", (message: ToThread) => {
   } catch (error) {
     answer({ kind: "failed", error: toSend(error) });
   }
-  boundGarbage(garbageBytesMax / (message.job.kind === "release-pages" ? 4 : 1));
+  boundGarbage(message.job.kind === "release-pages" ? Math.min(garbageBytesMax, releasedBytesMin) : garbageBytesMax);
 });
 
 function open(start: ThreadStart): BodyExecutor {

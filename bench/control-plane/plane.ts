@@ -132,8 +132,16 @@ export async function startKubernetes(
   };
   writeFileSync(join(directory, "kubeconfig"), JSON.stringify(kubeconfig));
   const client = ["--kubeconfig=kubeconfig", "--secure-port=0", "--kube-api-qps=100", "--kube-api-burst=100"];
-  start("kube-controller-manager", ...client, "--root-ca-file=ca.crt", `--flex-volume-plugin-dir=${directory}/plugins`);
-  start("kube-scheduler", ...client);
+  const manager = [...client, "--root-ca-file=ca.crt", `--flex-volume-plugin-dir=${directory}/plugins`];
+  const controllers = [start("kube-controller-manager", ...manager), start("kube-scheduler", ...client)];
+  // They exit when a slow store costs them their lease, and the load would then be lighter without anyone noticing.
+  const restartEnded = (): void => {
+    for (const controller of controllers.filter(({ isRunning }) => !isRunning)) {
+      api.failures.push(`a controller has ended:\n${controller.log.slice(-1500)}`);
+      controller.start();
+    }
+  };
+  cleanup.use(setInterval(restartEnded, 1000));
   return api;
 }
 

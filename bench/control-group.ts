@@ -31,10 +31,10 @@ export class ControlGroup {
     }
   }
 
-  /** Writes a script that runs `binary` in this group. @returns its path. */
+  /** Writes a script that runs `binary` in this group, with the container image's allocator setting. @returns its path. */
   launcher(binary: string, path: string): string {
     const enter = [...this.#directories].map((directory) => `echo $$ >'${directory}/cgroup.procs' && `).join("");
-    writeFileSync(path, `#!/bin/sh\n${enter}exec '${binary}' "$@"\n`);
+    writeFileSync(path, `#!/bin/sh\nexport MALLOC_ARENA_MAX=1\n${enter}exec '${binary}' "$@"\n`);
     chmodSync(path, 0o755);
     return path;
   }

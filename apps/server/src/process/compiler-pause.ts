@@ -11,14 +11,13 @@ const pauseMsMax = 30_000;
 /**
  * Pauses V8's slowest compiler while other threads leave it no core, as during a large list or a snapshot.
  * It would delay every request then. Its threads cannot have a lower priority, because they also collect garbage.
- * @param setPaused gets the first result and each change.
  * @returns the function to call after each interval.
  */
 export function compilerPause(millicores: number, setPaused: (isPaused: boolean) => void): (last: Interval) => void {
   // The main thread may need one core, and the compiler half of one.
   const otherCoresMax = Math.max(millicores / 1000 - 1.5, 0.5);
   let busyMs = 0;
-  let wasPaused: boolean | undefined;
+  let wasPaused = false;
   return ({ elapsedMs, entries, otherCpuMs }) => {
     const busyFromCores = busyMs > 0 ? otherCoresMax - endsBelowCores : otherCoresMax;
     const isBusy = otherCpuMs > busyFromCores * elapsedMs && entries < manyEntriesPerMs * elapsedMs;

@@ -5,7 +5,6 @@ import type { Interval } from "./compiler-pause.js";
 
 /** `light` is the usual load of a control plane. Under a `heavy` one, throughput counts. */
 export type Load = "light" | "heavy";
-type Limits = Readonly<{ millicores: number; limitBytes: number }>;
 
 /** V8 complains about flags that it does not have. */
 const hasGrowthFactor = process.versions.v8.startsWith("13.6.");
@@ -34,19 +33,21 @@ const spareCoreFromMillicores = 2000;
 const spareMemoryFromBytes = 192 * 1024 * 1024;
 
 /** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
-export function tuneRuntime(load: Load, { millicores, limitBytes }: Limits): void {
+export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores: number; limitBytes: number }): void {
   const hasSpace = limitBytes >= spareMemoryFromBytes;
   const setting = hasSpace && millicores >= spareCoreFromMillicores ? "spare" : "limited";
   if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
   if (!hasThresholds) return;
+  if (!hasSpace) setFlagsFromString("--no-turbofan");
   setFlagsFromString("--minimum-invocations-after-ic-update=100");
   for (const [compiler, calls] of Object.entries(thresholds[setting]))
     setFlagsFromString(`--invocation-count-for-${compiler}=${calls}`);
 }
 
 /** A function that becomes hot during the pause is optimized when it reaches its threshold again. */
-export function pauseTurbofan(isPaused: boolean, { limitBytes }: Limits): void {
-  if (hasThresholds) setFlagsFromString(isPaused || limitBytes < spareMemoryFromBytes ? "--no-turbofan" : "--turbofan");
+export function pauseTurbofan(isPaused: boolean): void {
+  // Code that is compiled under --no-turbofan would never be optimized further.
+  if (hasThresholds) setFlagsFromString(isPaused ? "--battery-saver-mode" : "--no-battery-saver-mode");
 }
 
 /** Totals since any fixed moment. `activeMs` is the elapsed time in which the main thread had work. */

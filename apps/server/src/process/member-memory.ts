@@ -78,7 +78,7 @@ export function followLoad(
     millicores: Math.min(cpuLimit?.millicores ?? Number.POSITIVE_INFINITY, 1000 * availableParallelism()),
     limitBytes,
   };
-  const measured = compilerPause(limits.millicores, (isPaused) => pauseTurbofan(isPaused, limits));
+  const measured = compilerPause(limits.millicores, pauseTurbofan);
   const load = watchLoad({ work, measured, changed: (next) => tuneRuntime(next, limits) }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },

@@ -8,11 +8,12 @@ it.each([
   [128, [false, false]],
 ])("with %d MiB, TurboFan compiles a hot function during and after a pause: %j", (mebibytes, expected) => {
   const script = `
-    import { pauseTurbofan } from "${tuning}";
+    import { pauseTurbofan, tuneRuntime } from "${tuning}";
+    tuneRuntime("light", { millicores: 2000, limitBytes: ${mebibytes * 2 ** 20} });
     const hot = (x) => JSON.stringify(x).length;
     const callAll = Array.prototype.forEach.bind(Array(200_000).fill(1), hot);
     console.log(JSON.stringify([true, false].map((isPaused) => {
-      pauseTurbofan(isPaused, { millicores: 2000, limitBytes: ${mebibytes * 2 ** 20} });
+      pauseTurbofan(isPaused);
       callAll();
       return %ActiveTierIsTurbofan(hot);
     })));`;

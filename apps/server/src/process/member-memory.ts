@@ -1,6 +1,6 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { type Clock, collectGarbage, type Logger } from "@quorate/common";
+import { type Clock, collectGarbage, type Logger, type Timer } from "@quorate/common";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
@@ -11,8 +11,9 @@ import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
+import { batchBackgroundThreads } from "./batch-threads.js";
 import { compilerPause } from "./compiler-pause.js";
-import { type LoadWatch, pauseTurbofan, tuneRuntime, watchLoad } from "./load-tuning.js";
+import { type Load, type LoadWatch, pauseTurbofan, tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
@@ -79,7 +80,12 @@ export function followLoad(
     limitBytes,
   };
   const measured = compilerPause(limits.millicores, pauseTurbofan);
-  const load = watchLoad({ work, measured, changed: (next) => tuneRuntime(next, limits) }, clock);
+  let batching: Timer | undefined;
+  const changed = (next: Load): void => {
+    batching ??= batchBackgroundThreads(); // Loading its addon any sooner would delay the start.
+    tuneRuntime(next, limits);
+  };
+  const load = watchLoad({ work, measured, changed }, clock);
   const spare = new SpareMemory(
     { clock, isLight: load.isLight },
     ownMemory(() => mvcc.releasePages()),
@@ -88,6 +94,7 @@ export function followLoad(
     isLight: load.isLight,
     cancel: () => {
       load.cancel();
+      batching?.cancel();
       spare.stop();
     },
   };

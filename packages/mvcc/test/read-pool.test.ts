@@ -35,9 +35,10 @@ function open(other: Partial<typeof limits> = {}) {
   const threads: FakeThread[] = [];
   const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
   const pool = new ReadPool({ reader: {} as BodyReader, startThread, clock }, { ...limits, ...other });
-  const readSome = (workMs: number) => {
+  const readSome = (blockedMs: number) => {
     for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
-    for (const { done } of threads.flatMap(({ queue }) => queue.splice(0))) done({ piece: { lengths: [1] }, workMs });
+    for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
+      done({ piece: { lengths: [1] }, blockedMs });
   };
   return { pool, clock, threads, readSome };
 }
@@ -46,10 +47,10 @@ describe("the pool of reader threads", () => {
   it.each([
     [0.01, 2],
     [1, 5],
-  ])("has, at %d ms a record, %d threads, and ends them when they are idle", (workMs, count) => {
+  ])("has, at %d ms a record, %d threads, and ends them when they are idle", (blockedMs, count) => {
     const { pool, clock, threads, readSome } = open();
-    readSome(workMs);
-    readSome(workMs);
+    readSome(blockedMs);
+    readSome(blockedMs);
     pool.prefetch([bytes("a")]);
     clock.advance(30_000);
     pool.prefetch([bytes("a")]);
@@ -87,9 +88,10 @@ describe("the pool of reader threads", () => {
       readSome(1);
       return count;
     };
-    const prefetch = (workMs: number): void => {
+    const prefetch = (blockedMs: number): void => {
       pool.prefetch([bytes("a")]);
-      for (const { done } of threads.flatMap(({ queue }) => queue.splice(0))) done({ piece: { lengths: [] }, workMs });
+      for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
+        done({ piece: { lengths: [] }, blockedMs });
     };
     readSome(1);
     prefetch(10);

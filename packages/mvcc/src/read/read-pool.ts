@@ -28,8 +28,8 @@ const idleMs = 15_000;
 const restartMs = 5000;
 /** More threads than this, or than the cores beside the main thread's, only help to overlap reads from the disk. */
 const cachedThreadsMax = 2;
-/** A thread that takes longer for each record, several times in a row, is waiting for the disk. */
-const slowRecordMs = 0.15;
+/** A thread that is blocked for longer for each record, several times in a row, is waiting for the disk. */
+const slowRecordMs = 0.1;
 const slowPiecesMin = 8;
 /** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
 const slowMs = 1000;
@@ -146,7 +146,7 @@ export class ReadPool {
     this.#prefetcher ??= this.#tryStartThread();
     this.#prefetcher?.read({ kind: "latest", keys: first }, (answer) => {
       const nowMs = this.#parts.clock.monotonicMs();
-      const untilMs = Math.max(nowMs, this.#competingUntilMs) + (answer?.workMs ?? 0) / competing.share;
+      const untilMs = Math.max(nowMs, this.#competingUntilMs) + (answer?.blockedMs ?? 0) / competing.share;
       this.#competingUntilMs = Math.min(untilMs, nowMs + competing.msMax);
     });
   }
@@ -175,12 +175,12 @@ export class ReadPool {
 
   #keep(slot: Slot, answer: FromReader): void {
     if (answer === undefined) return this.#free(slot);
-    const { piece, workMs } = answer;
+    const { piece, blockedMs } = answer;
     const bytes = piece.bytes?.length ?? slot.bytes;
     this.#bytes += bytes - slot.bytes;
     Object.assign(slot, { bytes, piece, readAtMs: this.#parts.clock.monotonicMs() });
     if (piece.lengths.length === 0) return;
-    this.#slowPieces = workMs > slowRecordMs * piece.lengths.length ? this.#slowPieces + 1 : 0;
+    this.#slowPieces = blockedMs > slowRecordMs * piece.lengths.length ? this.#slowPieces + 1 : 0;
     if (this.#slowPieces >= slowPiecesMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
   }
 

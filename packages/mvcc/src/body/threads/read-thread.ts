@@ -10,7 +10,7 @@ type ReaderStart = Readonly<{ path: string; guard: SharedArrayBuffer }>;
 export type ReaderData = ReaderStart & Readonly<{ transactions: SharedArrayBuffer }>;
 export type ToReader = Readonly<{ request: PieceRequest; acceptsUnchecked: boolean }> | "close";
 /** Undefined: the read has failed. */
-export type FromReader = Readonly<{ piece: Piece; workMs: number }> | undefined;
+export type FromReader = Readonly<{ piece: Piece; blockedMs: number }> | undefined;
 
 /** Reads pieces in the background, in order. */
 export interface ReadThread {
@@ -70,7 +70,7 @@ export function startReadThread(start: ReaderStart, reader: BodyReader, failed: 
 export function localReadThread(reader: BodyReader, clock: Clock): ReadThread {
   const attempt = (request: PieceRequest): FromReader => {
     try {
-      return { piece: reader.piece(request), workMs: 0 };
+      return { piece: reader.piece(request), blockedMs: 0 };
     } catch {
       return undefined; // The caller repeats the read, and gets the error.
     }

@@ -2,6 +2,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "@quorate/common";
 import { FileGuard } from "../file/file-guard.js";
 import { PieceReader } from "../read/piece-reader.js";
+import { measureBlocked } from "./blocked-time.js";
 import type { FromReader, ReaderData, ToReader } from "./read-thread.js";
 import { type Connection, openForReading } from "../format/schema.js";
 import { TransactionCount } from "./transaction-count.js";
@@ -24,8 +25,8 @@ port.on("message", (message: ToReader) => {
   }
   let answer: FromReader;
   try {
-    const startMs = performance.now();
-    answer = { piece: transactions.around(() => read(message.request, message)), workMs: performance.now() - startMs };
+    const blockedMs = measureBlocked();
+    answer = { piece: transactions.around(() => read(message.request, message)), blockedMs: blockedMs() };
   } catch {
     // The store repeats the read on its own connection, and reports the error from there.
   }

@@ -428,6 +428,7 @@ class ServingMember implements RunningMember {
     this.#listeners.view.stopWaiting();
     this.#loadWatch?.cancel();
     this.#guard?.stop();
+    if (this.#guard !== undefined) process.off("worker", this.#guard.threadStarts);
     this.#cpuLimit?.cancel();
     this.#heapGrowth?.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });

@@ -44,6 +44,8 @@ const repeatMs = 2000;
 const shrinkShareMax = 0.05;
 /** Reported allocations of this fraction of the limit cause a check. */
 const checkAfter = 0.01;
+/** What the thread of a snapshot takes, with its buffers. */
+const threadBytes = 30 * mebibyte;
 const warnEveryMs = 10_000;
 
 /**
@@ -87,6 +89,13 @@ export class MemoryGuard {
     this.#timer.cancel();
     this.#check();
   }
+
+  /** Makes room for a thread that is starting. It allocates faster than the stages could react. */
+  readonly threadStarts = (): void => {
+    if (this.#memory.usedBytes() + threadBytes < this.#stages.critical) return;
+    this.#memory.evict();
+    if (this.#ports.clock.monotonicMs() >= this.#shrinkFromMs) this.#shrink();
+  };
 
   /** To be called after each batch of work. */
   worked(): void {

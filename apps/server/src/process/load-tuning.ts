@@ -37,6 +37,8 @@ export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores
   const hasSpace = limitBytes >= spareMemoryFromBytes;
   const setting = hasSpace && millicores >= spareCoreFromMillicores ? "spare" : "limited";
   if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
+  // Starts a minor collection after 4 MiB of new buffers.
+  if (hasGrowthFactor && !hasSpace) setFlagsFromString("--scavenger-max-new-space-capacity-mb=1");
   if (!hasThresholds) return;
   if (!hasSpace) setFlagsFromString("--no-turbofan");
   setFlagsFromString("--minimum-invocations-after-ic-update=100");

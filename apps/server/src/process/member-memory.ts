@@ -56,7 +56,9 @@ export function guardMemory(
     shrink: free("all-and-shrink"),
     evict,
   };
-  return new MemoryGuard(config.memory.limitBytes, memory, ports);
+  const guard = new MemoryGuard(config.memory.limitBytes, memory, ports);
+  process.on("worker", guard.threadStarts);
+  return guard;
 }
 
 /** Lets the runtime's settings and the memory of a member that has its process to itself follow its load. */

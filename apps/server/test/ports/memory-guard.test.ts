@@ -89,3 +89,20 @@ it.each([
   for (let i = 0; i < 16; i++) guard.worked();
   expect(guard.pressure).toBe(pressure);
 });
+
+it.each([
+  [80, []],
+  [100, ["evict", "shrink", "evict"]],
+])("with %d of 128 MiB in use, makes room for two threads by %j", (used, expected) => {
+  const steps: string[] = [];
+  const step = (name: string) => () => void steps.push(name);
+  const memory = { usedBytes: () => used * mebibyte, isEstimated: false, activeMs: () => 0 };
+  const guard = new MemoryGuard(
+    128 * mebibyte,
+    { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), evict: step("evict") },
+    { clock: new SimulatedClock(), logger: silentLogger },
+  );
+  guard.threadStarts();
+  guard.threadStarts();
+  expect(steps).toEqual(expected);
+});

@@ -27,6 +27,7 @@ export class HistoryScan {
   readonly #path: string;
   readonly #rows: Statement;
   readonly #record: Statement;
+  readonly #bytes: Statement;
   /** Bytes of an average record of the slice before. */
   #averageBytes = 1024;
 
@@ -42,12 +43,16 @@ export class HistoryScan {
                WHERE seq >= ? AND seq < ? ORDER BY seq ${givenLimit})`,
       )
       .raw();
+    const lengths = `SELECT octet_length(record) AS n FROM history WHERE seq >= ? AND seq < ? ORDER BY seq ${givenLimit}`;
+    this.#bytes = db.prepare(`SELECT total(n) FROM (${lengths})`).pluck();
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
   }
 
   /** The next rows from `fromSeq` on and before `endSeq`: at most `limit`, and one at least if there is any. */
   *slice(fromSeq: number, endSeq: number, limit: number): Generator<ScannedRow> {
-    const rows = Math.min(limit, Math.ceil(sliceBytesMax / this.#averageBytes));
+    let rows = Math.min(limit, Math.ceil(sliceBytesMax / this.#averageBytes));
+    // Earlier records may have been much smaller, and a slice is in memory twice.
+    while (rows > 1 && Number(this.#bytes.get(fromSeq, endSeq, rows)) > 1.5 * sliceBytesMax) rows >>= 1;
     const [bytes, text] = this.#rows.get(fromSeq, endSeq, rows) as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return;
     const { starts, ends } = this.decoder.split(bytes);

@@ -46,7 +46,7 @@ export type MvccOptions = Readonly<{
   preloadBytes?: number;
   /** Threads for a `PieceSink`, at most. They start when they are needed; from 2 on, `prefetch` may add one. 2. */
   readThreads?: number;
-  /** A store with fewer bytes than this, before compression, is read without those threads. 0. */
+  /** A store with fewer bytes than this, before compression, is read without those threads while it is cached. 0. */
   readThreadsFromBytes?: number;
   /** Memory for what those threads have read ahead. 8 MiB. */
   readAheadBytes?: number;

@@ -139,7 +139,7 @@ function openStore(
     quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };
-  const readPool = new ReadPool({ reader, startThread, clock }, readLimits);
+  const readPool = new ReadPool({ reader, startThread, clock, blocksRead: runtime.blocksRead }, readLimits);
   const readBarrier = aroundCheckpoints(() => readPool.whenReadsEnded());
   return new Store({
     ...shared,

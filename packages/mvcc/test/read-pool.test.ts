@@ -34,13 +34,19 @@ function open(other: Partial<typeof limits> = {}) {
   const clock = new ManualClock();
   const threads: FakeThread[] = [];
   const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
-  const pool = new ReadPool({ reader: {} as BodyReader, startThread, clock }, { ...limits, ...other });
+  const disk = { ms: 0, blocks: 0, total: 0 };
+  const piece = () => {
+    clock.advance(disk.ms);
+    disk.total += disk.blocks;
+  };
+  const parts = { reader: { piece } as unknown as BodyReader, startThread, clock, blocksRead: () => disk.total };
+  const pool = new ReadPool(parts, { ...limits, ...other });
   const readSome = (blockedMs: number) => {
     for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
     for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
       done({ piece: { lengths: [1] }, blockedMs });
   };
-  return { pool, clock, threads, readSome };
+  return { pool, clock, threads, readSome, disk };
 }
 
 describe("the pool of reader threads", () => {
@@ -80,6 +86,18 @@ describe("the pool of reader threads", () => {
     expect(usedAt(5000)).toEqual([2, 2 ** 20]);
   });
 
+  it.each([
+    ["a slow disk", { ms: 20, blocks: 8 }, 1],
+    ["a fast disk", { ms: 1, blocks: 8 }, 0],
+    ["a CPU limit", { ms: 100, blocks: 0 }, 0],
+  ])("decides after one piece whether a small store needs a thread: %s", (_, cost, count) => {
+    const { pool, threads, disk } = open({ fromBytes: 5000 });
+    Object.assign(disk, cost);
+    pool.read({ kind: "lengths", rows: [1] }, 1).take();
+    pool.read({ kind: "lengths", rows: [2] }, 1);
+    expect([threads.length, pool.mayReadAhead]).toEqual([count, count > 0]);
+  });
+
   it("overlaps no reads while writes need the disk too", () => {
     const { pool, clock, threads, readSome } = open();
     const busyThreads = (): number => {
@@ -111,7 +129,7 @@ describe("the pool of reader threads", () => {
       .fn()
       .mockReturnValueOnce(startReadThread(missing, reader, () => {}))
       .mockReturnValue(next);
-    const pool = new ReadPool({ reader, startThread, clock }, { ...limits, threads: 1 });
+    const pool = new ReadPool({ reader, startThread, clock, blocksRead: () => 0 }, { ...limits, threads: 1 });
     const read = () => pool.read({ kind: "lengths", rows: [1] }, 1);
     await new Promise<void>((resolve) => read().wait?.(resolve));
     expect(read().wait).toBeUndefined();

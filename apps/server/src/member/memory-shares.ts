@@ -22,7 +22,7 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     // A container's limit includes its page cache, but `--memory-limit` does not.
     preloadBytes: Math.floor(availableBytes / 2),
     readThreads: Math.min(Math.max(Math.floor(limitBytes / (128 * mebibyte)) - 1, 1), 4),
-    readThreadsFromBytes: Math.min(Math.floor(availableBytes / 16), 64 * mebibyte),
+    readThreadsFromBytes: Math.min(Math.floor(availableBytes / 2), 64 * mebibyte),
     readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };
 }

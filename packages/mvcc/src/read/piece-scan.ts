@@ -11,6 +11,8 @@ import type { ReadView } from "./read-view.js";
 const locatedKeysMax = 128;
 /** A thread reads the key index ahead of the scan, each time after so many keys. */
 const indexKeys = 1024;
+/** Without a thread, each row may block the caller for a read from the disk. */
+const inlineRowsMax = 16;
 const piecesAheadMax = 8;
 /** The memory of a request that returns no records. */
 const requestBytes = 4096;
@@ -122,11 +124,12 @@ export class PieceScan {
   }
 
   #pieceRows(): number {
-    if (!this.#options.needsValues()) return locatedKeysMax;
     const { pool, pace } = this.#parts;
+    const rowsMax = pool.isInline ? inlineRowsMax : locatedKeysMax;
+    if (!this.#options.needsValues()) return rowsMax;
     const { length } = this.#located;
     const pieces = Math.ceil((length * this.recordBytes) / (1.25 * pool.pieceBytes(pace.memory.stepBytes())));
-    return Math.ceil(length / pieces);
+    return Math.min(Math.ceil(length / pieces), rowsMax);
   }
 
   #request(rows: readonly Row[]): Requested {

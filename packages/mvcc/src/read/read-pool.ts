@@ -14,7 +14,7 @@ export interface PendingPiece {
   drop(): void;
 }
 
-type Parts = Readonly<{ reader: BodyReader; startThread(): ReadThread; clock: Clock }>;
+type Parts = Readonly<{ reader: BodyReader; startThread(): ReadThread; blocksRead(): number; clock: Clock }>;
 type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
 /** Memory that is set aside for a read. `piece` is its result, from `readAtMs` on. */
@@ -31,6 +31,8 @@ const cachedThreadsMax = 2;
 /** A thread that is blocked for longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.1;
 const slowPiecesMin = 8;
+/** In the calling thread, one piece that needs the disk for this long is enough. */
+const slowInlineMs = 4;
 /** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
 const slowMs = 1000;
 const slowPreloadBytes = 16 * 1024 * 1024;
@@ -73,12 +75,12 @@ export class ReadPool {
 
   /** Reading ahead may use half of the memory. The rest is for pieces that are needed now. */
   get mayReadAhead(): boolean {
-    return this.#makeRoom(this.#limits.bytes / 2);
+    return !this.isInline && this.#makeRoom(this.#limits.bytes / 2);
   }
 
   /** Each piece costs two messages and a step, so it takes several steps' bytes, unless small steps show that memory is short. */
   pieceBytes(stepBytes: number): number {
-    if (stepBytes < largePieces.stepBytesMin || this.#isStoreSmall) return stepBytes;
+    if (stepBytes < largePieces.stepBytesMin || this.isInline) return stepBytes;
     return Math.max(stepBytes, Math.min(largePieces.steps * stepBytes, largePieces.share * this.#limits.bytes));
   }
 
@@ -126,7 +128,7 @@ export class ReadPool {
       take: () => {
         const { piece } = slot;
         drop();
-        return piece ?? this.#parts.reader.piece(request);
+        return piece ?? this.#readInline(request);
       },
       drop,
     };
@@ -184,9 +186,19 @@ export class ReadPool {
     if (this.#slowPieces >= slowPiecesMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
   }
 
-  /** Starting a thread costs more CPU time and memory than reading all of such a store. */
-  get #isStoreSmall(): boolean {
-    return this.storeBytes < this.#limits.fromBytes;
+  /** Starting a thread costs more CPU time and memory than reading all of a small store, while that is cached. */
+  get isInline(): boolean {
+    const isCold = this.#threads.length > 0 || this.#isDiskSlow;
+    return this.storeBytes < this.#limits.fromBytes && !isCold;
+  }
+
+  #readInline(request: PieceRequest): Piece {
+    const { reader, clock, blocksRead } = this.#parts;
+    const [startMs, blocks] = [clock.monotonicMs(), blocksRead()];
+    const piece = reader.piece(request);
+    const endMs = clock.monotonicMs();
+    if (endMs - startMs > slowInlineMs && blocksRead() > blocks) this.#slowUntilMs = endMs + slowMs;
+    return piece;
   }
 
   get #isDiskSlow(): boolean {
@@ -206,7 +218,7 @@ export class ReadPool {
   }
 
   #chooseThread(): ReadThread | undefined {
-    if (this.#isClosed || this.#isStoreSmall) return undefined;
+    if (this.#isClosed || this.isInline) return undefined;
     this.#noteUse();
     this.#dropDeadThreads();
     const threads = this.#threads;

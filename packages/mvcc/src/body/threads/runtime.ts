@@ -19,6 +19,8 @@ export interface Runtime {
   /** "inline" finishes each job within its call. "simulated" also uses the caller's thread, but `scheduleSlice` interleaves the jobs. */
   readonly kind: "threaded" | "inline" | "simulated";
   readonly cores: number;
+  /** From disks, by the whole process. */
+  blocksRead(): number;
   readonly files: FileCalls;
   openBody(): Body;
   /** Puts another file in the database's place without blocking the caller. */
@@ -41,6 +43,7 @@ export function threadedRuntime(settings: WriterSettings, { logger, fatal, pacin
   return {
     kind: "threaded",
     cores: availableParallelism(),
+    blocksRead: () => process.resourceUsage().fsRead,
     files: backgroundCalls,
     openBody: () => openThreadBody(settings, { fatal }),
     replaceBody: (by) => replaceInThread(settings, by, { fatal, noSpace }),
@@ -62,7 +65,7 @@ export function threadedRuntime(settings: WriterSettings, { logger, fatal, pacin
 
 async function runThread<Message>(url: URL, workerData: object, { signal, receive }: Control<Message>): Promise<void> {
   signal.throwIfAborted();
-  const worker = new Worker(url, { workerData, name: "mvcc-copy", resourceLimits: { maxYoungGenerationSizeMb: 6 } });
+  const worker = new Worker(url, { workerData, name: "mvcc-copy", resourceLimits: { maxYoungGenerationSizeMb: 3 } });
   const stop = (): void => void worker.terminate();
   signal.addEventListener("abort", stop);
   const errors: unknown[] = [];
@@ -82,6 +85,7 @@ export function localRuntime(settings: WriterSettings, ports: MvccPorts): Runtim
   return {
     kind: ports.scheduleSlice === undefined ? "inline" : "simulated",
     cores: 1,
+    blocksRead: () => 0,
     files: { ...blockingCalls, freeBytes: async (path) => ports.freeBytes?.(path) },
     openBody: () => new LocalBody(settings, ports),
     startReader: (reader) => localReadThread(reader, ports.clock),

@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { machineFacts, ownVersion, versionOf } from "./machine.mjs";
 import { quorateBinary, Server } from "./server.mjs";
 import { inTurns } from "./turns.mjs";
 
@@ -123,5 +124,7 @@ for (const members of sizes) {
   }
 }
 if (values.json !== undefined) {
-  writeFileSync(values.json, `${JSON.stringify({ date: new Date().toISOString(), rounds, rows }, undefined, 2)}\n`);
+  const peer = values.peer && versionOf(values.peer);
+  const conditions = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion, peer };
+  writeFileSync(values.json, `${JSON.stringify({ ...conditions, rounds, rows }, undefined, 2)}\n`);
 }

@@ -4,12 +4,10 @@
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { planeHeadlines } from "./control-plane/report.ts";
 import { scenarios } from "./control-plane/scenarios.ts";
 import { makeChart } from "./report/chart.ts";
 import { makeFullResults } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
-import { podsHeadlines } from "./report/pods.ts";
 import { fillSizing } from "./report/pods-sizing.ts";
 import { fillReadme } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
@@ -25,7 +23,7 @@ export function makeReport() {
   const data = {
     bench: currentResults(full, optional("headline")),
     goClient: goClient?.date > full.date ? goClient : full,
-    planes: Object.keys(scenarios).flatMap((name) => optional(`control-plane-${name}`) ?? []),
+    planes: Object.keys(scenarios).map((name) => results(`control-plane-${name}`)),
     release: results("release"),
     failover: results("failover"),
     pods: ["pods", "pods-random"].map(results),
@@ -46,11 +44,7 @@ export function makeReport() {
       read("docs/sizing.md"),
       ...["pods-limited", "pods-30gb"].map((name) => [1, 2, 3].map((run) => results(`${name}-${run}`))),
     ),
-    "README.md": fillReadme(
-      read("README.md"),
-      data.goClient,
-      `\n${planeHeadlines(data.planes)}\n\n${podsHeadlines(data.pods)}\n`,
-    ),
+    "README.md": fillReadme(read("README.md"), { ...data, plane: results("control-plane-three"), pods: data.pods[0] }),
   };
 }
 

@@ -36,6 +36,7 @@ const [kubernetes, , , peerVersion] = [
   ...peerBinaries,
 ].map((program) => versionOf(program) || refuse(`"${program} --version" printed no version`));
 
+const machine = machineFacts(); // The checkout may move on during the run.
 const runs = [memberBinary(), ...peerBinaries].map((binary) => measure(binary, scenario, seconds));
 await Promise.allSettled(runs); // Each side cleans up before a failure of the other ends the process.
 const [quorate, peer] = (await Promise.all(runs)) as [Result, Result?];
@@ -53,7 +54,7 @@ for (const { name, of, goal, isDifference } of figures) {
 if (values.json !== undefined) {
   const about = {
     date: new Date().toISOString(),
-    machine: machineFacts(),
+    machine,
     version: ownVersion,
     peerVersion,
     kubernetes,

@@ -1,4 +1,4 @@
-// The tables of docs/performance.md and of the README for bench/results/control-plane-*.json.
+// The table of docs/performance.md for bench/results/control-plane-*.json.
 import { conditionsOf, type Run } from "../report/runs.ts";
 import { markdownTable, shown } from "../table.mjs";
 import { figures, type Result, type Scenario } from "./scenarios.ts";
@@ -19,22 +19,17 @@ function titleOf({ scenario: { members, nodes, limits } }: PlaneRun): string {
   return `${nodes} nodes${members > 1 ? `, ${members} members` : ""}${limit}`;
 }
 
-function tableOf(runs: readonly PlaneRun[], wanted: RegExp): string {
+function tableOf(runs: readonly PlaneRun[]): string {
   const cell = (value: number): string => (Number.isInteger(value) ? String(value) : shown(value));
-  const lines = figures
-    .filter(({ name }) => wanted.test(name))
-    .map(({ name, of }) => [name, ...runs.map(({ quorate, peer }) => `${cell(of(quorate))} / ${cell(of(peer))}`)]);
+  const lines = figures.map(({ name, of }) => [
+    name,
+    ...runs.map(({ quorate, peer }) => `${cell(of(quorate))} / ${cell(of(peer))}`),
+  ]);
   return markdownTable(["Quorate / etcd", ...runs.map(titleOf)], lines);
 }
 
 const conditions = (runs: readonly PlaneRun[]): string =>
   [...new Set(runs.map((run) => conditionsOf({ ...run, peer: run.peerVersion })))].join("; ");
-
-export function planeHeadlines(runs: readonly PlaneRun[]): string {
-  return `${tableOf(runs, /millicores|idle: anonymous/)}
-
-A member under a real Kubernetes control plane, idle and with pod churn: ${conditions(runs)}.`;
-}
 
 export function planeText(runs: readonly PlaneRun[]): string {
   const [{ kubernetes, seconds }] = runs as [PlaneRun];
@@ -44,5 +39,5 @@ export function planeText(runs: readonly PlaneRun[]): string {
 Each store has its own API server, controller manager and scheduler (${kubernetes}), with mutual TLS, simulated kubelets and ten pods a node. Both run at the same time, other scenarios may run beside them, and the API server uses the leader.
 Each phase lasts ${seconds} s, and churn replaces one pod a second, or three with 200 nodes. The figures are those of the most expensive member in one run. Memory is the peak, and the wait is the API server's.
 
-${tableOf(runs, /./)}`;
+${tableOf(runs)}`;
 }

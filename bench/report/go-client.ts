@@ -1,11 +1,10 @@
 // The Go client's section of bench/RESULTS.md, and the failover section of docs/performance.md.
 import { goTables } from "../go-client/table.ts";
 import { markdownTable, median, shown } from "../table.mjs";
-import { provenance, type Run } from "./runs.ts";
+import { type Conditions, conditionsOf, provenance, type Run } from "./runs.ts";
 
 /** What `bench/failover.ts --json` writes. */
-export interface FailoverRun {
-  date: string;
+export interface FailoverRun extends Conditions {
   rounds: number;
   rows: { members: number; peerTls: boolean; quorateMs: number[]; peerMs: number[]; ratio: number }[];
 }
@@ -22,7 +21,7 @@ export function goClientText(run: Run): string {
   ].join("\n");
 }
 
-export function failoverText({ date, rounds, rows }: FailoverRun): string {
+export function failoverText({ rounds, rows, ...conditions }: FailoverRun): string {
   const lines = rows.map(({ members, peerTls, quorateMs, peerMs }) => [
     `${members} members${peerTls ? ", peer TLS" : ""}`,
     shown(median(quorateMs)),
@@ -32,7 +31,7 @@ export function failoverText({ date, rounds, rows }: FailoverRun): string {
     "## Failover",
     "",
     `Time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing (\`node bench/failover.ts\`, median of ${rounds} interleaved`,
-    `rounds, ${date.slice(0, 10)}).`,
+    `rounds): ${conditionsOf(conditions)}.`,
     "",
     markdownTable(["cluster", "Quorate, ms", "etcd, ms"], lines),
   ].join("\n");

@@ -13,7 +13,7 @@ export const weakPoints = `## Known weak points
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
-- **Catch-up.** While a member catches up, p99 put latency at the leader rises, to 3.6 times its usual value in a run of \`node bench/catch-up.mjs\` with an early 0.1.0 build.`;
+- **Catch-up.** While a member catches up, p99 put latency at the leader rises; \`node bench/catch-up.mjs\` measures by how much.`;
 
 export const designNotes = `## Design notes
 

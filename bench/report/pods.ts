@@ -1,4 +1,4 @@
-// The comparisons of `pnpm bench pods` with etcd, for docs/performance.md, bench/RESULTS.md and README.md.
+// The comparisons of `pnpm bench pods` with etcd, for docs/performance.md and bench/RESULTS.md.
 import type { Figures, Shape } from "../pods/workload.ts";
 import { markdownTable } from "../table.mjs";
 import { conditionsOf, type Run } from "./runs.ts";
@@ -44,10 +44,6 @@ const localSteps: readonly Step[] = [
   ...(["defragSeconds", "defragP99Ms", "failed", "joinSeconds", "peakMB", "restartSeconds"] as const),
 ];
 const volumeSteps: readonly Step[] = ["fillSeconds", "quietP99Ms", "rebootListSeconds", ...maintenance];
-const headlines: readonly Step[] = [
-  ...(["loadSeconds", "fileGB", "listSeconds", "snapshotSeconds"] as const),
-  ...(["compactSeconds", "defragP99Ms", "joinSeconds"] as const),
-];
 const kindsOfValues = ["compressible values", "incompressible values"];
 
 export const shown = (value: number | undefined, unit: string): string =>
@@ -101,11 +97,4 @@ The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) wi
 With three members, bytes written, the restart and the maintenance steps are those of one member.
 
 ${tableOf(results, results.map(titleOf), localSteps)}`;
-}
-
-export function podsHeadlines(local: PodsPair): string {
-  return `${tableOf(local, kindsOfValues, headlines)}
-
-One member with ${dataOf(local[0])}, with the same client:
-${conditionsOf(local[0])}. Less is better. The machine evicts idle pages, which slowed etcd's load.`;
 }

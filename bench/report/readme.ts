@@ -1,20 +1,42 @@
 // The table of headline figures in README.md.
-import { markdownTable } from "../table.mjs";
-import { goFiguresOf, pairCells } from "./go-figures.ts";
+import type { PlaneRun } from "../control-plane/report.ts";
+import { markdownTable, median } from "../table.mjs";
+import type { FailoverRun } from "./go-client.ts";
+import { goFiguresOf, type Pair, pairCells } from "./go-figures.ts";
+import type { PodsResult } from "./pods.ts";
 import { conditionsOf, type Run } from "./runs.ts";
 
-/** Three members, the usual deployment: one client, many clients and large values. */
-const shownRow = /^go-3-(fresh|warm)-(single|many|large)$/;
+/** `plane` has three members, the usual deployment. */
+type Headlines = Readonly<{ plane: PlaneRun; goClient: Run; failover: FailoverRun; pods: PodsResult }>;
 
-/** The README with its table, between two comments. @param run has the Go client's rows.
- * @param further follows the table. */
-export function fillReadme(text: string, run: Run, further = ""): string {
-  const lines = goFiguresOf(run)
-    .filter(({ id }) => shownRow.test(id))
-    .map(({ name, throughput, p99Ms }) => [name, ...pairCells(throughput), ...pairCells(p99Ms)]);
-  const table = markdownTable(["load", "Quorate, puts/s", "etcd, puts/s", "Quorate, p99 ms", "etcd, p99 ms"], lines);
-  const method = `Measured with etcd's official Go client, on new members (fresh) and again afterwards (warm):\n${conditionsOf(run)}, shared by all members and the client.`;
-  return replaceBetween(text, "performance", `${table}\n\n${method}\n${further}`);
+/** The README with its table, between two comments. */
+export function fillReadme(text: string, { plane, goClient, failover, pods }: Headlines): string {
+  const cost = (phase: "idle" | "churn", figure: "millicores" | "anonymousMiB"): Pair => [
+    plane.quorate[phase][figure],
+    plane.peer[phase][figure],
+  ];
+  const puts = (load: string) => goFiguresOf(goClient).find(({ id }) => id === `go-3-warm-${load}`)?.throughput;
+  const gaps = failover.rows.find(({ members, peerTls }) => members === 3 && peerTls);
+  const [{ quorate, peer }, cluster] = [pods.figures, `Kubernetes with ${plane.scenario.nodes} nodes`];
+  const rows: [title: string, figures: Pair | undefined][] = [
+    [`${cluster}, idle: millicores of the busiest member`, cost("idle", "millicores")],
+    [`${cluster}, pod churn: millicores`, cost("churn", "millicores")],
+    [`${cluster}, idle: peak anonymous MiB`, cost("idle", "anonymousMiB")],
+    ["one Go client: puts a second", puts("single")],
+    ["1,000 Go clients: puts a second", puts("many")],
+    ["`kill -9` of the leader: milliseconds without writes", gaps && [median(gaps.quorateMs), median(gaps.peerMs)]],
+    [
+      `restart of a single member with ${pods.shape.pods.toLocaleString("en")} pods: seconds`,
+      [Number(quorate.restartSeconds), Number(peer.restartSeconds)],
+    ],
+  ];
+  const lines = rows.map(([title, figures]) => {
+    if (!figures?.every(Number.isFinite)) throw new Error(`the results lack the README's row "${title}"`);
+    return [title, ...pairCells(figures)];
+  });
+  const conditions = new Set([{ ...plane, peer: plane.peerVersion }, goClient, failover, pods].map(conditionsOf));
+  const table = markdownTable(["three members on one machine", "Quorate", "etcd"], lines);
+  return replaceBetween(text, "performance", `${table}\n\n${[...conditions].join(";\n")}.\n`);
 }
 
 /** Replaces the generated part of a page, which lies between two comments with its name. */

@@ -32,7 +32,7 @@ export function releaseText(
 
 CPU time per request against ${run.peer}, with 256-byte values under 100,000 random keys (\`node bench/release.ts\`, ${provenance(run)}).
 ${run.rows[0]?.own.length} members or clusters of each build run at the same time. With idle cores, the main thread limits the throughput.
-Ratios vary by about 0.05 between runs, and by more for transactions. Those lose most to [fair scheduling](#cost-of-scheduling-and-accounting), whose time budget makes batches smaller on saturated CPUs.
+Ratios vary by about 0.05 between runs, and by more for transactions.
 
 ${releaseTable(run.rows)}`;
 }

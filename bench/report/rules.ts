@@ -24,6 +24,15 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | \`--external-memory-accounted-in-global-limit\` | \`large\` and \`huge\`: CPU time 1.25 and 1.22 |
 | \`--v8-pool-size\`, \`--max-semi-space-size\` | no difference beyond the noise. They stay as the bounds that the CPU and memory limits rely on |
 
+These were measured on two Intel Xeon cores at 2 GHz. The first two rows have 200 writes a second beside lists and snapshots of 14 kB pods on a modelled cloud volume.
+
+| stays | without it |
+| --- | --- |
+| \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
+| TurboFan pauses beside busy threads | V8's helpers take about 6 CPU seconds instead of 3 during the first list and snapshot after a start |
+| no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
+| no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak is 31 MiB higher, in one run of each |
+
 These gained less than the noise on a local disk, and are not in the product:
 
 | rule | throughput without it, with one member and with three |

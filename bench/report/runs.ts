@@ -21,6 +21,8 @@ export interface Run {
   rows: Row[];
 }
 
+export type Conditions = Pick<Run, "date" | "version" | "peer" | "machine">;
+
 export interface Results extends Run {
   headline: Run | undefined;
 }
@@ -47,6 +49,6 @@ export function provenance({ date, machine }: Pick<Run, "date" | "machine">): st
 }
 
 /** What was compared, when and on which processors. The commit tells a later build from the release. */
-export function conditionsOf({ version, peer, date, machine }: Run): string {
+export function conditionsOf({ version, peer, date, machine }: Conditions): string {
   return `Quorate ${version}+${machine.commit} against ${peer} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
 }

@@ -69,22 +69,31 @@ describe("a target of the pods workload", () => {
 describe("fillReadme", () => {
   const empty = "<!-- performance: made by pnpm bench:report -->\n<!-- performance: end -->";
 
-  const samples = (values, p99us) => values.map((value) => ({ value, p99us }));
-  const single = { id: "go-3-fresh-single", quorate: samples([100, 900, 200], 15_000), peer: samples([400], 8000) };
-  const goRun = { ...run("2026-01-02", "aaaaaaa", single, row("put-random", 777)), version: "1.2.3", peer: "etcd 9" };
+  const about = { ...run("2026-01-02", "aaaaaaa"), version: "1.2.3", peer: "etcd 9" };
+  const puts = (id, own, peer) => ({ id, quorate: own.map((value) => ({ value })), peer: [{ value: peer }] });
+  const costs = (base) => ({ idle: { millicores: base, anonymousMiB: base + 2 }, churn: { millicores: base + 1 } });
+  const data = {
+    plane: { ...about, peerVersion: "etcd 9", scenario: { nodes: 7 }, quorate: costs(110), peer: costs(120) },
+    goClient: { ...about, rows: [puts("go-3-warm-single", [100, 900, 200], 400), puts("go-3-warm-many", [700], 500)] },
+    failover: { ...about, rows: [{ members: 3, peerTls: true, quorateMs: [130], peerMs: [140] }] },
+    pods: { ...about, shape: { pods: 9 }, figures: { quorate: { restartSeconds: 1 }, peer: { restartSeconds: 2 } } },
+  };
 
-  it("shows the Go client's medians, also where the peer is ahead, and no other row", () => {
-    const lines = fillReadme(empty, goRun).split("\n");
-    assert.deepEqual(lines.filter((line) => line.startsWith("|")).slice(2), [
-      "| 3 members, fresh: one client, 256 B puts | 200 | 400 | 15.0 | 8.00 |",
-    ]);
+  it("shows the medians of both sides, also where the peer is ahead", () => {
+    const cells = [...fillReadme(empty, data).matchAll(/\| ([\d.]+) \| ([\d.]+) \|$/gm)];
+    assert.deepEqual(
+      cells.map(([, own, peer]) => `${own}/${peer}`),
+      ["110/120", "111/121", "112/122", "200/400", "700/500", "130/140", "1.00/2.00"],
+    );
   });
 
-  it("names the versions and the date of the run", () => {
-    assert.match(fillReadme(empty, goRun), /Quorate 1\.2\.3\+aaaaaaa against etcd 9 on 2026-01-02/);
+  it("names the versions and the date of each run, and equal ones once", () => {
+    const text = fillReadme(empty, { ...data, failover: { ...data.failover, peer: "etcd 8" } });
+    assert.deepEqual(text.match(/(?<=Quorate 1\.2\.3\+aaaaaaa against ).*(?= on 2026-01-02)/g), ["etcd 9", "etcd 8"]);
   });
 
-  it("says when the README has no place for the table", () => {
-    assert.throws(() => fillReadme("# Quorate", goRun), /no place for the table/);
+  it("says when a row has no result, or the README no place for the table", () => {
+    assert.throws(() => fillReadme(empty, { ...data, goClient: about }), /lack the README's row "one Go client/);
+    assert.throws(() => fillReadme("# Quorate", data), /no place for the table/);
   });
 });

@@ -235,11 +235,16 @@ export const exceptions = [
     allowed,
     reason: "frees a replaced database file, only in a store with threads, with a system call that Node lacks",
   })),
-  {
-    where: "packages/mvcc/src/body/threads/read-worker.ts",
-    allowed: "performance",
+  ...["performance", "node:fs"].map((allowed) => ({
+    where: "packages/mvcc/src/body/threads/blocked-time.ts",
+    allowed,
     reason: "a reader thread times its reads, so that more threads start when the disk is slow",
-  },
+  })),
+  ...["process", "node:os"].map((allowed) => ({
+    where: "packages/mvcc/src/body/threads/runtime.ts",
+    allowed,
+    reason: "the real implementation of the port reports the cores and the reads from disk",
+  })),
   {
     where: "packages/mvcc/src/store-lock.ts",
     allowed: "node:fs",

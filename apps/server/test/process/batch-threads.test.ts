@@ -13,6 +13,7 @@ const script = `
     process.exit();
   })();`;
 
+// Only Linux has the policy.
 it.runIf(process.platform === "linux")("changes the policy of background threads, and no thread's priority", () => {
   const output = execFileSync(process.execPath, ["-e", script], { cwd: import.meta.dirname, encoding: "utf8" });
   const threads = [...output.matchAll(/\((.*)\) (.*)/g)].map(([, name, rest = ""]) => {

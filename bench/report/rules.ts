@@ -31,7 +31,7 @@ These were measured on two Intel Xeon cores at 2 GHz. The first two rows have 20
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
 | TurboFan pauses beside busy threads | V8's helpers take about 6 CPU seconds instead of 3 during the first list and snapshot after a start |
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
-| no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak is 31 MiB higher, in one run of each |
+| no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak was 31 MiB higher, in one run of each with phases of different lengths |
 
 These gained less than the noise on a local disk, and are not in the product:
 

@@ -15,6 +15,8 @@ const thresholds = {
   spare: { maglev: 100, turbofan: 1000 },
   // Without a spare core, the compiler takes its CPU time from requests.
   limited: { maglev: 400, turbofan: 20_000 },
+  // Optimizing the write path takes several seconds of such a quota, so it is spread over more requests.
+  scarce: { maglev: 4000, turbofan: 20_000 },
 };
 
 const lookEveryMs = 500;
@@ -29,13 +31,15 @@ const light = {
 };
 const heavyLastsMs = 15_000;
 const spareCoreFromMillicores = 2000;
+const scarceBelowMillicores = 200;
 /** A smaller limit has no space for larger young generations, nor for TurboFan, which needs up to 30 MB for one function. */
 const spareMemoryFromBytes = 192 * 1024 * 1024;
 
 /** Sets when V8 optimizes code, and how it treats young generations, for all threads. */
 export function tuneRuntime(load: Load, { millicores, limitBytes }: { millicores: number; limitBytes: number }): void {
   const hasSpace = limitBytes >= spareMemoryFromBytes;
-  const setting = hasSpace && millicores >= spareCoreFromMillicores ? "spare" : "limited";
+  const hasSpareCore = hasSpace && millicores >= spareCoreFromMillicores;
+  const setting = hasSpareCore ? "spare" : millicores >= scarceBelowMillicores ? "limited" : "scarce";
   if (hasGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${load === "heavy" && hasSpace ? 2 : 1}`);
   // Starts a minor collection after 4 MiB of new buffers.
   if (hasGrowthFactor && !hasSpace) setFlagsFromString("--scavenger-max-new-space-capacity-mb=1");
@@ -71,7 +75,8 @@ export function watchLoad({ work, changed, measured }: Observer, clock: Clock): 
       const { perMs, burst } = light[name];
       const added = now[name] - last[name] - perMs * (now.atMs - last.atMs);
       excess[name] = Math.min(Math.max(excess[name] + added, 0), burst);
-      if (excess[name] === burst) heavyUntilMs = now.atMs + heavyLastsMs;
+      // The end of a heavy load causes a full collection, so a pause within it does not earn a new burst.
+      if (excess[name] === burst || (load === "heavy" && added > 0)) heavyUntilMs = now.atMs + heavyLastsMs;
     }
     measured({
       elapsedMs: now.atMs - last.atMs,

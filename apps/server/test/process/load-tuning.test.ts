@@ -22,3 +22,17 @@ it.each([
   await clock.advance(100_000);
   expect(loads).toEqual(["light", ...expected]);
 });
+
+it("keeps a load heavy through its pauses", async () => {
+  const clock = new SimulatedClock();
+  const done = { activeMs: 0, otherCpuMs: 0, entries: 0, cpuMs: 0 };
+  const loads: string[] = [];
+  watchLoad({ work: () => done, measured: () => {}, changed: (load) => loads.push(load) }, clock);
+  for (const entries of [0, 1000, ...Array(20).fill(200)]) {
+    done.entries += entries;
+    await clock.advance(5000);
+  }
+  expect(loads).toEqual(["light", "heavy"]);
+  await clock.advance(15_000);
+  expect(loads).toEqual(["light", "heavy", "light"]);
+});

@@ -30,6 +30,8 @@ These were measured on two Intel Xeon cores at 2 GHz. The first two rows have 20
 | --- | --- |
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
 | TurboFan pauses beside busy threads | V8's helpers take about 6 CPU seconds instead of 3 during the first list and snapshot after a start |
+| Maglev, V8's faster compiler, starts ten times later below 200m | three new members under 100m, with 2,000 writes in 20 s: 258 writes time out instead of none |
+| collections run in steps below 500m | \`tests/system/cpu-limit.ts 100m\`: a snapshot caused an election in one of two runs, instead of none of three |
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
 | no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak was 31 MiB higher, in one run of each with phases of different lengths |
 

@@ -1,13 +1,15 @@
-// Runs three members under CPU limits, alone and beside a busy process in the same cgroup. A throttled member may be slow,
-// but it fails no write, loses no lease, keeps its leader, and blames neither its disk nor a client.
+// Writes to three members and saves their snapshots under CPU limits, alone and beside a busy process in the same cgroup.
+// A throttled member may be slow, but it fails no write, loses no lease, keeps its leader, and blames neither its disk nor a client.
 // Needs root and the cpu and memory controllers. Arguments select scenarios by the start of their titles, such as "100m".
 // Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { bytesField, numberField } from "../../bench/load/wire.mjs";
-import { ProgramProcess } from "../harness/dist/index.js";
+import { memberBinary, ProgramProcess } from "../harness/dist/index.js";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
@@ -50,6 +52,12 @@ async function write(client: Client): Promise<string[]> {
   return errors;
 }
 
+/** A snapshot starts a thread, for which a small member first has to free memory. */
+async function saveSnapshot({ clientUrl, directory }: Member): Promise<void> {
+  const words = [`--endpoints=${clientUrl}`, "--command-timeout=120s", "snapshot", "save", join(directory, "snapshot")];
+  await promisify(execFile)(join(dirname(memberBinary()), "quoratectl"), words);
+}
+
 async function checkDiagnosis({ members }: LimitedCluster, { millicores, hasNeighbor }: Scenario): Promise<void> {
   const response = await fetch(`${members[0].clientUrl}/quorate/v1/diagnosis`, { method: "POST", body: "{}" });
   assert.equal(response.status, 200);
@@ -88,8 +96,10 @@ async function run(cluster: LimitedCluster, scenario: Scenario): Promise<void> {
   const errors = await write(client);
   assert.equal(errors.length, 0, `${errors.length} writes failed: ${errors[0]}`);
   assert.equal(await term(), firstTerm, "the leader has changed");
-  await client.unary("Lease/LeaseRevoke", numberField(1, lease.id)); // fails if the lease has expired
   await checkDiagnosis(cluster, scenario);
+  for (const member of cluster.members) await saveSnapshot(member);
+  assert.equal(await term(), firstTerm, "a snapshot has changed the leader");
+  await client.unary("Lease/LeaseRevoke", numberField(1, lease.id)); // fails if the lease has expired
 }
 
 const wanted = process.argv.slice(2);

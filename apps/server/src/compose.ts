@@ -275,7 +275,8 @@ class ServingMember implements RunningMember {
   #watchMemory(member: Member): void {
     const { config, logger, metrics } = this.#context;
     if (this.#ports.sharesProcess !== true) {
-      this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, { ...this.#ports, logger });
+      const ports = { ...this.#ports, logger, cpuLimit: this.#cpuLimit };
+      this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, ports);
       this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, {
         clock: this.#ports.clock,
         // More frequent collections save memory only where there is CPU time for them.

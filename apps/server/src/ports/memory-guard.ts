@@ -15,6 +15,8 @@ export type GuardedMemory = Readonly<{
   reclaim(): void;
   /** A slower `reclaim` that also returns what the runtime keeps for reuse. */
   shrink(): void;
+  /** Starts a `shrink` that does not stop the thread. If given, the other two are used only at the last stage. */
+  shrinkInSteps?: (() => void) | undefined;
   /** Empties the caches. */
   evict(): void;
 }>;
@@ -94,7 +96,8 @@ export class MemoryGuard {
   readonly threadStarts = (): void => {
     if (this.#memory.usedBytes() + threadBytes < this.#stages.critical) return;
     this.#memory.evict();
-    if (this.#ports.clock.monotonicMs() >= this.#shrinkFromMs) this.#shrink();
+    if (this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
+    else if (this.#ports.clock.monotonicMs() >= this.#shrinkFromMs) this.#shrink();
   };
 
   /** To be called after each batch of work. */
@@ -118,9 +121,8 @@ export class MemoryGuard {
       (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
     ) {
       if (this.pressure !== "none") this.#memory.evict();
-      this.#memory.reclaim();
-      used = this.#memory.usedBytes();
-      if (used >= stages.high && clock.monotonicMs() >= this.#shrinkFromMs) used = this.#shrink();
+      if (used < stages.critical && this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
+      else used = this.#reclaim();
       this.reclaims++;
       this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
       const isCritical = used >= stages.critical && !this.#memory.isEstimated;
@@ -141,6 +143,13 @@ export class MemoryGuard {
     this.#batchesLeft = isNear && isLight ? light.batches : Number.POSITIVE_INFINITY;
     const check = (): void => this.#check();
     this.#timer = isNear && !isLight ? clock.after(safeMs, check) : clock.after(intervalMsMax, check, "coarse");
+  }
+
+  /** @returns the bytes in use afterwards. */
+  #reclaim(): number {
+    this.#memory.reclaim();
+    const used = this.#memory.usedBytes();
+    return used >= this.#stages.high && this.#ports.clock.monotonicMs() >= this.#shrinkFromMs ? this.#shrink() : used;
   }
 
   /** @returns the bytes in use afterwards. */

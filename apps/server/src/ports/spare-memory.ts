@@ -102,10 +102,16 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
   };
 }
 
-async function collectAndShrink(): Promise<void> {
+let collecting: Promise<unknown> | undefined;
+
+/** Runs a full collection in steps. Callers share a running one, which V8 would otherwise finish in one long pause. */
+export function collectAndShrink(): Promise<unknown> {
   // Otherwise V8 shrinks the young generation only while less than a megabyte is allocated each second.
   setFlagsFromString("--optimize-for-size");
   // The only way to start a full collection that runs in steps, instead of stopping the thread.
-  await measureMemory({ execution: "eager" });
-  setFlagsFromString("--no-optimize-for-size");
+  collecting ??= measureMemory({ execution: "eager" }).finally(() => {
+    setFlagsFromString("--no-optimize-for-size");
+    collecting = undefined;
+  });
+  return collecting;
 }

@@ -10,13 +10,15 @@ import { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/process-memory.js";
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
-import { ownMemory, SpareMemory } from "../ports/spare-memory.js";
+import { collectAndShrink, ownMemory, SpareMemory } from "../ports/spare-memory.js";
 import { batchBackgroundThreads } from "./batch-threads.js";
 import { compilerPause } from "./compiler-pause.js";
 import { type Load, type LoadWatch, pauseTurbofan, tuneRuntime, watchLoad } from "./load-tuning.js";
 
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
+/** Under a lower quota, a collection that stops the main thread can outlast the election timeout. */
+const pausesFromMillicores = 500;
 
 /** @returns why the directory of `--block-file-dir` cannot be used. */
 export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
@@ -40,13 +42,14 @@ export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: 
 export function guardMemory(
   config: Config,
   { member, threads }: Readonly<{ member: Member; threads: Pick<FrontThreads, "collectGarbage"> }>,
-  ports: { clock: Clock; logger: Logger },
+  ports: { clock: Clock; logger: Logger; cpuLimit?: CpuLimit | undefined },
 ): MemoryGuard {
   const free = (scope: "all" | "all-and-shrink") => (): void => {
     threads.collectGarbage(scope);
     collectGarbage(scope);
     trimAllocator();
   };
+  const mayPause = ports.cpuLimit === undefined || ports.cpuLimit.millicores >= pausesFromMillicores;
   const evict = (): void => member.state.mvcc.evictCaches();
   const memory = {
     usedBytes: anonymousBytes,
@@ -54,6 +57,7 @@ export function guardMemory(
     activeMs: () => performance.eventLoopUtilization().active,
     reclaim: free("all"),
     shrink: free("all-and-shrink"),
+    shrinkInSteps: mayPause ? undefined : () => void collectAndShrink().then(trimAllocator),
     evict,
   };
   const guard = new MemoryGuard(config.memory.limitBytes, memory, ports);

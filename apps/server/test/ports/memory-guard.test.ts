@@ -106,3 +106,26 @@ it.each([
   guard.threadStarts();
   expect(steps).toEqual(expected);
 });
+
+it("with little CPU time, stops the thread for a collection only at the last stage", () => {
+  const steps: string[] = [];
+  const step = (name: string) => () => void steps.push(name);
+  let used = 100;
+  const memory = { usedBytes: () => used * mebibyte, isEstimated: false, activeMs: () => 0, evict: () => {} };
+  const guard = new MemoryGuard(
+    128 * mebibyte,
+    { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), shrinkInSteps: step("in steps") },
+    { clock: new SimulatedClock(), logger: silentLogger },
+  );
+  const growTo = (mebibytes: number) => {
+    used = mebibytes;
+    guard.allocated(2 * mebibyte);
+    return [...steps.splice(0), guard.pressure];
+  };
+  guard.threadStarts();
+  expect(steps.splice(0)).toEqual(["in steps"]);
+  expect(growTo(104)).toEqual(["in steps", "none"]);
+  expect(growTo(111)).toEqual(["in steps", "high"]);
+  expect(growTo(115)).toEqual(["reclaim", "shrink", "critical"]);
+  expect(growTo(100)).toEqual(["none"]);
+});

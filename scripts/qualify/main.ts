@@ -4,7 +4,6 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { versionOf } from "../release/version-copies.ts";
 import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previousRelease } from "./candidate.ts";
 import { defects } from "./defects.ts";
 import { checksumOf, fingerprintsOf } from "./fingerprint.ts";
@@ -13,7 +12,7 @@ import { problemOf, type Report, readReport, record, reportFile, writeReport } f
 import { runBatch } from "./run-batch.ts";
 import { type Stage, stagesOf } from "./stages.ts";
 
-const usage = `usage: npm run qualify -- [VERSION] [STAGE...] [--status] [--short] [--plant ${Object.keys(defects).join("|")}]`;
+const usage = `usage: npm run qualify -- VERSION [STAGE...] [--status] [--short] [--plant ${Object.keys(defects).join("|")}]`;
 const root = join(import.meta.dirname, "../..");
 const logs = join(root, "dist/qualification");
 
@@ -22,7 +21,8 @@ function readOptions() {
   const options = { status: flag, short: flag, help: flag, plant: { type: "string" } } as const;
   const { values, positionals: names } = parseArgs({ options, allowPositionals: true });
   if (values.help || (values.plant !== undefined && !Object.hasOwn(defects, values.plant))) throw new Error(usage);
-  const version = /^v?\d/.test(names[0] ?? "") ? (names.shift() as string) : versionOf(root);
+  const version = names.shift() ?? "";
+  if (!/^v?\d/.test(version)) throw new Error(usage);
   const defect = defects[values.plant ?? ""];
   if (defect !== undefined && names.length === 0) names.push(defect.stage);
   const isShort = values.short || defect !== undefined;

@@ -1,5 +1,5 @@
 // Builds the single executable of a clean commit and tests that file (docs/releases.md).
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -103,8 +103,11 @@ async function qualify({
         record(report, stage, fingerprints, outcome);
         show(stage);
         if (isShort) continue;
-        if (stage.results && outcome.hasSucceeded)
+        if (stage.results && outcome.hasSucceeded) {
           copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
+          // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
+          spawnSync(process.execPath, ["bench/report.mjs"], { cwd: root });
+        }
         writeReport(root, report);
       }
     }

@@ -31,7 +31,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   bench: `main.mjs ${peer}`,
   failover: `failover.ts ${peer}`,
   neighbors: `main.mjs neighbors ${peer}`,
-  kubernetes: `kubernetes.mjs ${peer}`,
+  kubernetes: `kubernetes.mjs ${peer} --seconds 10`,
   pods,
   "pods-random": `${pods} --random`,
   "pods-3kb": `${pods} --pod-bytes 3000`,

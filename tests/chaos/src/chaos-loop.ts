@@ -1,5 +1,7 @@
+import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@quorate/tests-crash";
+import { memberBinary } from "@quorate/tests-harness";
 import { ChaosCluster } from "./chaos-cluster.js";
 import { CheckedLoad, type LoadOptions } from "./checked-load.js";
 import { type Fault, faults } from "./faults.js";
@@ -31,9 +33,9 @@ export function alternateFrontThreads(name: string): readonly string[] {
 
 /** Harms a cluster in one way after the other under load, and checks after each that it kept its word. Ends at the first problem. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
-  const binary = options.binary ?? process.env.QUORATE_BINARY;
-  const own = binary === undefined ? { flagsOf: alternateFrontThreads } : { binary }; // another program knows no such flag
-  await using cluster = await ChaosCluster.start({ size: options.size ?? 3, ...own });
+  const binary = options.binary ?? memberBinary();
+  const own = basename(binary) === "quorate" ? { flagsOf: alternateFrontThreads } : {}; // etcd has no such flag
+  await using cluster = await ChaosCluster.start({ size: options.size ?? 3, binary, ...own });
   const loop = new ChaosLoop(cluster, options);
   while (loop.report.rounds < options.rounds && loop.report.problems.length === 0) {
     await loop.inject(loop.random.pick(options.faults ?? Object.keys(faults)));

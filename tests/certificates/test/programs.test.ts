@@ -1,16 +1,16 @@
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { findFreePort, ProgramProcess, until } from "@quorate/tests-harness";
+import { findFreePort, memberBinary, ProgramProcess, until } from "@quorate/tests-harness";
 import { expect, onTestFinished, test } from "vitest";
 import { makeChain } from "../src/chains.js";
 import { element, hex, ip, name, oid, pem, sequence, time } from "../src/der.js";
 import { altNames, authority, set } from "../src/plan.js";
 import { type Variation, variations } from "../src/variations.js";
 
-const bin = join(import.meta.dirname, "../../../bin");
+const bin = dirname(memberBinary());
 
 function variation(title: string): Variation {
   const found = variations.find((one) => one.title === title);

@@ -1,15 +1,14 @@
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { MemberProcess } from "@quorate/tests-harness";
+import { MemberProcess, memberBinary } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { commandDirectory } from "../../src/index.js";
 
 const embedding = fileURLToPath(new URL("../../../../apps/server/dist/bundle/embed.cjs", import.meta.url));
-const command = (name: string): string => join(commandDirectory(), name);
+const command = (name: string): string => join(dirname(memberBinary()), name);
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-cwd-"));

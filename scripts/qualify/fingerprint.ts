@@ -12,9 +12,12 @@ export type Fingerprints = Readonly<Record<Part, string>>;
 const rules: readonly (readonly [RegExp, readonly Part[]])[] = [
   // The manual, its figures and the tools that write them. `npm test` checks these at the release.
   [/\.md$|^(docs|\.github|scripts\/qualify|bench\/(results|report|test))\/|^bench\/report\.mjs$/, []],
+  // These make no part of the executable. A fix that the release itself turns out to need must not void its qualification.
+  [/^scripts\/release\/(main|cut|shipped-code)\.ts$/, []],
   [/^tests\/(harness|data|compat\/go)\/|^bench\/(load\/|control-group|process-usage|server)/, ["suites", "benchmarks"]],
   [/^bench\//, ["benchmarks"]],
-  [/^(tests|\.ci|contrib|examples|scripts\/(ci|docs|guides|testing|tidy))\/|^knip\.json$/, ["suites"]],
+  [/^(tests|\.ci|contrib|examples|scripts\/(ci|cluster|docs|guides|packs|released|testing|tidy))\//, ["suites"]],
+  [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh)$/, ["suites"]],
   [/^[^/]+\/[^/]+\/(test\/|vitest\.config\.ts$)/, ["suites"]],
 ];
 

@@ -6,7 +6,7 @@ import { cutRelease } from "../../release/cut.ts";
 import { repository } from "../../release/test/repository.mjs";
 import { cloneCandidate, previousRelease } from "../candidate.ts";
 import { filesToPlantIn } from "../defects.ts";
-import { fingerprintsOf } from "../fingerprint.ts";
+import { fingerprintsOf, partsOf } from "../fingerprint.ts";
 import { unexplainedRegressions } from "../regressions.ts";
 import { record, requireQualification, writeReport } from "../report.ts";
 import { runBatch } from "../run-batch.ts";
@@ -56,6 +56,16 @@ it("other suites, dependencies, versions or another Node are not qualified", (te
   assert.notEqual(fingerprintsOf(root, "v99.0.0 x64").product, fingerprintsOf(root).product);
   write("packages/a/src/a.ts", "");
   assert.throws(() => cloneCandidate(root, "1.0.0", join(root, "unused")), /commit or remove/);
+});
+
+it("the scripts that build the executable belong to the product, and those that check or tag it do not", () => {
+  const parts = {
+    product: ["setup.sh", "bundler/bundle.ts", "release/binary/build.ts", "release/version-copies.ts"],
+    suites: ["test.sh", "packs/checks/main.ts", "released/exports.ts"],
+    "": ["release/main.ts", "release/cut.ts"],
+  };
+  for (const [part, files] of Object.entries(parts))
+    for (const file of files) assert.equal(partsOf(`scripts/${file}`).join(), part, file);
 });
 
 it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {

@@ -1,5 +1,5 @@
 // Runs one stage, or the CI sections of one batch.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
 import type { Outcome } from "./report.ts";
@@ -31,11 +31,18 @@ async function run(command: string, { cwd, env, logFile, resultFile }: Place): P
   const log = openSync(logFile, "w");
   // `timeout` passes a signal on to its whole process group.
   const words = ["--verbose", "--kill-after=30", String(stageSecondsMax), "sh", "-c", `exec ${command}`];
-  const child = spawn("timeout", words, { cwd, env: { ...env, RESULT: resultFile }, stdio: ["ignore", log, log] });
+  const child = spawn("timeout", words, {
+    cwd,
+    env: { ...env, RESULT: resultFile },
+    stdio: ["ignore", log, log],
+    detached: true,
+  });
   closeSync(log);
   const interrupt = (): void => void child.kill("SIGTERM");
   process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
   const [status] = await once(child, "exit");
+  // Each section of .ci/run has a process group of its own. It would keep running beside the next stage.
+  spawnSync("pkill", ["--session", String(child.pid)]);
   process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   if (child.killed) throw new Error("interrupted; the same command resumes with this stage");
   return status;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { cutRelease } from "../../release/cut.ts";
 import { repository } from "../../release/test/repository.mjs";
 import { cloneCandidate, previousRelease } from "../candidate.ts";
@@ -117,6 +118,18 @@ it("a measurement passes only with status 0 and a complete result", {
   for (const command of ["false", 'true "$RESULT"', `echo '{"skipped":{"quorate cluster":""}}' >"$RESULT"`]) {
     assert.equal(await passes(command), false, command);
   }
+});
+
+it("a process in another group ends with its stage", {
+  skip: process.platform !== "linux" && "needs Linux",
+  timeout: 30_000,
+}, async (test) => {
+  const { root, read } = repository(test);
+  const place = { cwd: root, env: process.env, logFile: join(root, "log"), resultFile: join(root, "result") };
+  const section = "trap 'echo ended' TERM; echo started; sleep 60 & wait";
+  const stage = 'timeout 60 sh -c "$0" & until grep -q started log; do sleep 0.05; done';
+  await runBatch([{ command: `sh -c '${stage}' "${section}"` }], place);
+  while (!read("log").includes("ended")) await sleep(20);
 });
 
 it("the stages renew the published results and include the slow sections, and defects can be planted", () => {

@@ -39,7 +39,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   "pods-volume": `${pods} --volume`,
   "pods-volume-random": `${pods} --volume --random`,
   // These look inside a process, which the executable does not allow. They run the same code on the same Node.
-  scale: "scale.mjs",
+  scale: "scale.mjs --minutes 60",
   micro: "micro.mjs",
   profile: "profile.mjs",
   scheduling: "cpu-profile/scheduling.ts",

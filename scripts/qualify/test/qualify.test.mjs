@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
@@ -121,7 +122,7 @@ it("a measurement passes only with status 0 and a complete result", {
 });
 
 it("a process in another group ends with its stage", {
-  skip: process.platform !== "linux" && "needs Linux",
+  skip: (process.platform !== "linux" || spawnSync("pkill", ["-V"]).status !== 0) && "needs Linux and pkill",
   timeout: 30_000,
 }, async (test) => {
   const { root, read } = repository(test);

@@ -4,7 +4,14 @@ import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findFreePort, type MemberOptions, MemberProcess, memberBinary, until } from "@quorate/tests-harness";
+import {
+  checkoutLauncher,
+  findFreePort,
+  type MemberOptions,
+  MemberProcess,
+  memberBinary,
+  until,
+} from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { dropEntries } from "./short-log.js";
 import { etcdBinary, expectHealthy, type Host, hasEtcd, hasNamespaces, launchHosts, stopAll, under } from "./site.js";
@@ -97,7 +104,7 @@ function signalled(text: string, signals: readonly string[]): string {
 }
 
 async function exitUnder(command: string, host: Host, ...flags: string[]) {
-  host.binary = under(command);
+  host.binary = under(command, checkoutLauncher); // The single executable ignores NODE_OPTIONS.
   const member = await host.start(...flags);
   host.binary = undefined;
   await until("the member to exit", () => !member.isRunning, { everyMs: 20 });

@@ -14,6 +14,7 @@ import {
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { checkoutLauncher } from "@quorate/tests-harness";
 import { onTestFinished } from "vitest";
 import { scratchDirectory } from "../../process/scratch.js";
 import { type Host, under } from "../site.js";
@@ -102,7 +103,7 @@ export const hostRows: readonly Row[] = [
         return readdirSync(path, ...rest);
       };`,
     );
-    host.binary = under(`env NODE_OPTIONS=--require=${preload}`);
+    host.binary = under(`env NODE_OPTIONS=--require=${preload}`, checkoutLauncher);
     await refused();
     host.binary = undefined;
     await host.start();

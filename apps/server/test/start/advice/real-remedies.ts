@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient, rpcs } from "@quorate/client";
 import { AlarmRequest_AlarmAction, AlarmType } from "@quorate/proto";
-import { until } from "@quorate/tests-harness";
+import { checkoutLauncher, until } from "@quorate/tests-harness";
 import { expect } from "vitest";
 import type { FindingKind } from "../../../src/core/condition/finding.js";
 import { scratchDirectory } from "../../process/scratch.js";
@@ -140,7 +140,7 @@ export const realRemedies: Remedies = {
       skew,
       'const { now } = Date; Date.now = () => now() + (require("fs").existsSync(__filename) ? 5000 : 0);',
     );
-    host.binary = under(`env NODE_OPTIONS=--require=${skew}`);
+    host.binary = under(`env NODE_OPTIONS=--require=${skew}`, checkoutLauncher);
     await startAll([host]);
     await remedy(host, kind, "Synchronize both clocks", () => rmSync(skew));
   },

@@ -3,6 +3,7 @@ export { hasForeignLog, setForeignLogAside } from "./body/file/foreign-log.js";
 export { backgroundCalls, blockingCalls, type FileCalls, openScratch, SharedFile } from "./body/file/file-calls.js";
 export type { Claim, FileOwner } from "./owner/file-owner.js";
 export { findShortage, spaceForCopy } from "./owner/space.js";
+export { ReadPool } from "./read/read-pool.js";
 export { countBefore } from "./record/count-before.js";
 export { type Copies, internalsOf } from "./replaceable-store.js";
 export type { HistoryRetention } from "./watch/watch-types.js";

@@ -45,6 +45,14 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   };
   // Half of the processes compact by rewriting the file, however little they remove.
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
-  // A watch response is fragmented from 512 KiB above the largest request.
-  return { memory, compactionRewriteBytes, scheduling, segmentBytesMax: memory.segmentBytes, requestBytesMax: 65_536 };
+  // In half of them the store is small beside the machine's memory, and so is listed without reader threads.
+  const machine = memory.responseBytes % 2 === 0 ? { availableBytes: 128 * mebibyte } : {};
+  return {
+    memory: { ...memory, ...machine },
+    compactionRewriteBytes,
+    scheduling,
+    segmentBytesMax: memory.segmentBytes,
+    // A watch response is fragmented from 512 KiB above the largest request.
+    requestBytesMax: 65_536,
+  };
 }

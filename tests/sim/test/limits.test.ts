@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { ReadPool } from "@quorate/mvcc/internal";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { makePlan, type Plan, runPlan, type Step } from "../src/index.js";
 
 const plans = Array.from({ length: 200 }, (_, at) => makePlan(at + 1));
@@ -27,6 +28,17 @@ describe("runs with drawn limits", () => {
       if (passed.reads > 0 && passed.writes > 0) break;
     }
     expect(Math.min(passed.reads, passed.writes)).toBeGreaterThan(0);
+  });
+
+  it("lists large records through reader threads, and without them in a small store", async () => {
+    const decisions = vi.spyOn(ReadPool.prototype, "isInline", "get");
+    onTestFinished(() => decisions.mockRestore());
+    const reached = () => new Set(decisions.mock.results.map(({ value }) => (value ? "inline" : "threads")));
+    for (const plan of plans.filter(({ setting }) => setting.limitsSeed !== undefined)) {
+      expect((await runPlan(withoutFaults(plan))).failure).toBeUndefined();
+      if (reached().size === 2) break;
+    }
+    expect(reached()).toEqual(new Set(["inline", "threads"]));
   });
 
   it("has revisions that are large enough for watch fragments", async () => {

@@ -10,7 +10,15 @@ import { LimitedCluster } from "./limited-cluster.ts";
 
 const cluster = await LimitedCluster.prepare({ limits: { memoryBytes: 128 * 2 ** 20 } });
 const [{ clientUrl, directory }] = cluster.members;
-const commands = [["snapshot", "save", join(directory, "snapshot")], ["endpoint", "hashkv"], ["defrag"]];
+const save = (name: string): string[] => ["snapshot", "save", join(directory, name)];
+/** The commands of one step run at the same time. */
+const steps = [[save("a")], [["endpoint", "hashkv"]], [["defrag"]], [save("b"), save("c"), ["scrub"]]];
+const run = (command: readonly string[]) =>
+  promisify(execFile)(join(dirname(memberBinary()), "quoratectl"), [
+    `--endpoints=${clientUrl}`,
+    "--command-timeout=60s",
+    ...command,
+  ]);
 try {
   await cluster.start();
   await using client = createClient({ endpoints: clientUrl, timeoutMs: 60_000 });
@@ -18,15 +26,12 @@ try {
     const value = createHash("shake128", { outputLength: 14_000 }).update(String(i)).digest();
     await client.bytes.put(Buffer.from(`key-${i}`), value);
   }
-  for (const command of commands) {
-    const words = [`--endpoints=${clientUrl}`, "--command-timeout=60s", ...command];
-    const measured = await cluster.measure(() =>
-      promisify(execFile)(join(dirname(memberBinary()), "quoratectl"), words),
-    );
+  for (const commands of steps) {
+    const measured = await cluster.measure(() => Promise.all(commands.map(run)));
     assert.equal(cluster.kills, 0);
-    console.log(`ok: ${command.slice(0, 2).join(" ")} (${measured})`);
+    console.log(`ok: ${commands.map((command) => command.slice(0, 2).join(" ")).join(", ")} (${measured})`);
   }
 } finally {
   await cluster.destroy();
 }
-console.log(`${commands.length} passed, 0 failed`);
+console.log(`${steps.length} passed, 0 failed`);

@@ -92,6 +92,29 @@ describe("a snapshot for etcd that is streamed", () => {
     expect(copies()).toEqual([]);
   });
 
+  it("gives the only thread to a scrub and another copy while its reader pauses, and stays whole", async () => {
+    const { store, copies } = open({ copyThreads: 1 });
+    putMany(store, changes);
+    const stream = await store.stream(etcdCopy);
+    const [, copy] = await Promise.all([store.scrub(), store.copy(etcdCopy)]);
+    expect(copies().length).toBe(2);
+    expect(await digestOf(stream)).toBe(await digestOf(copy));
+  });
+
+  it("is cancelled, as a scrub is, when a peer needs the only thread", async () => {
+    const { store, copies } = open({ copyThreads: 1 });
+    putMany(store, changes);
+    const stream = await store.stream(etcdCopy);
+    (await store.backup()).close();
+    await expect(digestOf(stream)).rejects.toMatchObject({ code: "mvcc/copy-cancelled" });
+    const scrubbed = expect(store.scrub()).rejects.toMatchObject({ code: "mvcc/copy-cancelled" });
+    const live = await store.liveBackup();
+    await Promise.all([scrubbed, expect(live?.verified).resolves.toBeUndefined()]);
+    live?.close();
+    expect((await store.scrub()).records).toBe(store.revision - 1);
+    await vi.waitUntil(() => copies().length === 0, 20_000);
+  });
+
   it("ends when its reader leaves", async () => {
     const { store } = open();
     putMany(store, changes);

@@ -25,6 +25,7 @@ export function checkStoreOptions(options: MvccOptions): void {
     readThreads: 0,
     readThreadsFromBytes: 0,
     readAheadBytes: 0,
+    copyThreads: 1,
     pageBytes: 512,
     checkpointBytes: 0,
     checkpointIntervalMs: 0,

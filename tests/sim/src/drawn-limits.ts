@@ -45,10 +45,10 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   };
   // Half of the processes compact by rewriting the file, however little they remove.
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
-  // In half of them the store is small beside the machine's memory, and so is listed without reader threads.
-  const machine = memory.responseBytes % 2 === 0 ? { availableBytes: 128 * mebibyte } : {};
+  // A third of them run one copy or scrub at a time, and list without reader threads.
+  const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1 } : {};
   return {
-    memory: { ...memory, ...machine },
+    memory: { ...memory, ...threads },
     compactionRewriteBytes,
     scheduling,
     segmentBytesMax: memory.segmentBytes,

@@ -12,7 +12,7 @@ export function memoryLimitMin(frontThreads: number): number {
   return limitBytesMin + frontThreads * frontThreadBytes;
 }
 
-/** The bound of each consumer of memory, in bytes. */
+/** The bound of each consumer of memory. */
 export type MemoryBudget = ReturnType<typeof divideMemory>;
 
 /**
@@ -32,6 +32,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     share(divisor, responseBoundsMax[name] / mebibyte);
   return {
     limitBytes,
+    /** How many copies and scrubs run at once. The runtime takes 100 MiB, and each of these threads up to 30. */
+    copyThreads: Math.floor(shared / (64 * mebibyte)) - 1,
     /** While etcd's database is converted. The thread takes about three times as much. */
     conversionCacheBytes: share(32, 32),
     blockCacheBytes: cacheShare(32, 32),

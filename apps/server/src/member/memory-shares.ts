@@ -6,7 +6,7 @@ const mebibyte = 1024 * 1024;
 /** The store's shares of the memory budget. */
 export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings): Partial<MvccOptions> {
   if (memory === undefined) return cacheBytes === undefined ? {} : { cacheBytes };
-  const { limitBytes = 0, availableBytes = limitBytes } = memory;
+  const { limitBytes = 0, availableBytes = limitBytes, copyThreads = Number.MAX_SAFE_INTEGER } = memory;
   return {
     caches: {
       blockBytes: memory.blockCacheBytes,
@@ -22,7 +22,10 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     // A container's limit includes its page cache, but `--memory-limit` does not.
     preloadBytes: Math.floor(availableBytes / 2),
     readThreads: Math.min(Math.max(Math.floor(limitBytes / (128 * mebibyte)) - 1, 1), 4),
-    readThreadsFromBytes: Math.min(Math.floor(availableBytes / 2), 64 * mebibyte),
+    // If there is room for only one more thread, a snapshot needs it more than a list of cached data.
+    readThreadsFromBytes:
+      copyThreads === 1 ? Number.MAX_SAFE_INTEGER : Math.min(Math.floor(availableBytes / 2), 64 * mebibyte),
+    copyThreads,
     readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };
 }

@@ -59,7 +59,7 @@ export class Backups {
     if (runtime.kind !== "threaded") return this.copy(program, order, "stream");
     const to = this.temporaryPath();
     const copy = new StreamedCopy(to, owner, order.client);
-    const claim: Claim = { ...order, kind: "stream", press: (pressure) => copy.press(pressure) };
+    const claim: Claim = { ...order, kind: "stream", press: copy.press.bind(copy), cancel: copy.stop.bind(copy) };
     const making = this.#copy({ ...order, claim, to, stopped: copy.signal }, (signal) =>
       runtime.runProgram(program, { from, to, ring: copy.memory }, { signal, receive: copy.receive.bind(copy) }),
     );
@@ -70,8 +70,9 @@ export class Backups {
   /** @see Mvcc.scrub */
   scrub(options: ScrubOptions, whenQuiet: CopyOrder["whenQuiet"]): Promise<ScrubResult> {
     const { path, runtime, owner } = this.#parts;
-    const claim: Claim = { kind: "scrub" };
-    return this.#whileRunning([options.signal], async (signal) => {
+    const stopping = new AbortController();
+    const claim: Claim = { kind: "scrub", cancel: (error) => stopping.abort(error) };
+    return this.#whileRunning([options.signal, stopping.signal], async (signal) => {
       try {
         await owner.acquire(claim, signal);
         // The running job may be replacing the file.

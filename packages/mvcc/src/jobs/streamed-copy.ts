@@ -64,7 +64,7 @@ export class StreamedCopy implements StoreCopy {
     if (this.#messages.length < ring.pieces - 1) return; // The thread is not waiting for the reader.
     if (pressure === "end" && this.#refusal !== undefined) {
       const reason = `the client reads slowly while a compaction waits, and ${this.#refusal}`;
-      this.#stop(withCode("mvcc/copy-stalled", new Error(reason)));
+      this.stop(withCode("mvcc/copy-stalled", new Error(reason)));
     }
     if (this.#spill !== undefined) return;
     const bytes = this.sizeBytes - this.#receivedBytes;
@@ -73,7 +73,7 @@ export class StreamedCopy implements StoreCopy {
       purpose: "client",
       client: this.#client,
       bytes,
-      cancel: (error) => this.#stop(error),
+      cancel: (error) => this.stop(error),
     };
     this.#owner.acquire(this.#spill, this.signal).then(
       () => Atomics.store(this.#header, ring.maySpillAt, 1),
@@ -111,10 +111,10 @@ export class StreamedCopy implements StoreCopy {
   }
 
   close(): void {
-    this.#stop(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
+    this.stop(withCode("mvcc/copy-closed", new Error("the copy was closed while it was read")));
   }
 
-  #stop(reason: Error): void {
+  stop(reason: Error): void {
     if (this.signal.aborted) return;
     this.#stopping.abort(reason);
     void this.#making?.then(async () => {

@@ -1,5 +1,5 @@
-import { formatGoDuration, type Timer } from "@quorate/common";
-import type { MvccPorts } from "../mvcc.js";
+import { formatGoDuration, type Timer, withCode } from "@quorate/common";
+import type { MvccOptions, MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import * as rules from "./rules.js";
 import { findShortage } from "./space.js";
@@ -12,7 +12,7 @@ export type Claim = rules.Use &
     /** The owner's `delayed` when the work was requested, if that was before it first asked. */
     since?: Delayed;
     /** It has to end and be released soon. This and `press` may be called repeatedly. */
-    cancel?(error: MvccError): void;
+    cancel?(error: Error): void;
     press?(pressure: "spill" | "end"): void;
   }>;
 
@@ -25,6 +25,7 @@ type SlowClient = Readonly<{ client: string; delayMs: number; atMs: number }>;
 
 /** `fileBytes` includes the write buffer. `wake` makes the work that uses `mayRun` ask again. */
 type OwnedStore = Readonly<{ usedBytes(): number; fileBytes(): number; wake(): void }>;
+type Options = Pick<MvccOptions, "path" | "quotaBytes" | "copyThreads">;
 type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes(): Promise<number | undefined> }>;
 
 /** While anyone waits or has a temporary file, delays and free space are checked this often. */
@@ -33,7 +34,7 @@ const reviewMs = 250;
 /** Knows who uses the database file and who waits for it, and applies the rules. It outlives an installed snapshot. */
 export class FileOwner {
   slowClient: SlowClient | undefined;
-  readonly #options: Readonly<{ path: string; quotaBytes?: number | undefined }>;
+  readonly #options: Options;
   readonly #ports: Ports;
   readonly #holders = new Set<Claim>();
   readonly #queue = new Map<Claim, Request>();
@@ -48,7 +49,7 @@ export class FileOwner {
   /** The time and the used bytes at the last count, while maintenance is being delayed. */
   #counted: Delayed | undefined;
 
-  constructor(options: Readonly<{ path: string; quotaBytes?: number | undefined }>, ports: Ports) {
+  constructor(options: Options, ports: Ports) {
     this.#options = options;
     this.#ports = ports;
   }
@@ -141,7 +142,8 @@ export class FileOwner {
       isBlocked: blockers.length > 0,
       delay: this.#delaySince(since),
     }));
-    const decision = rules.decide(claim, { holders: [...this.#holders], queue, freeBytes });
+    const { copyThreads: threadsMax } = this.#options;
+    const decision = rules.decide(claim, { holders: [...this.#holders], queue, freeBytes, threadsMax });
     if (request.blockers.length === 0) request.blockedAtMs = this.#ports.clock.monotonicMs();
     else if (decision.action === "start" && claim.kind === "defragmentation") this.#notify();
     request.blockers = decision.others;
@@ -163,7 +165,7 @@ export class FileOwner {
     if (last !== undefined)
       this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
     const waits = this.#waits();
-    const isDelaying = waits.some(({ claim, blockers }) => !claim.purpose && blockers.some(({ purpose }) => purpose));
+    const isDelaying = waits.some((one) => rules.isMaintenance(one.claim) && one.blockers.some((use) => use.purpose));
     this.#counted = isDelaying ? now : undefined;
     if (waits.length > 0 || this.#usesSpace()) this.#timer ??= this.#ports.clock.after(reviewMs, () => this.#review());
   }
@@ -175,11 +177,15 @@ export class FileOwner {
     const atMs = this.#ports.clock.monotonicMs();
     for (const { claim, request, blockers } of this.#waits()) {
       const [delay, waitedMs] = [this.#delaySince(request.since), atMs - request.blockedAtMs];
-      const pressed = blockers.filter((one) => !claim.purpose && one.press && rules.pressureOn(one, delay));
+      const isMaintenance = rules.isMaintenance(claim);
+      // A stream that has spilled gives up its thread.
+      const pressureOn = (one: Claim) =>
+        isMaintenance ? rules.pressureOn(one, delay) : waitedMs >= rules.spillAfterMs && "spill";
+      const pressed = blockers.filter((one) => one.press && pressureOn(one));
       if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
       const holder = blockers.find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
       const { client, purpose } = holder;
-      if (client !== undefined && !claim.purpose) this.slowClient = { client, delayMs: waitedMs, atMs };
+      if (client !== undefined && isMaintenance) this.slowClient = { client, delayMs: waitedMs, atMs };
       if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
         const fields = { waiter: claim.kind, holder: holder.kind, purpose, client, waited: formatGoDuration(waitedMs) };
         this.#ports.logger[client === undefined ? "info" : "warn"](
@@ -188,9 +194,9 @@ export class FileOwner {
         );
         request.logged = holder;
       }
-      for (const one of pressed) if (this.#holders.has(one)) one.press?.(rules.pressureOn(one, delay) ?? "spill");
+      for (const one of pressed) if (this.#holders.has(one)) one.press?.(pressureOn(one) || "spill");
       // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
-      if (claim.purpose && !purpose && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
+      if (claim.purpose && rules.isMaintenance(holder) && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
     }
     this.#notify();
     if (!this.#isMeasuring && this.#usesSpace()) void this.#reviewSpace();
@@ -226,11 +232,16 @@ export class FileOwner {
 
   #cancel(claim: Claim, cause: string): void {
     const { kind, purpose, client } = claim;
+    const error =
+      cause === rules.noThreadReason
+        ? withCode("mvcc/copy-cancelled", new Error(`another member needs a copy of the database, and ${cause}`))
+        : this.#noSpace(`the copy was given up to free its space, because ${cause}`);
     if (!this.#cancelled.has(claim) && kind !== "compaction-rewrite") {
-      this.#ports.logger.warn("gave up a copy of the database to free its space", { kind, purpose, client, cause });
+      const what = error instanceof MvccError ? "a copy of the database to free its space" : `a ${kind} for a peer`;
+      this.#ports.logger.warn(`gave up ${what}`, { kind, purpose, client, cause });
     }
     this.#cancelled.add(claim);
-    claim.cancel?.(this.#noSpace(`the copy was given up to free its space, because ${cause}`));
+    claim.cancel?.(error);
   }
 
   #noSpace(reason: string): MvccError {

@@ -39,6 +39,8 @@ export type Situation<U> = Readonly<{
   /** The requests in their order. `isBlocked`: it was last told to wait. */
   queue: readonly Readonly<{ use: U; isBlocked: boolean; delay: Delay }>[];
   freeBytes: number | undefined;
+  /** For copies and scrubs, each of which takes a thread and its memory. */
+  threadsMax?: number | undefined;
 }>;
 
 /** `others` are in the way. After "cancel" they are ended, and the request is decided again when they are gone. */
@@ -55,6 +57,8 @@ export const turnMsMax = 300_000;
 /** No further spill file is begun beyond either of these. */
 const spillsMax = 256;
 const spilledBytesMax = 2 * 1024 * 1024 * 1024;
+
+export const noThreadReason = "the memory limit has no room for another copy or scrub";
 
 const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
 const dispensable = { "compaction-rewrite": "cancel" } as const;
@@ -77,6 +81,7 @@ export function decide<U extends Use>(request: U, situation: Situation<U>): Deci
     { action: "refuse", others: holding("refuse"), reason: "the file is in use" },
     { action: "wait", others: holding("wait"), reason: "the file is in use" },
     { action: "wait", others: requestsAhead(request, situation), reason: "other requests come first" },
+    decideThread(request, situation),
     { action: "cancel", others: holding("cancel"), reason: `a ${request.kind} needs the file` },
   ];
   return decisions.find(({ others }) => others.length > 0) ?? decideSpace(request, situation);
@@ -104,6 +109,13 @@ function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<
     return isClientCopy ? isNext || isStarved : isNext && request.kind === "scrub";
   });
   return ahead.map(({ use }) => use);
+}
+
+function decideThread<U extends Use>(request: U, { holders, threadsMax = Infinity }: Situation<U>): Decision<U> {
+  const running = holders.filter(takesThread);
+  const others = takesThread(request) && running.length >= threadsMax ? running : [];
+  const yielding = others.findLast(({ purpose }) => request.purpose === "peer" && purpose !== "peer");
+  return { action: yielding ? "cancel" : "wait", others: yielding ? [yielding] : others, reason: noThreadReason };
 }
 
 /** A rewrite applies `reserveFor` in the store thread instead, before each slice. */
@@ -149,6 +161,9 @@ export function growthBytesMax(usedBytes: number, quotaBytes: number): number {
   return Math.max(2 ** 20, Math.min(Math.max(2 ** 26, usedBytes / 4), (quotaBytes - usedBytes) / 2));
 }
 
+const takesThread = ({ kind, isWritten }: Use): boolean => (kind === "scrub" || kind in copies("wait")) && !isWritten;
+/** Clients may delay such work only within the bounds of `pressureOn`. */
+export const isMaintenance = ({ kind, purpose }: Use): boolean => purpose === undefined && kind !== "scrub";
 export const isTemporaryFile = ({ kind }: Use): boolean => kind === "copy" || kind === "spill";
 export const takesSpace = ({ kind }: Use): boolean => kind in floorBytes;
 export const bytesOf = (uses: readonly Use[]): number => uses.reduce((sum, { bytes = 0 }) => sum + bytes, 0);

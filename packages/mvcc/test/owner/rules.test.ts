@@ -102,6 +102,23 @@ it.each([1, 50, 110, 400, 10_000])("keeps the invariants for all holders and req
   expect([...actions].sort()).toEqual(["cancel", "refuse", "start", "wait"]);
 });
 
+it.each([1, 2, 3])("runs at most %i copies and scrubs, of which a peer waits only for peers", (threadsMax) => {
+  const limited = new Set<string>();
+  for (const request of requests) {
+    for (const holders of holderSets) {
+      const situation = { holders, queue: [queued(request)], freeBytes: undefined };
+      const [usual, decision] = [decide(request, situation), decide(request, { ...situation, threadsMax })];
+      const isFull = opensFile(request) && holders.filter(opensFile).length >= threadsMax;
+      if (!isFull) expect(decision).toEqual(usual);
+      else if (usual.action === "start") limited.add(decision.action);
+      const one = { request, ...situation, freeBytes: Infinity, ...decision, starts: decision.action === "start" };
+      const broken = Object.keys(violations).filter((name) => violations[name]?.(one));
+      if (broken.length > 0 || (isFull && one.starts)) expect.fail(`${broken}: ${JSON.stringify(one)}`);
+    }
+  }
+  expect([...limited].sort()).toEqual(["cancel", "wait"]);
+});
+
 it("limits the number and the size of spill files", () => {
   const spill = (size: number): Use => ({ kind: "spill", bytes: size });
   const beside = (holders: Use[]) => decide(spill(1), { holders, queue: [], freeBytes: undefined }).action;

@@ -141,6 +141,7 @@ export type MemoryOptions = Readonly<
     number
   > & {
     limitBytes?: number;
+    copyThreads?: number;
     /** The memory of the container or the machine, which also holds the page cache. */
     availableBytes?: number;
     blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;

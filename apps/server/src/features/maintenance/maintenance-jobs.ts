@@ -288,7 +288,8 @@ export class MaintenanceJobs implements RequestOwner {
       const reason = error instanceof Error ? error.message : String(error);
       this.#logger.warn("failed to send database snapshot to client", { error: reason });
       const fault = error instanceof MvccError ? error.fault : ({ code: "mvcc/io", path: "", reason } as const);
-      this.#parts.requests.fail(serial, fault);
+      const isDisplaced = (error as { code?: unknown }).code === "mvcc/copy-cancelled";
+      this.#parts.requests.fail(serial, isDisplaced ? { code: "server/too-many-requests" } : fault);
     });
   }
 }

@@ -15,7 +15,9 @@ export type GuardedMemory = Readonly<{
   reclaim(): void;
   /** A slower `reclaim` that also returns what the runtime keeps for reuse. */
   shrink(): void;
-  /** Starts a `shrink` that does not stop the thread. If given, the other two are used only at the last stage. */
+  /** The part of `usedBytes` that is in the main thread's buffers, including unused ones. */
+  bufferBytes(): number;
+  /** Starts a `shrink` that does not stop the thread. If given, it replaces the other two while it can keep up. */
   shrinkInSteps?: (() => void) | undefined;
   /** Empties the caches. */
   evict(): void;
@@ -37,8 +39,10 @@ function stagesOf(limitBytes: number): Readonly<Record<"reclaim" | "high" | "cri
 const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
-/** A member that is less active than this is checked after so many batches of work, or at the longest interval. */
-const light = { activeShare: 0.25, batches: 16 };
+/** A member that is less active than this is checked between its batches of work, or at the longest interval. */
+const lightActiveShare = 0.25;
+/** Buffers take this fraction of the limit only under bulk transfers, which leave garbage faster than steps collect it. */
+const bulkBufferShare = 0.2;
 /** Reclaiming is repeated after this much growth, as a fraction of the limit, or under pressure after this time. */
 const regrowth = { none: 0.05, high: 0.025, critical: 0.025 } as const;
 const repeatMs = 2000;
@@ -68,7 +72,7 @@ export class MemoryGuard {
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
   #allocatedBytes = 0;
   #checked = { atMs: 0, activeMs: 0 };
-  #batchesLeft = Number.POSITIVE_INFINITY;
+  #dueActiveMs: number | undefined;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(limitBytes: number, memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
@@ -102,7 +106,8 @@ export class MemoryGuard {
 
   /** To be called after each batch of work. */
   worked(): void {
-    if (--this.#batchesLeft > 0 || this.#timer === undefined) return;
+    if (this.#dueActiveMs === undefined || this.#timer === undefined) return;
+    if (this.#memory.activeMs() < this.#dueActiveMs) return;
     this.#timer.cancel();
     this.#check();
   }
@@ -121,7 +126,8 @@ export class MemoryGuard {
       (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
     ) {
       if (this.pressure !== "none") this.#memory.evict();
-      if (used < stages.critical && this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
+      const isUrgent = used >= stages.critical || this.#memory.bufferBytes() >= limit * bulkBufferShare;
+      if (!isUrgent && this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
       else used = this.#reclaim();
       this.reclaims++;
       this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
@@ -137,10 +143,10 @@ export class MemoryGuard {
     const { clock } = this.#ports;
     const last = this.#checked;
     const now = { atMs: clock.monotonicMs(), activeMs: this.#memory.activeMs() };
-    const isLight = now.activeMs - last.activeMs < light.activeShare * (now.atMs - last.atMs);
+    const isLight = now.activeMs - last.activeMs < lightActiveShare * (now.atMs - last.atMs);
     const isNear = safeMs < intervalMsMax;
     this.#checked = now;
-    this.#batchesLeft = isNear && isLight ? light.batches : Number.POSITIVE_INFINITY;
+    this.#dueActiveMs = isNear && isLight ? now.activeMs + safeMs : undefined;
     const check = (): void => this.#check();
     this.#timer = isNear && !isLight ? clock.after(safeMs, check) : clock.after(intervalMsMax, check, "coarse");
   }

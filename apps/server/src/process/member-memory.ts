@@ -1,6 +1,7 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { type Clock, collectGarbage, type Logger, type Timer } from "@quorate/common";
+import { readMemoryUsage } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
 import type { MemoryOptions } from "../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../failure/start-failure.js";
@@ -53,6 +54,7 @@ export function guardMemory(
   const evict = (): void => member.state.mvcc.evictCaches();
   const memory = {
     usedBytes: anonymousBytes,
+    bufferBytes: () => readMemoryUsage().arrayBuffers,
     isEstimated: reportedAnonymousBytes() === undefined,
     activeMs: () => performance.eventLoopUtilization().active,
     reclaim: free("all"),

@@ -18,6 +18,7 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
     1000 * mebibyte,
     {
       usedBytes: () => (memory.live + memory.garbage + memory.cached + memory.pooled) * mebibyte,
+      bufferBytes: () => 0,
       isEstimated: false,
       activeMs: () => nowMs,
       reclaim: () => Object.assign(memory, { garbage: 0 }),
@@ -55,13 +56,13 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
 
 function guardOf128({ activeShare = 0, isEstimated = false }) {
   const clock = new SimulatedClock();
-  const seen = { used: 100, checks: 0 };
+  const seen = { used: 100, checks: 0, burstMs: 0 };
   const usedBytes = (): number => {
     seen.checks++;
     return seen.used * mebibyte;
   };
-  const activeMs = (): number => activeShare * clock.monotonicMs();
-  const memory = { usedBytes, isEstimated, activeMs, reclaim: () => {}, shrink: () => {}, evict: () => {} };
+  const activeMs = (): number => activeShare * clock.monotonicMs() + seen.burstMs;
+  const memory = { usedBytes, bufferBytes: () => 0, isEstimated, activeMs, reclaim() {}, shrink() {}, evict() {} };
   return { clock, seen, guard: new MemoryGuard(128 * mebibyte, memory, { clock, logger: silentLogger }) };
 }
 
@@ -86,7 +87,11 @@ it.each([
   const { clock, seen, guard } = guardOf128({ isEstimated });
   await clock.advance(100);
   seen.used = 120;
-  for (let i = 0; i < 16; i++) guard.worked();
+  seen.burstMs = 4;
+  guard.worked();
+  expect(guard.pressure).toBe("none");
+  seen.burstMs = 5;
+  guard.worked();
   expect(guard.pressure).toBe(pressure);
 });
 
@@ -96,7 +101,7 @@ it.each([
 ])("with %d of 128 MiB in use, makes room for two threads by %j", (used, expected) => {
   const steps: string[] = [];
   const step = (name: string) => () => void steps.push(name);
-  const memory = { usedBytes: () => used * mebibyte, isEstimated: false, activeMs: () => 0 };
+  const memory = { usedBytes: () => used * mebibyte, bufferBytes: () => 0, isEstimated: false, activeMs: () => 0 };
   const guard = new MemoryGuard(
     128 * mebibyte,
     { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), evict: step("evict") },
@@ -107,11 +112,12 @@ it.each([
   expect(steps).toEqual(expected);
 });
 
-it("with little CPU time, stops the thread for a collection only at the last stage", () => {
+it("with little CPU time, stops the thread for a collection only at the last stage or in a bulk transfer", () => {
   const steps: string[] = [];
   const step = (name: string) => () => void steps.push(name);
-  let used = 100;
-  const memory = { usedBytes: () => used * mebibyte, isEstimated: false, activeMs: () => 0, evict: () => {} };
+  let [used, buffers] = [100, 12];
+  const sizes = { usedBytes: () => used * mebibyte, bufferBytes: () => buffers * mebibyte };
+  const memory = { ...sizes, isEstimated: false, activeMs: () => 0, evict: () => {} };
   const guard = new MemoryGuard(
     128 * mebibyte,
     { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), shrinkInSteps: step("in steps") },
@@ -128,4 +134,6 @@ it("with little CPU time, stops the thread for a collection only at the last sta
   expect(growTo(111)).toEqual(["in steps", "high"]);
   expect(growTo(115)).toEqual(["reclaim", "shrink", "critical"]);
   expect(growTo(100)).toEqual(["none"]);
+  buffers = 30;
+  expect(growTo(104)).toEqual(["reclaim", "none"]);
 });

@@ -45,6 +45,14 @@ type SenderParts = Readonly<{
   delivered?(to: MemberId): void;
 }>;
 
+type Ports = Readonly<{
+  clock: Clock;
+  random: Random;
+  logger: Logger;
+  network?: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
+  damaged?: ((error: Error) => void) | undefined;
+}>;
+
 /** One copy of the database, for all members that need one while it is fresh enough. */
 type Copy = {
   readonly token: number;
@@ -69,33 +77,16 @@ type Copy = {
  */
 export class SnapshotSender {
   readonly #parts: SenderParts;
-  readonly #clock: Clock;
-  readonly #random: Random;
-  readonly #logger: Logger;
-  readonly #network: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
-  readonly #damaged: ((error: Error) => void) | undefined;
+  readonly #ports: Ports;
   readonly #stopping = new AbortController();
   /** Copies that are being sent, or were a moment ago. */
   readonly #pinned = new Set<Copy>();
   #newest: Copy | undefined;
   #inFlight = 0;
 
-  constructor(
-    parts: SenderParts,
-    ports: {
-      clock: Clock;
-      random: Random;
-      logger: Logger;
-      network?: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
-      damaged?: ((error: Error) => void) | undefined;
-    },
-  ) {
-    this.#damaged = ports.damaged;
+  constructor(parts: SenderParts, ports: Ports) {
     this.#parts = parts;
-    this.#clock = ports.clock;
-    this.#random = ports.random;
-    this.#logger = ports.logger;
-    this.#network = ports.network;
+    this.#ports = ports;
   }
 
   /** The log should keep the entries after this one: the receiver of a snapshot will need them. */
@@ -117,10 +108,10 @@ export class SnapshotSender {
       (error: unknown) => {
         this.#end(to, copy, { isMade: false, isDelivered: false });
         if (this.#stopping.signal.aborted) return;
-        if (isDamage(error)) this.#damaged?.(error as Error);
+        if (isDamage(error)) this.#ports.damaged?.(error as Error);
         // The disk is full, or a snapshot replaces this member's own database: a later attempt may
         // succeed. If the store cannot go on at all, it ends the process itself.
-        this.#logger.warn("failed to create snapshot", {
+        this.#ports.logger.warn("failed to create snapshot", {
           "remote-peer-id": hex(to),
           error: error instanceof Error ? error.message : String(error),
         });
@@ -148,11 +139,11 @@ export class SnapshotSender {
       newest.release = undefined;
       return newest;
     }
-    const token = this.#random.integer(0, 2 ** 47);
+    const token = this.#ports.random.integer(0, 2 ** 47);
     const { signal } = this.#stopping;
     // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
     const making =
-      this.#network?.direct !== undefined
+      this.#ports.network?.direct !== undefined
         ? copies.backup(signal, { purpose: "peer" })
         : copies.forPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
@@ -164,7 +155,7 @@ export class SnapshotSender {
 
   #start(to: MemberId, asked: SnapshotMessage, copy: Copy, backup: Backup): void {
     const { raft, state } = this.#parts;
-    assert(this.#network !== undefined, "a member without a network has no peer to send to");
+    assert(this.#ports.network !== undefined, "a member without a network has no peer to send to");
     const { index, term } = backup.applied;
     copy.index = index;
     if ("verified" in backup) copy.live = backup;
@@ -174,7 +165,7 @@ export class SnapshotSender {
     }
     const confState = loadConfState(backup) ?? raft.confState;
     const message: SnapshotMessage = { ...asked, snapshot: { index, term, confState, data: new Uint8Array(0) } };
-    const startMs = this.#clock.monotonicMs();
+    const startMs = this.#ports.clock.monotonicMs();
     const fields = {
       from: hex(state.member),
       to: hex(to),
@@ -182,7 +173,7 @@ export class SnapshotSender {
       bytes: backup.sizeBytes,
       size: formatGoBytes(backup.sizeBytes),
     };
-    this.#logger.info("sending snapshot", fields);
+    this.#ports.logger.info("sending snapshot", fields);
     const source = {
       header: encodeSnapshotHeader({ token: copy.token, message }),
       sizeBytes: backup.sizeBytes,
@@ -190,10 +181,10 @@ export class SnapshotSender {
       chunks: (fromByte: number) => this.#chunksOf(copy, backup, fromByte),
       close: () => {},
     };
-    this.#network.sendSnapshot(to, source, (isDelivered) => {
-      const took = formatGoDuration(this.#clock.monotonicMs() - startMs);
-      if (isDelivered) this.#logger.info("sent merged snapshot", { ...fields, took });
-      else this.#logger.warn("failed to send snapshot", { ...fields, took });
+    this.#ports.network.sendSnapshot(to, source, (isDelivered) => {
+      const took = formatGoDuration(this.#ports.clock.monotonicMs() - startMs);
+      if (isDelivered) this.#ports.logger.info("sent merged snapshot", { ...fields, took });
+      else this.#ports.logger.warn("failed to send snapshot", { ...fields, took });
       this.#end(to, copy, { isMade: true, isDelivered });
       if (isDelivered) this.#parts.delivered?.(to);
     });
@@ -216,7 +207,7 @@ export class SnapshotSender {
     if (copy.users === 0) {
       copy.live?.close();
       if (copy.live !== undefined && this.#newest === copy) this.#newest = undefined;
-      copy.release ??= this.#clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
+      copy.release ??= this.#ports.clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
     }
     this.#report(to, isDelivered ? copy.index : undefined);
   }

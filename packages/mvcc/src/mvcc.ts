@@ -50,7 +50,7 @@ export type MvccOptions = Readonly<{
   readThreadsFromBytes?: number;
   /** Memory for what those threads have read ahead. 8 MiB. */
   readAheadBytes?: number;
-  /** How many copies and scrubs run at once, each in a thread of up to 30 MB. No limit. */
+  /** How many copies and scrubs run at once, each in a thread of up to 30 MB. While that many run, ranges use no reader threads. No limit. */
   copyThreads?: number;
   /** Size of V8's young generation in the store thread. 24 MiB. */
   threadYoungBytes?: number;

@@ -109,14 +109,15 @@ function openStore(
 ): Store {
   const { path, caches } = options;
   const cacheBytes = cacheBytesOf(options);
-  const { runtime } = shared;
+  const { runtime, owner } = shared;
   const isAlone = runtime.kind === "inline";
   const body = shared.body ?? runtime.openBody();
   const connect = () => openForReading({ path, cacheBytes: caches?.readerPageBytes ?? Math.floor(cacheBytes / 8) });
   const reader = closeOnError(body, () => new BodyReader(connect()));
   const { clock } = ports;
   const blockFile = isAlone ? undefined : openBlockFile(options, { clock, files: runtime.files });
-  const startThread = () => runtime.startReader(reader, shared.guard.memory);
+  const { hasSpareThread } = owner;
+  const threads = { startThread: () => runtime.startReader(reader, shared.guard.memory), hasSpareThread };
   const readLimits = {
     bytes: options.readAheadBytes ?? 8 * mebibyte,
     threads: options.readThreads ?? 2,
@@ -139,7 +140,7 @@ function openStore(
     quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };
-  const readPool = new ReadPool({ reader, startThread, clock, blocksRead: runtime.blocksRead }, readLimits);
+  const readPool = new ReadPool({ ...threads, reader, clock, blocksRead: runtime.blocksRead }, readLimits);
   const readBarrier = aroundCheckpoints(() => readPool.whenReadsEnded());
   return new Store({
     ...shared,

@@ -563,17 +563,18 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   flush(): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const flushed = this.#flusher.whenFlushed(this.#applied.index);
-    this.#scheduler.pump();
-    return flushed;
+    return this.#request(() => this.#flusher.whenFlushed(this.#applied.index));
   }
 
   checkpoint(): Promise<void> {
+    return this.#request(() => this.#flusher.whenDurable(this.#applied.index));
+  }
+
+  #request(begin: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const durable = this.#flusher.whenDurable(this.#applied.index);
+    const done = begin();
     this.#scheduler.pump();
-    return durable;
+    return done;
   }
 
   async backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup> {
@@ -641,10 +642,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   upgradeFormat(): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const upgraded = this.#upgrade.request();
-    this.#scheduler.pump();
-    return upgraded;
+    return this.#request(() => this.#upgrade.request());
   }
 
   async defragment(parent?: SpanContext): Promise<void> {
@@ -665,6 +663,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#blocks.clear();
     this.recent.trim(0);
     this.releasePages();
+    if (!this.owner.hasSpareThread()) this.readPool.endThreads();
   }
 
   cacheUse(): ReturnType<Mvcc["cacheUse"]> {

@@ -30,7 +30,7 @@ class FakeThread {
 
 const limits = { bytes: 1000, threads: 4, cores: 8, fromBytes: 0 };
 
-function open(other: Partial<typeof limits> = {}) {
+function open(other: Partial<typeof limits> = {}, hasSpareThread = () => true) {
   const clock = new ManualClock();
   const threads: FakeThread[] = [];
   const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
@@ -40,7 +40,7 @@ function open(other: Partial<typeof limits> = {}) {
     disk.total += disk.blocks;
   };
   const parts = { reader: { piece } as unknown as BodyReader, startThread, clock, blocksRead: () => disk.total };
-  const pool = new ReadPool(parts, { ...limits, ...other });
+  const pool = new ReadPool({ ...parts, hasSpareThread }, { ...limits, ...other });
   const readSome = (blockedMs: number) => {
     for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
     for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
@@ -98,6 +98,17 @@ describe("the pool of reader threads", () => {
     expect([threads.length, pool.mayReadAhead]).toEqual([count, count > 0]);
   });
 
+  it("starts no thread while copies take all that the memory allows, also on a slow disk", () => {
+    let isCopying = true;
+    const { pool, threads, disk } = open({}, () => !isCopying);
+    Object.assign(disk, { ms: 20, blocks: 8 });
+    for (const row of [1, 2]) pool.read({ kind: "lengths", rows: [row] }, 1).take();
+    expect(threads).toHaveLength(0);
+    isCopying = false;
+    pool.read({ kind: "lengths", rows: [3] }, 1);
+    expect(threads).toHaveLength(1);
+  });
+
   it("overlaps no reads while writes need the disk too", () => {
     const { pool, clock, threads, readSome } = open();
     const busyThreads = (): number => {
@@ -129,7 +140,8 @@ describe("the pool of reader threads", () => {
       .fn()
       .mockReturnValueOnce(startReadThread(missing, reader, () => {}))
       .mockReturnValue(next);
-    const pool = new ReadPool({ reader, startThread, clock, blocksRead: () => 0 }, { ...limits, threads: 1 });
+    const parts = { reader, startThread, clock, blocksRead: () => 0, hasSpareThread: () => true };
+    const pool = new ReadPool(parts, { ...limits, threads: 1 });
     const read = () => pool.read({ kind: "lengths", rows: [1] }, 1);
     await new Promise<void>((resolve) => read().wait?.(resolve));
     expect(read().wait).toBeUndefined();

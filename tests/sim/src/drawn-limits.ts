@@ -45,8 +45,8 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   };
   // Half of the processes compact by rewriting the file, however little they remove.
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
-  // A third of them run one copy or scrub at a time, and list without reader threads.
-  const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1 } : {};
+  // A third of them run one copy or scrub at a time, and count their store as too small for reader threads.
+  const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1, availableBytes: 128 * mebibyte } : {};
   return {
     memory: { ...memory, ...threads },
     compactionRewriteBytes,

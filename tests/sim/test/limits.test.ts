@@ -30,7 +30,7 @@ describe("runs with drawn limits", () => {
     expect(Math.min(passed.reads, passed.writes)).toBeGreaterThan(0);
   });
 
-  it("lists large records through reader threads, and without them in a small member", async () => {
+  it("lists large records through reader threads, and without them in a small store", async () => {
     const decisions = vi.spyOn(ReadPool.prototype, "isInline", "get");
     onTestFinished(() => decisions.mockRestore());
     const reached = () => new Set(decisions.mock.results.map(({ value }) => (value ? "inline" : "threads")));

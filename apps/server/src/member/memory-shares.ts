@@ -22,9 +22,7 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
     // A container's limit includes its page cache, but `--memory-limit` does not.
     preloadBytes: Math.floor(availableBytes / 2),
     readThreads: Math.min(Math.max(Math.floor(limitBytes / (128 * mebibyte)) - 1, 1), 4),
-    // If there is room for only one more thread, a snapshot needs it more than a list of cached data.
-    readThreadsFromBytes:
-      copyThreads === 1 ? Number.MAX_SAFE_INTEGER : Math.min(Math.floor(availableBytes / 2), 64 * mebibyte),
+    readThreadsFromBytes: Math.min(Math.floor(availableBytes / 2), 64 * mebibyte),
     copyThreads,
     readAheadBytes: Math.min(Math.floor(memory.responseBytes / 16), 16 * mebibyte),
   };

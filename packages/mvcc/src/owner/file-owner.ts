@@ -73,6 +73,8 @@ export class FileOwner {
     return this.#delayed;
   }
 
+  readonly hasSpareThread = (): boolean => rules.hasSpareThread([...this.#holders], this.#options.copyThreads);
+
   /** For a reader, which nothing keeps from starting, and for a rewrite that `mayRun`. @returns what releases it. */
   hold(claim: Claim): () => void {
     this.#holders.add(claim);

@@ -111,9 +111,12 @@ function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<
   return ahead.map(({ use }) => use);
 }
 
-function decideThread<U extends Use>(request: U, { holders, threadsMax = Infinity }: Situation<U>): Decision<U> {
-  const running = holders.filter(takesThread);
-  const others = takesThread(request) && running.length >= threadsMax ? running : [];
+export function hasSpareThread(holders: readonly Use[], threadsMax = Infinity): boolean {
+  return holders.filter(takesThread).length < threadsMax;
+}
+
+function decideThread<U extends Use>(request: U, { holders, threadsMax }: Situation<U>): Decision<U> {
+  const others = takesThread(request) && !hasSpareThread(holders, threadsMax) ? holders.filter(takesThread) : [];
   const yielding = others.findLast(({ purpose }) => request.purpose === "peer" && purpose !== "peer");
   return { action: yielding ? "cancel" : "wait", others: yielding ? [yielding] : others, reason: noThreadReason };
 }

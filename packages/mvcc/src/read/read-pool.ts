@@ -14,7 +14,8 @@ export interface PendingPiece {
   drop(): void;
 }
 
-type Parts = Readonly<{ reader: BodyReader; startThread(): ReadThread; blocksRead(): number; clock: Clock }>;
+type Threads = Readonly<{ startThread(): ReadThread; hasSpareThread(): boolean }>;
+type Parts = Threads & Readonly<{ reader: BodyReader; blocksRead(): number; clock: Clock }>;
 type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
 /** Memory that is set aside for a read. `piece` is its result, from `readAtMs` on. */
@@ -189,7 +190,7 @@ export class ReadPool {
   /** Starting a thread costs more CPU time and memory than reading all of a small store, while that is cached. */
   get isInline(): boolean {
     const isCold = this.#threads.length > 0 || this.#isDiskSlow;
-    return this.storeBytes < this.#limits.fromBytes && !isCold;
+    return (this.storeBytes < this.#limits.fromBytes && !isCold) || !this.#parts.hasSpareThread();
   }
 
   #readInline(request: PieceRequest): Piece {

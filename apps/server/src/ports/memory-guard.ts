@@ -17,7 +17,7 @@ export type GuardedMemory = Readonly<{
   shrink(): void;
   /** The part of `usedBytes` that is in the main thread's buffers, including unused ones. */
   bufferBytes(): number;
-  /** Starts a `shrink` that does not stop the thread. If given, it replaces the other two while it can keep up. */
+  /** Frees young garbage, and starts a `shrink` that does not stop the thread. If given, it replaces the other two while it can keep up. */
   shrinkInSteps?: (() => void) | undefined;
   /** Empties the caches. */
   evict(): void;
@@ -126,9 +126,7 @@ export class MemoryGuard {
       (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
     ) {
       if (this.pressure !== "none") this.#memory.evict();
-      const isUrgent = used >= stages.critical || this.#memory.bufferBytes() >= limit * bulkBufferShare;
-      if (!isUrgent && this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
-      else used = this.#reclaim();
+      used = this.#reclaimInSteps() ?? this.#reclaim();
       this.reclaims++;
       this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
       const isCritical = used >= stages.critical && !this.#memory.isEstimated;
@@ -149,6 +147,16 @@ export class MemoryGuard {
     this.#dueActiveMs = isNear && isLight ? now.activeMs + safeMs : undefined;
     const check = (): void => this.#check();
     this.#timer = isNear && !isLight ? clock.after(safeMs, check) : clock.after(intervalMsMax, check, "coarse");
+  }
+
+  /** @returns the bytes in use after the first step, unless a pause is needed. */
+  #reclaimInSteps(): number | undefined {
+    const memory = this.#memory;
+    if (memory.shrinkInSteps === undefined || memory.bufferBytes() >= this.#limitBytes * bulkBufferShare)
+      return undefined;
+    memory.shrinkInSteps();
+    const used = memory.usedBytes();
+    return used < this.#stages.critical ? used : undefined;
   }
 
   /** @returns the bytes in use afterwards. */

@@ -59,7 +59,7 @@ export function guardMemory(
     activeMs: () => performance.eventLoopUtilization().active,
     reclaim: free("all"),
     shrink: free("all-and-shrink"),
-    shrinkInSteps: mayPause ? undefined : () => void collectAndShrink().then(trimAllocator),
+    shrinkInSteps: mayPause ? undefined : freeInSteps,
     evict,
   };
   const guard = new MemoryGuard(config.memory.limitBytes, memory, ports);
@@ -106,6 +106,12 @@ export function followLoad(
       spare.stop();
     },
   };
+}
+
+function freeInSteps(): void {
+  collectGarbage("young");
+  trimAllocator();
+  void collectAndShrink().then(trimAllocator);
 }
 
 function isInMemory(directory: string): boolean {

@@ -132,7 +132,7 @@ it("with little CPU time, stops the thread for a collection only at the last sta
   expect(steps.splice(0)).toEqual(["in steps"]);
   expect(growTo(104)).toEqual(["in steps", "none"]);
   expect(growTo(111)).toEqual(["in steps", "high"]);
-  expect(growTo(115)).toEqual(["reclaim", "shrink", "critical"]);
+  expect(growTo(115)).toEqual(["in steps", "reclaim", "shrink", "critical"]);
   expect(growTo(100)).toEqual(["none"]);
   buffers = 30;
   expect(growTo(104)).toEqual(["reclaim", "none"]);

@@ -115,6 +115,14 @@ describe("a snapshot for etcd that is streamed", () => {
     await vi.waitUntil(() => copies().length === 0, 20_000);
   });
 
+  it("is not cancelled for a peer whose copy would not fit", async () => {
+    const { store } = open({ copyThreads: 1 }, { measureFreeBytes: async () => 1_000_000 });
+    putMany(store, changes);
+    const stream = await store.stream(etcdCopy);
+    await expect(store.backup()).rejects.toMatchObject({ code: "mvcc/no-space" });
+    await expect(digestOf(stream)).resolves.toHaveLength(64);
+  });
+
   it("ends when its reader leaves", async () => {
     const { store } = open();
     putMany(store, changes);

@@ -70,6 +70,8 @@ export class MemoryGuard {
   #timer: Timer | undefined;
   #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
+  /** The buffers that were still in use after the last pause. */
+  #neededBufferBytes = 0;
   #allocatedBytes = 0;
   #checked = { atMs: 0, activeMs: 0 };
   #dueActiveMs: number | undefined;
@@ -152,8 +154,11 @@ export class MemoryGuard {
   /** @returns the bytes in use after the first step, unless a pause is needed. */
   #reclaimInSteps(): number | undefined {
     const memory = this.#memory;
-    if (memory.shrinkInSteps === undefined || memory.bufferBytes() >= this.#limitBytes * bulkBufferShare)
-      return undefined;
+    if (memory.shrinkInSteps === undefined) return undefined;
+    const bufferBytes = memory.bufferBytes();
+    this.#neededBufferBytes = Math.min(this.#neededBufferBytes, bufferBytes);
+    const hasGarbage = bufferBytes - this.#neededBufferBytes >= this.#limitBytes * regrowth.high;
+    if (hasGarbage && bufferBytes >= this.#limitBytes * bulkBufferShare) return undefined;
     memory.shrinkInSteps();
     const used = memory.usedBytes();
     return used < this.#stages.critical ? used : undefined;
@@ -162,6 +167,7 @@ export class MemoryGuard {
   /** @returns the bytes in use afterwards. */
   #reclaim(): number {
     this.#memory.reclaim();
+    this.#neededBufferBytes = this.#memory.bufferBytes();
     const used = this.#memory.usedBytes();
     return used >= this.#stages.high && this.#ports.clock.monotonicMs() >= this.#shrinkFromMs ? this.#shrink() : used;
   }

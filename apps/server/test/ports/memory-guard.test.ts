@@ -136,4 +136,6 @@ it("with little CPU time, stops the thread for a collection only at the last sta
   expect(growTo(100)).toEqual(["none"]);
   buffers = 30;
   expect(growTo(104)).toEqual(["reclaim", "none"]);
+  // The pause has freed none of them, so a second one would not either.
+  expect(growTo(111)).toEqual(["in steps", "high"]);
 });

@@ -126,6 +126,7 @@ export class Backups {
       const span = telemetry.start("mvcc.backup", {});
       const startMs = clock.monotonicMs();
       try {
+        if (claim.purpose === "peer") await owner.checkSpaceForPeer(claim.bytes ?? 0); // before it cancels anything
         await owner.acquire(claim, signal);
         await order.whenQuiet();
         signal.throwIfAborted();

@@ -55,6 +55,7 @@ export class LiveBackups {
       () => undefined,
     );
     if (file === undefined) return void end();
+    void Promise.allSettled([file.verified]).then(() => Object.assign(claim, { isVerified: true }));
     const deadline = clock.after(heldMsMax(file.sizeBytes), () =>
       stopping.abort(withCode("mvcc/copy-stalled", new Error("the transfer has delayed checkpoints for too long"))),
     );

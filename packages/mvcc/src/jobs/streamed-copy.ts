@@ -63,7 +63,7 @@ export class StreamedCopy implements StoreCopy {
   press(pressure: "spill" | "end"): void {
     if (this.#messages.length < ring.pieces - 1) return; // The thread is not waiting for the reader.
     if (pressure === "end" && this.#refusal !== undefined) {
-      const reason = `the client reads slowly while a compaction waits, and ${this.#refusal}`;
+      const reason = `the client reads slowly while other work waits, and ${this.#refusal}`;
       this.stop(withCode("mvcc/copy-stalled", new Error(reason)));
     }
     if (this.#spill !== undefined) return;

@@ -178,12 +178,9 @@ export class FileOwner {
     this.#watch();
     const atMs = this.#ports.clock.monotonicMs();
     for (const { claim, request, blockers } of this.#waits()) {
-      const [delay, waitedMs] = [this.#delaySince(request.since), atMs - request.blockedAtMs];
-      const isMaintenance = rules.isMaintenance(claim);
-      // A stream that has spilled gives up its thread.
-      const pressureOn = (one: Claim) =>
-        isMaintenance ? rules.pressureOn(one, delay) : waitedMs >= rules.spillAfterMs && "spill";
-      const pressed = blockers.filter((one) => one.press && pressureOn(one));
+      const [isMaintenance, waitedMs] = [rules.isMaintenance(claim), atMs - request.blockedAtMs];
+      const delay = isMaintenance ? this.#delaySince(request.since) : { ms: waitedMs, growth: 0 };
+      const pressed = blockers.filter((one) => one.press && rules.pressureOn(one, delay));
       if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
       const holder = blockers.find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
       const { client, purpose } = holder;
@@ -196,7 +193,7 @@ export class FileOwner {
         );
         request.logged = holder;
       }
-      for (const one of pressed) if (this.#holders.has(one)) one.press?.(pressureOn(one) || "spill");
+      for (const one of pressed) if (this.#holders.has(one)) one.press?.(rules.pressureOn(one, delay) ?? "spill");
       // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
       if (claim.purpose && rules.isMaintenance(holder) && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
     }

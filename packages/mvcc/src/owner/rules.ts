@@ -29,6 +29,8 @@ export type Use = Readonly<{
   bytes?: number;
   /** Its temporary file is complete, so it holds only disk space. */
   isWritten?: boolean;
+  /** The live file has been checked, so its thread has ended. */
+  isVerified?: boolean;
 }>;
 
 /** What copies and clients have cost a request so far. `growth` is that of the database, as a share of `growthBytesMax`. */
@@ -58,6 +60,7 @@ export const turnMsMax = 300_000;
 const spillsMax = 256;
 const spilledBytesMax = 2 * 1024 * 1024 * 1024;
 
+const threadKinds: readonly Kind[] = ["scrub", "copy", "stream", "live"];
 export const noThreadReason = "the memory limit has no room for another copy or scrub";
 
 const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
@@ -115,8 +118,10 @@ export function hasSpareThread(holders: readonly Use[], threadsMax = Infinity): 
   return holders.filter(takesThread).length < threadsMax;
 }
 
-function decideThread<U extends Use>(request: U, { holders, threadsMax }: Situation<U>): Decision<U> {
-  const others = takesThread(request) && !hasSpareThread(holders, threadsMax) ? holders.filter(takesThread) : [];
+function decideThread<U extends Use>(request: U, { holders, queue, threadsMax }: Situation<U>): Decision<U> {
+  const waitingPeers = queue.flatMap(({ use }) => (use.purpose === "peer" && request.purpose !== "peer" ? [use] : []));
+  const users = [...holders, ...waitingPeers].filter(takesThread);
+  const others = takesThread(request) && !hasSpareThread(users, threadsMax) ? users : [];
   const yielding = others.findLast(({ purpose }) => request.purpose === "peer" && purpose !== "peer");
   return { action: yielding ? "cancel" : "wait", others: yielding ? [yielding] : others, reason: noThreadReason };
 }
@@ -164,7 +169,7 @@ export function growthBytesMax(usedBytes: number, quotaBytes: number): number {
   return Math.max(2 ** 20, Math.min(Math.max(2 ** 26, usedBytes / 4), (quotaBytes - usedBytes) / 2));
 }
 
-const takesThread = ({ kind, isWritten }: Use): boolean => (kind === "scrub" || kind in copies("wait")) && !isWritten;
+const takesThread = (use: Use): boolean => threadKinds.includes(use.kind) && !use.isWritten && !use.isVerified;
 /** Clients may delay such work only within the bounds of `pressureOn`. */
 export const isMaintenance = ({ kind, purpose }: Use): boolean => purpose === undefined && kind !== "scrub";
 export const isTemporaryFile = ({ kind }: Use): boolean => kind === "copy" || kind === "spill";

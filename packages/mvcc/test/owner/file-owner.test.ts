@@ -14,12 +14,15 @@ const mebibyte = 2 ** 20;
 const bytes = 80 * mebibyte;
 
 /** Over a database of 80 MiB, whose copy needs 106 MiB and takes its space at once. */
-function open(freeMiB = 1000) {
+function open(freeMiB = 1000, options = {}) {
   const [clock, warn, world] = [new ManualClock(), vi.fn(), { freeMiB, usedBytes: bytes }];
   const states: string[] = [];
   const measureFreeBytes = async () =>
     world.freeMiB * mebibyte - states.filter((state) => state === "held").length * bytes;
-  const owner = new FileOwner({ path: "db" }, { clock, logger: { ...silentLogger, warn }, measureFreeBytes });
+  const owner = new FileOwner(
+    { path: "db", ...options },
+    { clock, logger: { ...silentLogger, warn }, measureFreeBytes },
+  );
   owner.attach({ usedBytes: () => world.usedBytes, fileBytes: () => bytes, wake() {} });
   const ask = async (purpose: CopyPurpose, signal = new AbortController().signal): Promise<Claim> => {
     const at = states.push("waiting") - 1;
@@ -141,6 +144,17 @@ describe("a slow client", () => {
     owner.mayRun(late);
     await after(250);
     expect(second.press).toHaveBeenLastCalledWith("end");
+  });
+
+  it("holds the only thread no longer than it could delay a compaction", async () => {
+    const { owner, ask, after } = open(1000, { copyThreads: 1 });
+    const press = vi.fn();
+    const release = owner.hold({ kind: "stream", purpose: "client", client: "ann", press });
+    await ask("backup");
+    expect([await after(29_750), press.mock.lastCall]).toEqual(["waiting", ["spill"]]);
+    expect([await after(250), press.mock.lastCall]).toEqual(["waiting", ["end"]]);
+    release();
+    expect([await after(0), owner.slowClient]).toEqual(["held", undefined]);
   });
 
   it("has to end early when the database grows", async () => {

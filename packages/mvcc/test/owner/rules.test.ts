@@ -119,6 +119,14 @@ it.each([1, 2, 3])("runs at most %i copies and scrubs, of which a peer waits onl
   expect([...limited].sort()).toEqual(["cancel", "wait"]);
 });
 
+it("keeps a freed thread for a waiting peer, and does not count a live file that has been checked", () => {
+  const [scrub, peer]: [Use, Use] = [{ kind: "scrub" }, copyFor("peer")];
+  const situation = { holders: [], queue: [queued(scrub), queued(peer)], freeBytes: undefined, threadsMax: 1 };
+  expect([scrub, peer].map((request) => decide(request, situation).action)).toEqual(["wait", "start"]);
+  const holders: Use[] = [{ kind: "live", purpose: "peer", isVerified: true }];
+  expect(decide(peer, { ...situation, holders }).action).toBe("start");
+});
+
 it("limits the number and the size of spill files", () => {
   const spill = (size: number): Use => ({ kind: "spill", bytes: size });
   const beside = (holders: Use[]) => decide(spill(1), { holders, queue: [], freeBytes: undefined }).action;

@@ -1,5 +1,5 @@
 import { formatGoDuration, type Timer, type SpanContext } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc";
+import { isDamage, type ScrubResult } from "@quorate/mvcc";
 import type { IntegrityCondition } from "@quorate/proto";
 import { WalError } from "@quorate/wal";
 import type { KernelView } from "../../core/kernel.js";
@@ -20,6 +20,7 @@ type Parts = Readonly<{
 
 /** How often the schedule is looked at. An overdue scrub begins this long after a start. */
 const lookMs = 60_000;
+const scrubAttempts = 10;
 /** A corrupt WAL segment is needed until its entries are applied. That is awaited so often, for a second each time. */
 const retireAttempts = 60;
 
@@ -99,10 +100,7 @@ export class Scrubber {
     const known = this.#parts.damage.findings;
     try {
       await this.#scrubWal();
-      const onProgress = (fraction: number): void => {
-        this.#progress = fraction;
-      };
-      this.#result = await this.#kernel.state.mvcc.scrub({ signal, onProgress });
+      this.#result = await this.#scrubDatabase(signal);
       await this.#parts.peers.verify();
       signal.throwIfAborted();
       this.#parts.damage.scrubPassed(known);
@@ -123,6 +121,20 @@ export class Scrubber {
       else logger.warn("scrub failed", { error: this.#error });
     } finally {
       span?.end();
+    }
+  }
+
+  /** A scrub that has given its thread to a peer's copy starts again behind that. */
+  async #scrubDatabase(signal: AbortSignal): Promise<ScrubResult> {
+    const onProgress = (fraction: number): void => {
+      this.#progress = fraction;
+    };
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#kernel.state.mvcc.scrub({ signal, onProgress });
+      } catch (error) {
+        if ((error as { code?: unknown }).code !== "mvcc/copy-cancelled" || attempt === scrubAttempts) throw error;
+      }
     }
   }
 

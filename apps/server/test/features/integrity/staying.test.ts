@@ -108,6 +108,17 @@ describe("a record that does not decode on any member", () => {
   });
 });
 
+it("starts a scrub again that has given way to a peer's copy, but only ten times", async () => {
+  const { harness } = await startFilled();
+  const cancelled = Object.assign(new Error("cancelled"), { code: "mvcc/copy-cancelled" });
+  const scrubs = vi.spyOn(harness.member(m1).state.mvcc, "scrub").mockRejectedValueOnce(cancelled);
+  await scrub(harness, m1);
+  expect([scrubs.mock.calls.length, conditionOf(harness, m1)?.scrubError]).toEqual([2, ""]);
+  scrubs.mockClear().mockRejectedValue(cancelled);
+  await scrub(harness, m1);
+  expect([scrubs.mock.calls.length, conditionOf(harness, m1)?.scrubError]).toEqual([10, "cancelled"]);
+});
+
 describe("a corrupt member", () => {
   it("is not repaired again when its fresh copy fails at the same record", async () => {
     const { harness } = await startFilled();

@@ -98,6 +98,16 @@ describe("the pool of reader threads", () => {
     expect([threads.length, pool.mayReadAhead]).toEqual([count, count > 0]);
   });
 
+  it("gives a small store on a slow disk one thread, which only keeps its reads off the caller", () => {
+    const { pool, threads, disk, readSome } = open({ fromBytes: 5000, cores: 2 });
+    Object.assign(disk, { ms: 20, blocks: 8 });
+    pool.read({ kind: "lengths", rows: [1] }, 1).take();
+    readSome(1);
+    readSome(1);
+    pool.prefetch([bytes("a")]);
+    expect(threads).toHaveLength(1);
+  });
+
   it("starts no thread while copies take all that the memory allows, also on a slow disk", () => {
     let isCopying = true;
     const { pool, threads, disk } = open({}, () => !isCopying);

@@ -138,7 +138,7 @@ export class ReadPool {
   /** @see Mvcc.prefetch */
   prefetch(keys: Iterable<Uint8Array>): void {
     if (this.#preloading === undefined && this.#idleTimer === undefined) return;
-    const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#isDiskSlow;
+    const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#needsOverlap;
     if (!isCold || this.#isClosed || this.#limits.threads < 2 || (this.#prefetcher?.pending ?? 0) >= prefetchesMax)
       return;
     const first: string[] = [];
@@ -189,7 +189,7 @@ export class ReadPool {
 
   /** Starting a thread costs more CPU time and memory than reading all of a small store, while that is cached. */
   get isInline(): boolean {
-    const isCold = this.#threads.length > 0 || this.#isDiskSlow;
+    const isCold = this.#threads.length > 0 || this.#parts.clock.monotonicMs() < this.#slowUntilMs;
     return (this.storeBytes < this.#limits.fromBytes && !isCold) || !this.#parts.hasSpareThread();
   }
 
@@ -202,8 +202,8 @@ export class ReadPool {
     return piece;
   }
 
-  get #isDiskSlow(): boolean {
-    return this.#parts.clock.monotonicMs() < this.#slowUntilMs;
+  get #needsOverlap(): boolean {
+    return this.storeBytes >= this.#limits.fromBytes && this.#parts.clock.monotonicMs() < this.#slowUntilMs;
   }
 
   #free(slot: Slot): void {
@@ -228,7 +228,7 @@ export class ReadPool {
     if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
     const hasCore = threads.length < Math.min(cachedThreadsMax, this.#limits.cores - 1);
-    const isUseful = best === undefined || hasCore || this.#isDiskSlow;
+    const isUseful = best === undefined || hasCore || this.#needsOverlap;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
     const started = this.#tryStartThread();
     if (started !== undefined) threads.push(started);

@@ -14,10 +14,12 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
 | a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members. Shorter bursts showed no clear difference |
 | \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
-| early optimization with spare cores | \`single\`, on a new member: throughput 0.91 and 0.95 in two runs, p99 1.2 and 1.3 |
+| early optimization with spare cores | \`single\`, on a new member: throughput 0.91 and 0.95 in two runs, p99 1.2 and 1.3. A control plane with 120 nodes: CPU time 1.18 with churn, but 0.87 at the start |
 | late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
 | young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
 | probes and scrapes bypass Fetch | replay, two runs: 1 and 8 MiB more |
+| a limit on the threads of copies and scrubs | with 128 MiB and 4,000 records of 14 kB, a snapshot beside a scrub or another snapshot gets the member killed, in five runs of five |
+| a minor collection and a trim before a collection in steps | three members with 128 MiB under 100m: a snapshot of 2,000 records of 14 kB caused an election in four runs of five, instead of none of three |
 | \`--heap-growing-percent\` | \`sustained\`: peak memory 1.48 |
 | \`MALLOC_ARENA_MAX=1\` | \`sustained\`: peak memory 1.14 |
 | \`--scavenger-max-new-space-capacity-mb\` | \`huge\`: peak memory 1.21, throughput 0.73 |

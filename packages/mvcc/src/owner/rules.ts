@@ -61,7 +61,7 @@ const spillsMax = 256;
 const spilledBytesMax = 2 * 1024 * 1024 * 1024;
 
 const threadKinds: readonly Kind[] = ["scrub", "copy", "stream", "live"];
-export const noThreadReason = "the memory limit has no room for another copy or scrub";
+export const noThreadReason = "the memory limit allows no further copy or scrub";
 
 const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
 const dispensable = { "compaction-rewrite": "cancel" } as const;

@@ -6,7 +6,7 @@ import { buildEtcd } from "../ci/build-etcd.ts";
 import { cutRelease } from "../release/cut.ts";
 import { versionOf } from "../release/version-copies.ts";
 import { plant } from "./defects.ts";
-import { partsOf } from "./fingerprint.ts";
+import { partOf } from "./fingerprint.ts";
 
 /** The newest etcd. Older ones are refused: 3.7.1, for one, sends Raft messages in an order that slows its clusters. */
 const etcdRelease = "3.7.5";
@@ -32,7 +32,7 @@ function cloneAt(root: string, commit: string, clone: string): void {
 /** Clones HEAD and releases `version` in the clone, so that it has the files that `npm run release` will tag. @returns HEAD. */
 export function cloneCandidate(root: string, version: string, clone: string): string {
   const changed = git(root, "status", "--porcelain", "--no-renames", "--untracked-files=all").split("\n");
-  const relevant = changed.filter((line) => line !== "" && partsOf(line.slice(3)).length > 0);
+  const relevant = changed.filter((line) => line !== "" && partOf(line.slice(3)) !== "manual");
   if (relevant.length > 0) throw new Error(`commit or remove these changes first:\n${relevant.join("\n")}`);
   const head = git(root, "rev-parse", "HEAD");
   cloneAt(root, head, clone);

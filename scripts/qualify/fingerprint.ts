@@ -4,46 +4,35 @@ import { createHash, hash } from "node:crypto";
 import { lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 
-/** Every stage depends on the product. A change to the suites does not repeat the benchmarks, nor the reverse. */
-export type Part = "product" | "suites" | "benchmarks";
-export type Fingerprints = Readonly<Record<Part, string>>;
+/** Only the product makes the executable. Checks must be committed before they run; a run itself changes the manual. */
+export type Part = "product" | "checks" | "manual";
 
 /** The first match counts. Any other file, including the lock file, belongs to the product. */
-const rules: readonly (readonly [RegExp, readonly Part[]])[] = [
-  // The manual, its figures and the tools that write them. `npm test` checks these at the release.
-  [/\.md$|^(docs|\.github|scripts\/qualify|bench\/(results|report|test))\/|^bench\/report\.mjs$/, []],
-  // These make no part of the executable. A fix that the release itself turns out to need must not void its qualification.
-  [/^scripts\/release\/(main|cut|shipped-code)\.ts$/, []],
-  [/^tests\/(harness|data|compat\/go)\/|^bench\/(load\/|control-group|process-usage|server)/, ["suites", "benchmarks"]],
-  [/^bench\//, ["benchmarks"]],
-  [/^(tests|\.ci|contrib|examples|scripts\/(ci|cluster|docs|guides|packs|released|testing|tidy))\//, ["suites"]],
-  [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh)$/, ["suites"]],
-  [/^[^/]+\/[^/]+\/(test\/|vitest\.config\.ts$)/, ["suites"]],
+const rules: readonly (readonly [RegExp, Part])[] = [
+  [/\.md$|^(docs|bench\/results)\//, "manual"],
+  [
+    /^(tests|bench|\.ci|\.github|examples|scripts\/(ci|cluster|docs|guides|packs|qualify|released|testing|tidy))\//,
+    "checks",
+  ],
+  [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh|scripts\/release\/(main|cut|shipped-code)\.ts)$/, "checks"],
+  [/^[^/]+\/[^/]+\/(test\/|vitest\.config\.ts$)/, "checks"],
 ];
 
-export function partsOf(file: string): readonly Part[] {
-  return rules.find(([pattern]) => pattern.test(file))?.[1] ?? ["product"];
+export function partOf(file: string): Part {
+  return rules.find(([pattern]) => pattern.test(file))?.[1] ?? "product";
 }
 
-/** Of the tracked files as they are on disk, and of the Node that builds them. */
-export function fingerprintsOf(root: string, node = `${process.version} ${process.arch}`): Fingerprints {
-  const sums = {
-    product: createHash("sha256").update(node),
-    suites: createHash("sha256"),
-    benchmarks: createHash("sha256"),
-  };
-  for (const file of execFileSync("git", ["ls-files", "-z"], { cwd: root, encoding: "utf8" })
-    .split("\0")
-    .slice(0, -1)) {
-    for (const part of partsOf(file)) {
-      const path = join(root, file);
-      const stat = lstatSync(path);
-      const content = stat.isSymbolicLink() ? readlinkSync(path) : checksumOf(path);
-      sums[part].update(`${file}\0${stat.mode & 0o100}\0${content}\0`);
-    }
+/** Of the product's tracked files as they are on disk, and of the Node that builds them. */
+export function fingerprintOf(root: string, node = `${process.version} ${process.arch}`): string {
+  const sum = createHash("sha256").update(node);
+  const files = execFileSync("git", ["ls-files", "-z"], { cwd: root, encoding: "utf8" }).split("\0").slice(0, -1);
+  for (const file of files.filter((one) => partOf(one) === "product")) {
+    const path = join(root, file);
+    const stat = lstatSync(path);
+    const content = stat.isSymbolicLink() ? readlinkSync(path) : checksumOf(path);
+    sum.update(`${file}\0${stat.mode & 0o100}\0${content}\0`);
   }
-  const digest = (part: Part): string => sums[part].digest("hex");
-  return { product: digest("product"), suites: digest("suites"), benchmarks: digest("benchmarks") };
+  return sum.digest("hex");
 }
 
 export const checksumOf = (path: string): string => hash("sha256", readFileSync(path));

@@ -6,19 +6,19 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previousRelease } from "./candidate.ts";
 import { defects } from "./defects.ts";
-import { checksumOf, fingerprintsOf } from "./fingerprint.ts";
+import { checksumOf, fingerprintOf } from "./fingerprint.ts";
 import { figureText } from "./regressions.ts";
 import { problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
 import { runBatch } from "./run-batch.ts";
 import { type Stage, stagesOf } from "./stages.ts";
 
-const usage = `usage: npm run qualify -- VERSION [STAGE...] [--status] [--short] [--plant ${Object.keys(defects).join("|")}]`;
+const usage = `usage: npm run qualify -- VERSION [STAGE...] [--status] [--again] [--short] [--plant ${Object.keys(defects).join("|")}]`;
 const root = join(import.meta.dirname, "../..");
 const logs = join(root, "dist/qualification");
 
 function readOptions() {
   const flag = { type: "boolean", default: false } as const;
-  const options = { status: flag, short: flag, help: flag, plant: { type: "string" } } as const;
+  const options = { status: flag, again: flag, short: flag, help: flag, plant: { type: "string" } } as const;
   const { values, positionals: names } = parseArgs({ options, allowPositionals: true });
   if (values.help || (values.plant !== undefined && !Object.hasOwn(defects, values.plant))) throw new Error(usage);
   const version = names.shift() ?? "";
@@ -26,7 +26,8 @@ function readOptions() {
   const defect = defects[values.plant ?? ""];
   if (defect !== undefined && names.length === 0) names.push(defect.stage);
   const isShort = values.short || defect !== undefined;
-  return { version, defect: defect?.code, isShort, isStatus: values.status, chosen: choose(names, isShort) };
+  const { status: isStatus, again: isAgain } = values;
+  return { version, defect: defect?.code, isShort, isStatus, isAgain, chosen: choose(names, isShort) };
 }
 
 /** A name selects one stage, or a group such as `ci`. */
@@ -49,6 +50,7 @@ async function qualify({
   defect,
   isShort,
   isStatus,
+  isAgain,
   chosen,
 }: ReturnType<typeof readOptions>): Promise<boolean> {
   using work = mkdtempDisposableSync(join(tmpdir(), "qualify-"));
@@ -56,8 +58,7 @@ async function qualify({
   const clone = join(work.path, "quorate");
   const commit = cloneCandidate(root, version, clone);
   const previous = previousRelease(root, version);
-  const fingerprints = fingerprintsOf(clone);
-  const { product } = fingerprints;
+  const product = fingerprintOf(clone);
   const saved = isShort ? undefined : readReport(root);
   const fresh = {
     version,
@@ -69,7 +70,7 @@ async function qualify({
     stages: {},
   };
   let report: Report = saved?.product === product ? saved : fresh;
-  const problem = (stage: Stage): string | undefined => problemOf(root, report, stage, fingerprints);
+  const problem = (stage: Stage): string | undefined => problemOf(root, report, stage);
   const show = (stage: Stage): void => {
     const { seconds, summary = "", figures = [] } = report.stages[stage.name] ?? {};
     console.log(`${stage.name.padEnd(26)} ${problem(stage) ?? `passed in ${seconds} s`}`);
@@ -77,7 +78,7 @@ async function qualify({
       if (line !== "") console.log(`    ${line}`);
   };
 
-  const pending = isStatus ? [] : chosen.filter(problem);
+  const pending = isStatus ? [] : chosen.filter((stage) => isAgain || problem(stage));
   for (const stage of chosen) if (!pending.includes(stage)) show(stage);
   if (pending.length > 0) {
     if (!isShort) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.
@@ -100,7 +101,7 @@ async function qualify({
       requireSameFile();
       for (const stage of stages) {
         const outcome = outcomeOf(stage);
-        record(report, stage, fingerprints, outcome);
+        record(report, stage, commit, outcome);
         show(stage);
         if (isShort) continue;
         if (stage.results && outcome.hasSucceeded) {

@@ -1,8 +1,7 @@
 // The report of the current qualification. It is also the state from which an interrupted one resumes.
-import { hash } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Fingerprints, fingerprintsOf } from "./fingerprint.ts";
+import { fingerprintOf } from "./fingerprint.ts";
 import { type Figure, figureText, unexplainedRegressions } from "./regressions.ts";
 import { type Stage, stagesOf } from "./stages.ts";
 
@@ -24,8 +23,8 @@ export type Report = Readonly<{
   /** The product's fingerprint. */
   product: string;
   sha256: string;
-  /** `runs` counts all runs with these inputs, so that a pass after failures is visible. */
-  stages: Record<string, Outcome & Readonly<{ inputs: string; date: string; runs: number }>>;
+  /** `commit` is that of the tests that the stage ran. `runs` makes a pass after failures visible. */
+  stages: Record<string, Outcome & Readonly<{ command: string; commit: string; date: string; runs: number }>>;
 }>;
 
 export function readReport(root: string): Report | undefined {
@@ -39,22 +38,17 @@ export function writeReport(root: string, report: Report): void {
   renameSync(`${path}.new`, path);
 }
 
-/** The command is among the inputs, so a shortened stage never stands for the full one. */
-function inputsOf({ part, command }: Stage, fingerprints: Fingerprints): string {
-  return hash("sha256", `${fingerprints.product} ${fingerprints[part]} ${command}`).slice(0, 16);
+export function record(report: Report, { name, command }: Stage, commit: string, outcome: Outcome): void {
+  const runs = (report.stages[name]?.runs ?? 0) + 1;
+  report.stages[name] = { command, commit, date: new Date().toISOString(), runs, ...outcome };
 }
 
-export function record(report: Report, stage: Stage, fingerprints: Fingerprints, outcome: Outcome): void {
-  const [inputs, earlier] = [inputsOf(stage, fingerprints), report.stages[stage.name]];
-  const runs = earlier?.inputs === inputs ? earlier.runs + 1 : 1;
-  report.stages[stage.name] = { inputs, date: new Date().toISOString(), runs, ...outcome };
-}
-
-/** Why a stage has not passed for this code, or undefined. */
-export function problemOf(root: string, report: Report, stage: Stage, fingerprints: Fingerprints): string | undefined {
+/** Why a stage has not passed, or undefined. */
+export function problemOf(root: string, report: Report, stage: Stage): string | undefined {
   const outcome = report.stages[stage.name];
   if (outcome === undefined) return "has not run";
-  if (outcome.inputs !== inputsOf(stage, fingerprints)) return "ran with other code";
+  // A shortened stage never stands for the full one.
+  if (outcome.command !== stage.command) return "ran with another command";
   if (!outcome.hasSucceeded) return "failed";
   const changelog = readFileSync(join(root, "CHANGELOG.md"), "utf8");
   const worse = unexplainedRegressions(outcome.figures ?? [], changelog, report.previousVersion);
@@ -67,14 +61,13 @@ export function requireQualification(root: string, version: string): Report {
   const refuse = (reason: string) => new Error(`${reason}\nRun: npm run qualify -- ${version}`);
   const report = readReport(root);
   if (report?.version !== version) throw refuse(`${version} has no qualification`);
-  const fingerprints = fingerprintsOf(root);
-  if (report.product !== fingerprints.product) {
+  if (report.product !== fingerprintOf(root)) {
     throw refuse(
       `the source, the dependencies or Node differ from the qualified ones (${report.commit}, Node ${report.node})`,
     );
   }
   const problems = stagesOf(root).flatMap((stage) => {
-    const problem = problemOf(root, report, stage, fingerprints);
+    const problem = problemOf(root, report, stage);
     return problem === undefined ? [] : [`  ${stage.name} ${problem}`];
   });
   if (problems.length > 0) throw refuse(`the qualification has not passed:\n${problems.join("\n")}`);

@@ -1,11 +1,9 @@
 // The stages of a qualification, in the order in which they run.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Part } from "./fingerprint.ts";
 
 export type Stage = Readonly<{
   name: string;
-  part: Part;
   /** A section of .ci/run, or a shell command. That finds the other programs in $PEER_ETCD and $PREVIOUS, and may write JSON to $RESULT. */
   command: string;
   /** What `--short` appends to the command. Without it, such a run has the stage only if it is named. */
@@ -46,12 +44,12 @@ const benchmarks: Readonly<Record<string, string>> = {
 };
 
 function measurement(name: string, script: string, more: Pick<Stage, "short" | "results">): Stage {
-  return { name, part: "benchmarks", command: `node bench/${script} --json "$RESULT"`, ...more };
+  return { name, command: `node bench/${script} --json "$RESULT"`, ...more };
 }
 
 export function stagesOf(root: string): Stage[] {
   return [
-    { name: "reproducible", part: "product", command: "sh scripts/qualify/build-again.sh" },
+    { name: "reproducible", command: "sh scripts/qualify/build-again.sh" },
     measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
     measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
     measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
@@ -71,7 +69,7 @@ function sectionsOf(script: string): Stage[] {
     const isSlow = slow.includes(name);
     if (isSlow && batch.seconds + Number(limit) > stageSecondsMax) batch = { name, seconds: 0 };
     if (isSlow) batch.seconds += Number(limit);
-    stages.push({ name: `ci/${name}`, part: "suites", command: name, batch: isSlow ? batch.name : "default" });
+    stages.push({ name: `ci/${name}`, command: name, batch: isSlow ? batch.name : "default" });
   }
   return stages;
 }

@@ -8,7 +8,7 @@ import { cutRelease } from "../../release/cut.ts";
 import { repository } from "../../release/test/repository.mjs";
 import { cloneCandidate, previousRelease } from "../candidate.ts";
 import { filesToPlantIn } from "../defects.ts";
-import { fingerprintsOf, partsOf } from "../fingerprint.ts";
+import { fingerprintOf, partOf } from "../fingerprint.ts";
 import { unexplainedRegressions } from "../regressions.ts";
 import { record, requireQualification, writeReport } from "../report.ts";
 import { runBatch } from "../run-batch.ts";
@@ -28,59 +28,57 @@ function qualified(test) {
   commit(".ci/run", 'slow="long"\nsection quick 60 true\nsection long 600 true\n');
   const clone = join(root, ".git/candidate");
   cloneCandidate(root, "1.0.0", clone);
-  const fingerprints = fingerprintsOf(clone);
-  const report = { version: "1.0.0", previousVersion: "0.9.0", product: fingerprints.product, stages: {} };
-  for (const stage of stagesOf(root)) record(report, stage, fingerprints, passed);
+  const report = { version: "1.0.0", previousVersion: "0.9.0", product: fingerprintOf(clone), stages: {} };
+  for (const stage of stagesOf(root)) record(report, stage, "a1", passed);
   mkdirSync(join(root, "bench/results"), { recursive: true });
   const release = (version = "1.0.0") => {
     writeReport(root, report);
     commit("bench/results/pods.json", "new figures");
     cutRelease(root, version, () => requireQualification(root, version));
   };
-  return { root, write, commit, report, fingerprints, release };
+  return { root, write, commit, report, release };
 }
 
-it("a qualification outlasts its figures, changes to the manual and the new version", (test) => {
+it("a qualification outlasts its figures, changes to the manual or to tests, and the new version", (test) => {
   const { root, commit, release } = qualified(test);
+  commit("packages/a/test/a.test.ts", "");
   commit("README.md", "new figures");
   release();
   assert.equal(requireQualification(root, "1.0.0").version, "1.0.0");
   assert.equal(previousRelease(root, "1.1.0").version, "1.0.0");
 });
 
-it("other suites, dependencies, versions or another Node are not qualified", (test) => {
+it("other dependencies, versions or another Node are not qualified", (test) => {
   const { root, write, commit, release } = qualified(test);
   assert.throws(() => release("1.0.1"), /has no qualification/);
-  commit("packages/a/test/a.test.ts", "");
-  assert.throws(release, /passed:\n {2}ci\/quick ran with other code\n {2}ci\/long ran with other code\nRun/);
   commit("pnpm-lock.yaml", "");
   assert.throws(release, /the source, the dependencies or Node differ/);
-  assert.notEqual(fingerprintsOf(root, "v99.0.0 x64").product, fingerprintsOf(root).product);
-  write("packages/a/src/a.ts", "");
+  assert.notEqual(fingerprintOf(root, "v99.0.0 x64"), fingerprintOf(root));
+  write("packages/a/test/a.test.ts", "");
   assert.throws(() => cloneCandidate(root, "1.0.0", join(root, "unused")), /commit or remove/);
 });
 
 it("the scripts that build the executable belong to the product, and those that check or tag it do not", () => {
   const parts = {
     product: ["setup.sh", "bundler/bundle.ts", "release/binary/build.ts", "release/version-copies.ts"],
-    suites: ["test.sh", "packs/checks/main.ts", "released/exports.ts"],
-    "": ["release/main.ts", "release/cut.ts"],
+    checks: ["test.sh", "packs/checks/main.ts", "released/exports.ts", "release/main.ts", "release/cut.ts"],
   };
   for (const [part, files] of Object.entries(parts))
-    for (const file of files) assert.equal(partsOf(`scripts/${file}`).join(), part, file);
+    for (const file of files) assert.equal(partOf(`scripts/${file}`), part, file);
+  for (const file of ["packages/a/src/a.ts", "contrib/systemd/quorate.service"]) assert.equal(partOf(file), "product");
 });
 
 it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {
-  const { root, commit, report, fingerprints, release } = qualified(test);
+  const { root, commit, report, release } = qualified(test);
   const soak = stagesOf(root).find(({ name }) => name === "soak");
   delete report.stages.soak;
   assert.throws(release, /soak has not run/);
-  record(report, { ...soak, command: `${soak.command} ${soak.short}` }, fingerprints, passed);
-  assert.throws(release, /soak ran with other code/);
-  record(report, soak, fingerprints, { ...passed, hasSucceeded: false });
+  record(report, { ...soak, command: `${soak.command} ${soak.short}` }, "a1", passed);
+  assert.throws(release, /soak ran with another command/);
+  record(report, soak, "a1", { ...passed, hasSucceeded: false });
   assert.throws(release, /soak failed/);
-  record(report, soak, fingerprints, { ...passed, figures: [{ name: "size", unit: "MB", own: [2], previous: [1] }] });
-  assert.equal(report.stages.soak.runs, 2);
+  record(report, soak, "a1", { ...passed, figures: [{ name: "size", unit: "MB", own: [2], previous: [1] }] });
+  assert.equal(report.stages.soak.runs, 3);
   assert.throws(release, /size: 2 MB, previously 1/);
   commit("CHANGELOG.md", "## Unreleased\n\n- Regression in `size`: Node has grown.\n");
   release();

@@ -131,7 +131,7 @@ export class FileOwner {
 
   /** @throws MvccError "mvcc/no-space" if a copy for a peer would not fit, even in the place of all other files. */
   async checkSpaceForPeer(bytes: number): Promise<void> {
-    const takenBytes = rules.bytesOf([...this.#holders].filter(rules.isTemporaryFile));
+    const takenBytes = rules.bytesOf([...this.#holders].filter(rules.takesSpace));
     const shortage = findShortage("copy", bytes, ((await this.#ports.measureFreeBytes()) ?? Infinity) + takenBytes);
     if (shortage !== undefined) throw this.#noSpace(shortage);
   }

@@ -85,6 +85,19 @@ describe("copies", () => {
     expect(await after(0)).toBe("cancelled,held,refused");
   });
 
+  it.each(["rewrite", "compaction-rewrite"] as const)("for a peer take the space of a %s", async (kind) => {
+    const { owner, world, ask, after } = open(70);
+    await expect(owner.checkSpaceForPeer(bytes)).rejects.toMatchObject({ code: "mvcc/no-space" });
+    const cancel = (): void => {
+      world.freeMiB += 80;
+      release();
+    };
+    const release = owner.hold({ kind, bytes, cancel });
+    await owner.checkSpaceForPeer(bytes);
+    await ask("peer");
+    expect([await after(0), world.freeMiB]).toEqual(["held", 150]);
+  });
+
   it("are given up when something else fills the disk, a peer's last", async () => {
     const { owner, world, ask, after } = open();
     owner.written(await ask("backup"));

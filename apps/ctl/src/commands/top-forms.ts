@@ -55,11 +55,18 @@ function layOut(report: TopResponse, columns: number): string[] {
 /** Cells that do not fit continue on indented lines, so nothing is cut off. */
 function wrap(cells: readonly string[], columns: number): string[] {
   const whole = cells.join("  ");
-  if (whole.length <= columns) return [whole];
-  const pieces = (cells.at(-1) ?? "").match(new RegExp(`.{1,${columns - indent.length}}`, "gsu")) ?? [];
-  const rest = pieces.map((piece) => (indent + piece).trimEnd()).filter((line) => line !== "");
+  if (widthOf(whole) <= columns) return [whole];
+  const pieces = [indent];
+  for (const character of cells.at(-1) ?? "") {
+    if (widthOf(pieces.at(-1) + character) > columns) pieces.push(indent);
+    pieces.push(pieces.pop() + character);
+  }
+  const rest = pieces.map((piece) => piece.trimEnd()).filter((line) => line !== "");
   return [...wrap(cells.slice(0, -1), columns).map((line) => line.trimEnd()), ...rest];
 }
+
+/** East Asian characters take two columns. So do emoji, which have a length of two. */
+const widthOf = (text: string): number => text.replaceAll(/[\u2e80-\ud7a3\uf900-\uff60]/gu, "  ").length;
 
 function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Section[] {
   const rate = (count: bigint): number => Number(count) / Math.max(1, Number(windowUs) / 1e6);

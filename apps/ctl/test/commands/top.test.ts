@@ -87,6 +87,15 @@ describe("top", () => {
       expect(lines.map((line) => line.trim()).join("")).toContain(text);
   });
 
+  it("counts two columns for a Chinese character", () => {
+    const name = "配置服务注册中心".repeat(6);
+    const lines = topLines({ ...report, prefixes: [{ prefix: Buffer.from(name), load }] }, 40, 80);
+    expect(lines.filter((line) => /\p{Script=Han}/u.test(line)).map((line) => line.trim())).toEqual([
+      name.slice(0, 38),
+      name.slice(38),
+    ]);
+  });
+
   it("says what to do about etcd or an older member", async () => {
     const etcd = answering(() => refusal(12, "unknown service"));
     expect(await runFake(["top"], etcd)).toMatchObject({

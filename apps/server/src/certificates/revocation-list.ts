@@ -1,4 +1,4 @@
-import { readSavedText } from "@quorate/common";
+import { readCredentialText } from "@quorate/common/internal";
 
 const pemBlock = /-----BEGIN (X509 )?CRL-----([\s\S]*?)-----END \1?CRL-----/g;
 const Tag = { integer: 0x02, utcTime: 0x17, generalizedTime: 0x18, sequence: 0x30 } as const;
@@ -51,7 +51,7 @@ function addSerials(list: Uint8Array, revoked: Element, serials: Set<string>): v
 
 function listsIn(bytes: Uint8Array): readonly Uint8Array[] {
   if (bytes[0] === Tag.sequence) return [bytes];
-  const saved = readSavedText(bytes);
+  const saved = readCredentialText(bytes);
   const blocks = saved.kind === "text" ? [...saved.text.matchAll(pemBlock)] : [];
   if (blocks.length === 0) throw notAList();
   return blocks.map(([, , body = ""]) => Buffer.from(body, "base64"));

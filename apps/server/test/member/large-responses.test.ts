@@ -376,7 +376,7 @@ describe("a watch revision that is larger than its memory", () => {
 it("takes leases beyond their share while memory is plentiful", async () => {
   const { harness, world } = await begin();
   const refusals = async () => {
-    await harness.advance(200);
+    await harness.advance(500); // An idle member without peers checks its memory this often.
     const grants = Array.from({ length: 20 }, () => harness.begin("Lease/LeaseGrant", { TTL: 60n }));
     await harness.settle();
     return grants.filter(({ status }) => status?.code).length;

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogIndex, Term } from "@quorate/common";
 import { type Mvcc, type MvccOptions, type MvccPorts, openMvcc, type StoreCopy } from "@quorate/mvcc";
+import { ReadPool } from "@quorate/mvcc/internal";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { etcdCopy } from "../src/etcd-copy.js";
 
@@ -114,6 +115,19 @@ describe("a snapshot for etcd that is streamed", () => {
     expect((await store.scrub()).records).toBe(store.revision - 1);
     await vi.waitUntil(() => copies().length === 0, 20_000);
   });
+
+  it.each([1, 2])(
+    "makes an eviction end the reader threads only if it has the last of %i threads",
+    async (copyThreads) => {
+      const { store } = open({ copyThreads });
+      putMany(store, changes);
+      const stream = await store.stream(etcdCopy);
+      const endThreads = vi.spyOn(ReadPool.prototype, "endThreads");
+      store.evictCaches();
+      expect(endThreads).toHaveBeenCalledTimes(copyThreads === 1 ? 1 : 0);
+      await expect(digestOf(stream)).resolves.toHaveLength(64);
+    },
+  );
 
   it("is not cancelled for a peer whose copy would not fit", async () => {
     const { store } = open({ copyThreads: 1 }, { measureFreeBytes: async () => 1_000_000 });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { hashKvOf, openDatabaseFile, readMeta } from "@quorate/datadir";
 import { SnapshotResponse } from "@quorate/proto";
 import { Code, Metadata } from "@quorate/transport";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type Harness, memberId } from "../support/harness.js";
 import { harnesses } from "../support/harnesses.js";
 import { pathOf } from "../support/method-codec.js";
@@ -61,6 +61,16 @@ describe("Maintenance.Snapshot", () => {
     expect(readMeta(snapshot)).toMatchObject({ appliedIndex: index, appliedTerm: term });
     snapshot.close();
     await harness.stop();
+  });
+
+  it("answers too many requests when a peer has taken its thread, and succeeds when repeated", async () => {
+    const harness = await mustStart();
+    const cancelled = Object.assign(new Error("cancelled"), { code: "mvcc/copy-cancelled" });
+    vi.spyOn(harness.member.state.mvcc, "stream").mockRejectedValueOnce(cancelled);
+    const call = harness.stream(pathOf("Maintenance/Snapshot"), new Uint8Array(0));
+    await harness.advance(100);
+    expect(call.status).toEqual({ code: Code.Unknown, message: "etcdserver: too many requests" });
+    await fetch(harness);
   });
 
   it("refuses a format that it does not know", async () => {

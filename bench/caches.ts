@@ -1,6 +1,6 @@
 // node bench/caches.ts [--only "recent keys"] [--rounds N]
 // Runs the load that each cache of the store exists for, with the cache on and off, each in a process of its own.
-// Prints CPU time per operation (all threads) and peak anonymous memory, for the table in packages/mvcc/README.md.
+// Prints CPU time per operation (all threads) and peak anonymous memory.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

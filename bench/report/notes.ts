@@ -7,9 +7,9 @@ export const weakPoints = `## Known weak points
 - **A cold database on a network volume.** What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
-- **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes wait:
-  for up to 2 s with 8 kB values and three members on two cores. \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
-- **Memory is released slowly**, in steps. The last step can come more than 20 seconds after the load ends.
+- **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes can wait for seconds.
+  \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
+- **Memory is released slowly**, in steps that continue well after the load has ended.
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
@@ -28,17 +28,17 @@ export const designNotes = `## Design notes
 
 export const podsProfiles = `## What limits the pods workload
 
-Profiles from \`perf record\` and per-thread CPU times, with 50,000 pods unless stated, on two cores that the member shares with the client.
+These limits were found with \`perf record\` and per-thread CPU times, on two cores that the member shares with the client. Each prototype was compared with the build that it was made from.
 
 | step | design | remaining limit |
 | --- | --- | --- |
-| load | [paced checkpoints](../docs/decisions/0058-writes-on-rationed-disks.md); two prototypes below | CPU time, also on the volume. The client takes 40% of it, the store thread 24% (half of that in zstd), the main thread 19%, V8's helper threads 9% and the WAL thread 8%. With incompressible values, the volume's bandwidth; writes then pause during each checkpoint. |
-| bytes written | two prototypes below | With 150,000 pods the WAL takes 4.3 GB, and the compressed records 1.2 GB each in SQLite's log and in the database. Most of the rest is one index page for each updated key. An incompressible value is written three times, and by etcd twice. |
-| list | [reader threads and the preload](../docs/decisions/0059-reads-on-slow-disks.md) | CPU time: the reader threads take 2 s, two fifths of it in zstd, and the main thread 1.3 s. All of etcd takes 2 s. For incompressible values the threads spend about 20 µs a pod on reads of 4 KiB, copies and the checksum. After a reboot, the volume's bandwidth. Beyond the preload, or in a cgroup that cannot cache the file, its IOPS: about three reads for each incompressible pod. |
-| snapshot | streamed, and decompressed straight into etcd's pages | CPU time: the snapshot's thread takes 4 s, half of it in zstd, and the main thread 2.7 s, two fifths in SHA-256. etcd sends its file unchanged, in 4.5 s of CPU time. Checking the tables and computing the layout take 0.6 s before the first byte. |
-| compaction | [a rewrite of the file](../docs/decisions/0058-writes-on-rationed-disks.md) | Three passes read all values. With 1,100,000 pods the hash takes 27% of the time, finding the rows 15%, and copying and verifying them 58%. What stays is written once, so 700 MB of incompressible values need 5.3 s at 125 MiB/s. etcd only marks pages as free. |
-| new member | [the file itself is sent](../docs/decisions/0017-snapshots-between-members.md) | CPU time of both members. Verification takes a third to a half of the sender's, and SHA-256 and copies a quarter of the receiver's. |
-| write p99 during these steps | separate threads for reads and copies | Both cores are busy. After a reboot, V8's compiler takes another 1.2 s during the list. Beyond the preload, the main thread waits for the pages of each updated pod. |
+| load | [paced checkpoints](../docs/decisions/0058-writes-on-rationed-disks.md); two prototypes below | CPU time, also on the volume. The client takes the most, then the store thread with zstd, then the main thread. With incompressible values, the volume's bandwidth; writes then pause during each checkpoint. |
+| bytes written | two prototypes below | The WAL is not compressed and takes the most. The compressed records are written to SQLite's log and again to the database. Most of the rest is one index page for each updated key. An incompressible value is written three times, and by etcd twice. |
+| list | [reader threads and the preload](../docs/decisions/0059-reads-on-slow-disks.md) | CPU time of the reader threads, much of it in zstd, and of the main thread. For incompressible values the threads spend it on reads of 4 KiB, copies and the checksum. After a reboot, the volume's bandwidth. Beyond the preload, or in a cgroup that cannot cache the file, its IOPS: about three reads for each incompressible pod. |
+| snapshot | streamed, and decompressed straight into etcd's pages | CPU time, for zstd on the snapshot's thread and SHA-256 on the main thread. etcd sends its file unchanged. The tables are checked and the layout is computed before the first byte. |
+| compaction | [a rewrite of the file](../docs/decisions/0058-writes-on-rationed-disks.md) | Three passes read all values: to hash them, to find the rows, and to copy and verify those. What stays is written once, so a volume's bandwidth limits it. etcd only marks pages as free. |
+| new member | [the file itself is sent](../docs/decisions/0017-snapshots-between-members.md) | CPU time of both members, much of it for verification at the sender, and for SHA-256 and copies at the receiver. |
+| write p99 during these steps | separate threads for reads and copies | Both cores are busy. After a reboot, V8's compiler also runs during the list. Beyond the preload, the main thread waits for the pages of each updated pod. |
 
 | prototype | gain | why it is not in the product |
 | --- | --- | --- |

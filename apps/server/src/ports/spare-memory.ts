@@ -103,15 +103,18 @@ export function ownMemory(releaseCaches: () => void): MemoryView {
 }
 
 let collecting: Promise<unknown> | undefined;
+let collections = 0;
 
-/** Runs a full collection in steps. Callers share a running one, which V8 would otherwise finish in one long pause. */
+/** Runs a full collection in steps, which also shrinks the young generation. Node has no call for that. */
 export function collectAndShrink(): Promise<unknown> {
-  // Otherwise V8 shrinks the young generation only while less than a megabyte is allocated each second.
-  setFlagsFromString("--optimize-for-size");
-  // The only way to start a full collection that runs in steps, instead of stopping the thread.
-  collecting ??= measureMemory({ execution: "eager" }).finally(() => {
-    setFlagsFromString("--no-optimize-for-size");
+  // This resolves after the next full collection that begins. Its eager form would start one that does not shrink.
+  collecting ??= measureMemory().finally(() => {
     collecting = undefined;
   });
+  // With these flags, a large allocation in the old generation starts one. A new property name is allocated there.
+  const name = String(collections++).padEnd(300_000);
+  setFlagsFromString("--optimize-for-size --stress-incremental-marking");
+  Object.create(null)[name] = true;
+  setFlagsFromString("--no-optimize-for-size --no-stress-incremental-marking");
   return collecting;
 }

@@ -38,6 +38,8 @@ describe("discovery by another cluster", () => {
       await using two = await founder("two", registry);
       await using three = await founder("three", registry);
       for (const member of [one, two, three]) member.start();
+      // A member has no name in the list until it has published it, which it does before it serves.
+      await Promise.all([namesIn(one), namesIn(two)]);
       expect(await namesIn(three)).toEqual(["one", "three", "two"]);
       expect(await namesIn(one)).toEqual(["one", "three", "two"]);
 

@@ -16,6 +16,8 @@ export default defineConfig({
     // One file of each kind: what would be loaded later could not be, once the member that served the page is gone.
     rolldownOptions: { output: { codeSplitting: false } },
     modulePreload: false,
+    // The page and the script share the icon. Whichever Vite reached first would decide whether it is inlined.
+    assetsInlineLimit: 0,
     license: { fileName: "licenses.txt" },
   },
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },

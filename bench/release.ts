@@ -22,7 +22,7 @@ const loads = [
   { id: "range-100", name: "range of 100 keys", members: 1, load: { op: "range", span: 100, n: 30_000, ...eight } },
   {
     id: "cluster-put",
-    name: "three members: put",
+    name: "three members: put at a follower",
     members: 3,
     load: { op: "put", n: 120_000, ...many, connections: 6 },
   },
@@ -48,8 +48,22 @@ function cpuTimeOf(server: Server): CpuTime {
   return { totalUs: Object.values(threads).reduce((sum, us) => sum + us, 0), mainUs: threads.main ?? 0 };
 }
 
+/**
+ * One member of a cluster takes all its requests. Otherwise two could run 5,000 entries ahead of a third
+ * that gets no CPU time, which then refuses writes, as etcd does.
+ */
+async function followerPortOf({ ports }: Server): Promise<number | undefined> {
+  for (const port of ports) {
+    const response = await fetch(`http://127.0.0.1:${port}/v3/maintenance/status`, { method: "POST", body: "{}" });
+    const { header, leader } = (await response.json()) as { header: { member_id: string }; leader: string };
+    if (header.member_id !== leader) return port;
+  }
+  return ports[0];
+}
+
 async function runOnAll(servers: readonly Server[], load: object): Promise<void> {
-  const results = await Promise.all(servers.map(({ ports }) => runLoad({ ...load, ports })));
+  const ports = await Promise.all(servers.map(followerPortOf));
+  const results = await Promise.all(ports.map((port) => runLoad({ ...load, ports: [port] })));
   const failed = servers.flatMap(({ binary }, i) =>
     results[i].errors > 0 ? [`${results[i].errors} at ${binary}`] : [],
   );

@@ -35,7 +35,8 @@ export function buildEtcd(release: string, directory: string, { replaces = false
   const source = mkdtempSync(join(tmpdir(), "etcd-source-"));
   try {
     const required = ["server", "etcdctl", "etcdutl"].map((name) => `require go.etcd.io/etcd/${name}/v3 v${release}\n`);
-    writeFileSync(join(source, "go.mod"), `module etcd\n\n${required.join("")}`);
+    // Without a `go` line, Go picks newer dependencies than etcd names, and 3.5.37 does not compile with those.
+    writeFileSync(join(source, "go.mod"), `module etcd\n\ngo 1.21\n\n${required.join("")}`);
     writeFileSync(join(source, "main.go"), serverMain);
     for (const [name, path] of missing) {
       console.log(`building ${name} ${release}`);

@@ -40,10 +40,7 @@ export function makeReport() {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
     "bench/RESULTS.md": makeFullResults(data),
-    "docs/sizing.md": fillSizing(
-      read("docs/sizing.md"),
-      ...["pods-limited", "pods-30gb"].map((name) => [1, 2, 3].map((run) => results(`${name}-${run}`))),
-    ),
+    "docs/sizing.md": fillSizing(read("docs/sizing.md"), results("pods-limited"), results("pods-30gb")),
     "README.md": fillReadme(read("README.md"), { ...data, plane: results("control-plane-three"), pods: data.pods[0] }),
   };
 }

@@ -1,5 +1,5 @@
 // The table of large data sets in docs/sizing.md, from runs of `pnpm bench pods --limited --backup`.
-import { markdownTable, median } from "../table.mjs";
+import { markdownTable } from "../table.mjs";
 import { type PodsResult, shown } from "./pods.ts";
 import { replaceBetween } from "./readme.ts";
 
@@ -16,34 +16,28 @@ const rows: readonly (readonly [figure: string, title: string, unit: string])[] 
   ["listP99Ms", "write p99 during the list", "ms"],
   ["compactP99Ms", "write p99 during the compaction", "ms"],
   ["peakMB", "peak anonymous memory", "MB"],
-  ["failed", "failed requests, all runs", ""],
-  ["killed", "processes killed by the kernel, all runs", ""],
+  ["failed", "failed requests", ""],
+  ["killed", "processes killed by the kernel", ""],
 ];
 
 const gigabytesOf = ({ shape }: PodsResult): number => (2 * shape.pods * shape.podBytes) / 1e9;
 
-type Runs = readonly [PodsResult, ...PodsResult[]];
+const figureOf = ({ figures }: PodsResult, figure: string): number => figures.quorate[figure] ?? Number.NaN;
 
-/** The median, or the sum of a count. */
-function summaryOf(runs: Runs, figure: string, unit: string): number {
-  const values = runs.map(({ figures }) => figures.quorate[figure] ?? Number.NaN);
-  return unit === "" ? values.reduce((sum, value) => sum + value) : median(values);
-}
-
-export function fillSizing(text: string, small: Runs, large: Runs): string {
-  const perGigabyte = (runs: Runs, figure: string): number => summaryOf(runs, figure, "s") / gigabytesOf(runs[0]);
+export function fillSizing(text: string, small: PodsResult, large: PodsResult): string {
+  const perGigabyte = (run: PodsResult, figure: string): number => figureOf(run, figure) / gigabytesOf(run);
   const lines = rows.map(([figure, title, unit]) => [
     title,
-    ...[small, large].map((runs) => shown(summaryOf(runs, figure, unit), unit)),
+    ...[small, large].map((run) => shown(figureOf(run, figure), unit)),
     unit === "s" && figure !== "restartSeconds"
       ? (perGigabyte(large, figure) / perGigabyte(small, figure)).toFixed(2)
       : "",
   ]);
   const sizes = [small, large].map(
-    ([result]) => `${result.shape.pods.toLocaleString("en")} pods, ${shown(gigabytesOf(result), "GB")}`,
+    (result) => `${result.shape.pods.toLocaleString("en")} pods, ${shown(gigabytesOf(result), "GB")}`,
   );
-  const { version, date, machine, shape } = large.at(-1) as PodsResult;
-  const method = `Medians of ${large.length} runs of \`pnpm bench pods --limited --backup --phases ${shape.phases.join()} --pods N\`: Quorate ${version}, last on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`;
+  const { version, date, machine, shape } = large;
+  const method = `One run each of \`pnpm bench pods --limited --backup --phases ${shape.phases.join()} --pods N\`: Quorate ${version} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`;
   const table = markdownTable(["step", ...sizes, "time per GB, large over small"], lines);
   return replaceBetween(text, "large data sets", `${table}\n\n${method}\n`);
 }

@@ -136,7 +136,8 @@ async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Re
     await rejects(ask, { code: "ENOTFOUND" });
   });
   await checks.check("a record ends with its lease", async () => {
-    const [, lease = ""] = /^lease (\w+) granted/.exec(await quoratectl(cluster, "lease", "grant", "2")) ?? [];
+    // The lease must outlast the start of the next command, which takes seconds on a busy machine.
+    const [, lease = ""] = /^lease (\w+) granted/.exec(await quoratectl(cluster, "lease", "grant", "15")) ?? [];
     await put(cluster, { [changing]: { host: "10.0.2.1" } }, lease);
     deepStrictEqual(await ask(), ["10.0.2.1"]);
     await until("the end of the record", () =>

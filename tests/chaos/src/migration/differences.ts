@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { connect } from "node:http2";
@@ -47,7 +47,6 @@ export async function differences(cluster: MixedCluster, _seed: number, director
   await cluster.swap(cluster.one("etcd"));
   await cluster.swap(cluster.one("etcd"));
   const [etcd, quorate] = [cluster.one("etcd"), cluster.one("quorate")];
-  await cluster.lead(quorate);
   await backUp(cluster, quorate);
   await cluster.lead(etcd);
   await judgeLearner(cluster, await addUpdatedLearner(cluster, etcd), etcd);
@@ -234,9 +233,14 @@ async function prepare(client: Client): Promise<bigint> {
   return revision - 1n;
 }
 
+/** Only a leader that runs Quorate uploads. etcd 3.4 has no pre-vote, and can take the lead on a busy machine. */
 async function backUp(cluster: MixedCluster, member: ChaosMember): Promise<void> {
-  const { code, output } = await cluster.control(member, "backup", "now");
-  equal(code, 0, output);
+  for (let attempt = 1; ; attempt++) {
+    await cluster.lead(member);
+    const { code, output } = await cluster.control(member, "backup", "now");
+    if (code === 0) return;
+    ok(attempt < 3 && (await cluster.chaos.leader()) !== member, output);
+  }
 }
 
 /** The log alone must lead from the first base to the present state, and to the next base with its users and leases. */

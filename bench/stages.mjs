@@ -258,7 +258,7 @@ const stages = [
   { name: "large", open: plain, prepare: startLarge, run: runRows },
   commandStage("command", "command-put", ({ binary }) => commandOf(binary)),
   commandStage("single-file", "command-single", singleFileOf),
-  { name: "allocations", isOwn: true, open: serverWithProbe, prepare: startSmall, run: allocations },
+  { name: "allocations", isOwn: true, open: () => serverWithProbe(), prepare: startSmall, run: allocations },
   ...goStages,
 ];
 

@@ -11,7 +11,7 @@ export const weakPoints = `## Known weak points
   \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
 - **Memory is released slowly**, in steps that continue well after the load has ended.
 - **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
-  The start figures assume a [warm V8 code cache](../bench/README.md#variance-and-warm-up).
+  A [V8 code cache](../bench/README.md#variance-and-warm-up) shortens restarts.
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
 - **Catch-up.** While a member catches up, p99 put latency at the leader rises; \`node bench/catch-up.mjs\` measures by how much.`;
 

@@ -2,15 +2,15 @@
 
 export const weakPoints = `## Known weak points
 
-- **Large data sets.** A warm list, a snapshot and, on a local disk, a compaction [take longer than in etcd](#with-gigabytes-of-kubernetes-pods). With incompressible values
-  a compaction takes several times as long, and each value is written to disk three times instead of twice.
-- **A cold database on a network volume.** What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
+- **Large data sets.** Adding a member [takes longer than in etcd](#with-gigabytes-of-kubernetes-pods), and so can a snapshot or a list of a cached file. With incompressible values
+  a compaction or a defragmentation takes several times as long, and each value is written to disk three times instead of twice.
+- **A cold database on a network volume.** On slow cores, writes can wait for seconds beside a list just after a reboot. What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes can wait for seconds.
   \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
 - **Memory is released slowly**, in steps that continue well after the load has ended.
-- **Start costs.** etcd uses less CPU time to start and less memory when empty, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
+- **Start costs.** An empty etcd starts sooner, with far less CPU time and memory, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   A [V8 code cache](../bench/README.md#variance-and-warm-up) shortens restarts.
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.
 - **Catch-up.** While a member catches up, p99 put latency at the leader rises; \`node bench/catch-up.mjs\` measures by how much.`;

@@ -76,11 +76,11 @@ One member holds ${dataOf(local[0])}, loaded through the official Go client. Dur
 ${tableOf(local, kindsOfValues, localSteps)}
 
 With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
-After the reboot both read their whole file into the page cache.
+After the reboot both read their whole file into the page cache: etcd before it serves, and Quorate during the list.
 
 ${tableOf(onVolume, kindsOfValues, volumeSteps)}
 
-This machine evicts idle pages, which slows etcd's larger file most. [All results](../bench/RESULTS.md#targets-of-the-pods-workload) has each side's disk reads, profiles, small pods and three members.
+This machine evicts idle pages, which slows the reads of a large file: compare the times together with the disk reads. [All results](../bench/RESULTS.md#targets-of-the-pods-workload) has those, profiles, small pods and three members.
 The [sizing guide](sizing.md#large-data-sets) has 30 GB in 1 GiB of memory.`;
 }
 

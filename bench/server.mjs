@@ -95,6 +95,8 @@ class Process {
   /** Resident memory in megabytes (of 10^6 bytes). `RssAnon` is the part that no other process shares and no file backs. */
   memory(kind = "VmRSS") {
     const line = new RegExp(`${kind}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${this.child.pid}/status`, "utf8"));
+    // A process that is exiting has no such line. Only one that was told to end may be in that state.
+    if (line === null && this.isWantedToEnd) return 0;
     return (Number(line[1]) * 1024) / 1e6;
   }
 

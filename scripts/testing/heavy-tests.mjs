@@ -7,13 +7,15 @@
  */
 export const heavyTests = {
   "apps/console": ["quote", "command"],
-  "apps/ctl": ["process/launcher"],
+  "apps/ctl": ["process/launcher", "commands/{top,get-and-del}", "offline/{backup,offline}"],
   "apps/server": [
-    "cluster/!(replication|reads|members)",
+    "cluster/!(replication)",
     "features/{backup,integrity,usage}/*",
-    "member/{large-reads,postponed-watchers,fairness,histories}",
+    "member/{large-reads,postponed-watchers,fairness,histories,bad-input,watch,auth,leases}",
+    "process/{npm-start,credentials,real-process}",
+    "threads/{thread-failure,own-reads}",
     "embed/member",
-    "start/plan",
+    "start/{plan,adopt-received,etcd-directory,damaged-database}",
     "core/snapshot/snapshot-receiver",
   ],
   "packages/client": ["async/every-method"],
@@ -21,11 +23,13 @@ export const heavyTests = {
   "packages/mvcc": [
     "**/{defragment-online,defragment-size,compaction-rewrite,rewrite-turns,live-backup,install,mount-point}",
     "**/{usage,piece-scan,lost-writes,large-write,block-file,search,thread-body,locks,page-walk,write-back}",
+    "{compaction,corruption}",
   ],
-  "packages/replica": ["{operations,snapshots,network,adoption}"],
-  "packages/transport": ["http2/splits", "http/framing", "listener/scheduled-input"],
+  "packages/replica": ["{operations,snapshots,network,adoption,requests,divergence,simulation,membership,mistakes}"],
+  "packages/transport": ["http2/splits", "http/framing", "listener/scheduled-input", "calls/call-channel"],
+  "packages/wal": ["{threaded-wal,directory-lock}"],
   "tests/certificates": ["{programs,roles}"],
-  "tests/compat": ["process/{stored-data,start-and-stop}"],
+  "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay"],
   "tests/released": ["programs"],
   "tests/sim": ["{starts,limits,run-plan}"],
 };

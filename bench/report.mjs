@@ -8,7 +8,6 @@ import { scenarios } from "./control-plane/scenarios.ts";
 import { makeChart } from "./report/chart.ts";
 import { makeFullResults } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
-import { fillSizing } from "./report/pods-sizing.ts";
 import { fillReadme } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
 
@@ -40,7 +39,6 @@ export function makeReport() {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
     "bench/RESULTS.md": makeFullResults(data),
-    "docs/sizing.md": fillSizing(read("docs/sizing.md"), results("pods-limited"), results("pods-30gb")),
     "README.md": fillReadme(read("README.md"), { ...data, plane: results("control-plane-three"), pods: data.pods[0] }),
   };
 }

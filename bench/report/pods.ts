@@ -80,8 +80,7 @@ After the reboot both read their whole file into the page cache: etcd before it 
 
 ${tableOf(onVolume, kindsOfValues, volumeSteps)}
 
-This machine evicts idle pages, which slows the reads of a large file: compare the times together with the disk reads. [All results](../bench/RESULTS.md#targets-of-the-pods-workload) has those, profiles, small pods and three members.
-The [sizing guide](sizing.md#large-data-sets) has 30 GB in 1 GiB of memory.`;
+This machine evicts idle pages, which slows the reads of a large file: compare the times together with the disk reads. [All results](../bench/RESULTS.md#targets-of-the-pods-workload) has those, profiles, small pods and three members.`;
 }
 
 function titleOf({ shape }: PodsResult): string {

@@ -40,7 +40,7 @@ export function fillReadme(text: string, { plane, goClient, failover, pods }: He
 }
 
 /** Replaces the generated part of a page, which lies between two comments with its name. */
-export function replaceBetween(text: string, name: string, generated: string): string {
+function replaceBetween(text: string, name: string, generated: string): string {
   const [begin, end] = [`<!-- ${name}: made by pnpm bench:report -->`, `<!-- ${name}: end -->`];
   const [from, to] = [text.indexOf(begin), text.indexOf(end)];
   if (from < 0 || to < from) throw new Error(`the page has no place for the table: ${begin} and ${end}`);

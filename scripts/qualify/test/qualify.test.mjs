@@ -133,8 +133,8 @@ it("a process in another group ends with its stage", {
 
 it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
   const stages = stagesOf(project);
-  // Runs under a memory limit take too long, and a full run supersedes the partial ones.
-  const exempt = /^(pods-30gb|pods-limited|go-client|headline|qualification)/;
+  // A full run supersedes the partial ones.
+  const exempt = /^(go-client|headline|qualification)/;
   const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
   assert.deepEqual(
     files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),

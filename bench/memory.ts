@@ -1,5 +1,5 @@
 // node bench/memory.ts [--keys 100000,1000000,10000000] [--limits 256,1024,0] [--seconds 5] [--data DIRECTORY]
-// Prints the table of docs/sizing.md: the peak anonymous memory of one member in a cgroup of each limit (MiB; 0 for none; the others need root).
+// Prints the peak anonymous memory of one member in a cgroup of each limit (MiB; 0 for none; the others need root).
 // Each data set is built once, and kept for later runs if --data names a directory.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

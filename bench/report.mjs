@@ -1,6 +1,6 @@
 // pnpm bench:report [--check]
 //
-// Makes docs/performance.md, its chart, bench/RESULTS.md and the tables in README.md and docs/sizing.md from the JSON in bench/results. `--check` changes nothing and ends
+// Makes docs/performance.md, its chart, bench/RESULTS.md and the table in README.md from the JSON in bench/results. `--check` changes nothing and ends
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -15,10 +15,13 @@ sh scripts/setup.sh
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 export PATH="$PWD/node_modules/.bin:$PATH"
+# The build has type-checked the source of every other package. The heavy run checks their tests too.
+unbuilt="--filter=@quorate/console --filter=@quorate/tests-console --filter=@quorate/tests-released"
 # A failing step does not hide what the next ones say.
 for step in $steps; do
   echo "=== $step"
-  node scripts/testing/run-step.mjs pnpm run "$step" || echo "FAILED: pnpm run $step"
+  [ "$step $QUORATE_HEAVY" != "check skip" ] || step="check $unbuilt"
+  node scripts/testing/run-step.mjs pnpm run $step || echo "FAILED: pnpm run $step"
 done 2>&1 | tee "$log"
 set -- $(node scripts/ci/count-results.mjs "$log")
 # A step such as the linter fails without counting any test.

@@ -17,7 +17,9 @@ const needsOwnProcess = /vi\.(mock|resetModules|stubGlobal)\(|setGlobal|memoryUs
 function skippedHeavyFiles() {
   if (process.env.QUORATE_HEAVY !== "skip") return [];
   const directory = process.cwd().split("/").slice(-2).join("/");
-  return (heavyTests[directory] ?? []).map((pattern) => `test/${pattern}.test.{ts,mjs}`);
+  // A library's README examples run in processes of their own.
+  const examples = directory.startsWith("packages/") ? ["readme"] : [];
+  return [...(heavyTests[directory] ?? []), ...examples].map((pattern) => `test/${pattern}.test.{ts,mjs}`);
 }
 
 /** @param {RegExp} pattern */

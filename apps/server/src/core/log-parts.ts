@@ -88,7 +88,6 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       proposals,
       writes: served.writes,
       forwarded,
-      spaceAlarm,
       leaseExpiry,
       publishMember,
       clusterVersion,

@@ -16,7 +16,6 @@ import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
-import type { SpaceAlarm } from "./propose/space-alarm.js";
 import type { WriteQueue } from "./propose/write-queue.js";
 import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
@@ -38,7 +37,6 @@ type MilestoneParts = Readonly<{
   proposals: Proposals;
   writes: WriteQueue;
   forwarded: ForwardedProposals;
-  spaceAlarm: SpaceAlarm;
   leaseExpiry: LeaseExpiry;
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
@@ -126,10 +124,9 @@ export class Milestones {
 
   /** The parts that wait for entries to be applied go on. */
   #goOn(): void {
-    const { progress, gate, leaseExpiry, spaceAlarm, clusterVersion, publishMember, report } = this.#parts;
+    const { progress, gate, leaseExpiry, clusterVersion, publishMember, report } = this.#parts;
     this.#lookWhetherUpToDate();
     leaseExpiry.applied();
-    spaceAlarm.applied();
     clusterVersion.applied();
     publishMember.applied();
     gate.applied();

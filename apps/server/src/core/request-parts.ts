@@ -68,7 +68,7 @@ export function openRequestParts(
     options,
     ports,
   );
-  const spaceAlarm = new SpaceAlarm({ state, proposals }, options.store, ports);
+  const spaceAlarm = new SpaceAlarm({ state, proposals }, { ...options.store, ...options.limits }, ports);
 
   const changeMembers = new ChangeMembers(
     { state, proposals, requests, others: kernel.others },

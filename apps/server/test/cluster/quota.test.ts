@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { AlarmType } from "@quorate/proto";
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { DataGenerator } from "@quorate/tests-data";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
@@ -25,4 +25,35 @@ it("a member that catches up with compressible values raises no alarm over data 
   await harness.must(behind, "KV/Put", { key: "after", value: "catching up" });
   await harness.level();
   expect(harness.member(leader).state.alarms.isActive(AlarmType.NOSPACE)).toBe(false);
+});
+
+const smallQuota = { options: { quotaBytes: 150_000, quotaShown: 150_000 } };
+const tooLarge = { key: "k", value: new DataGenerator(1).token(200_000) };
+const noSpace = { error: { code: 8, message: "etcdserver: mvcc: database space exceeded" } };
+
+it("raises the alarm again after it was cleared in the batch that raised it", async () => {
+  const harness = await mustStart({ ...smallQuota, members: 1 });
+  const memberID = await harness.led();
+  const alarm = { memberID, alarm: AlarmType.NOSPACE };
+  for (let round = 0; round < 2; round++) {
+    harness.begin(memberID, "KV/Put", tooLarge);
+    const cleared = await harness.must(memberID, "Maintenance/Alarm", { action: AlarmAction.DEACTIVATE, ...alarm });
+    expect(cleared).toMatchObject({ alarms: [alarm] });
+  }
+});
+
+it("raises the alarm again after its proposal was lost with the leader", async () => {
+  const harness = await mustStart(smallQuota);
+  const leader = await harness.led();
+  const memberID = harness.founders.find((id) => id !== leader) as MemberId;
+  harness.cluster.pause(leader);
+  expect(await harness.ask(memberID, "KV/Put", tooLarge)).toEqual(noSpace);
+  await harness.cluster.advance(100);
+  harness.cluster.crash(leader, "process");
+  await harness.cluster.advance(10_000);
+  expect(await harness.must(memberID, "Maintenance/Alarm", {})).toMatchObject({ alarms: [] });
+
+  expect(await harness.ask(memberID, "KV/Put", tooLarge)).toEqual(noSpace);
+  const alarms = [{ memberID, alarm: AlarmType.NOSPACE }];
+  expect(await harness.must(memberID, "Maintenance/Alarm", {})).toMatchObject({ alarms });
 });

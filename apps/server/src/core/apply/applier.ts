@@ -307,7 +307,10 @@ export class Applier {
     if (isAuthField(view.field)) {
       watches.rightsChanged();
       logAuthChange(this.#ports.logger, entry.data, view);
-    } else if (view.field === EntryField.alarm) this.#alarmLog.applied(state.alarms);
+    } else if (view.field === EntryField.alarm) {
+      this.#alarmLog.applied(state.alarms);
+      spaceAlarm.applied();
+    }
     if (!isAwaited) return;
     const { reply } = outcome;
     if (isOverQuota) {

@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/common";
+import type { Clock, Logger } from "@quorate/common";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Proposals } from "./proposals.js";
@@ -11,31 +11,36 @@ export class SpaceAlarm {
   readonly #state: MemberState;
   readonly #proposals: Proposals;
   readonly #quotaBytes: number | undefined;
+  readonly #timeoutMs: number;
+  readonly #clock: Clock;
   readonly #logger: Logger;
-  /** The alarm is on its way through the log: it need not be raised once more. */
-  #isProposed = false;
+  /** The alarm is not proposed again until it is applied, or until this time, when its proposal counts as lost. */
+  #pendingUntilMs = -Infinity;
 
   constructor(
     parts: { state: MemberState; proposals: Proposals },
-    options: { quotaBytes: number | undefined },
-    ports: { logger: Logger },
+    options: { quotaBytes: number | undefined; requestTimeoutMs: number },
+    ports: { clock: Clock; logger: Logger },
   ) {
     this.#state = parts.state;
     this.#proposals = parts.proposals;
     this.#quotaBytes = options.quotaBytes;
+    this.#timeoutMs = options.requestTimeoutMs;
+    this.#clock = ports.clock;
     this.#logger = ports.logger;
   }
 
   raise(): void {
-    if (this.#isProposed) return;
-    this.#isProposed = true;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#pendingUntilMs) return;
+    this.#pendingUntilMs = nowMs + this.#timeoutMs;
     this.#logger.warn("message exceeded backend quota; raising alarm", { "quota-size-bytes": this.#quotaBytes });
     const alarm = { action: AlarmAction.ACTIVATE, memberID: this.#state.member, alarm: AlarmType.NOSPACE };
     this.#proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
   }
 
-  /** Entries have been applied, the alarm perhaps among them. */
+  /** Called after each alarm entry, because the next entry of the same batch may clear the alarm. */
   applied(): void {
-    if (this.#isProposed && this.#state.alarms.isActive(AlarmType.NOSPACE)) this.#isProposed = false;
+    if (this.#state.alarms.isActive(AlarmType.NOSPACE)) this.#pendingUntilMs = -Infinity;
   }
 }

@@ -6,7 +6,7 @@ import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loo
 import { finish } from "../finish.js";
 import { releasedBinaryOrSkip } from "./build-release.js";
 
-const release = process.argv[2] ?? "6d452fd6";
+const release = process.argv[2] ?? "9179f576";
 const seed = Number(process.env.SEED ?? 1);
 
 finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));

@@ -81,7 +81,7 @@ After the reboot both read their whole file into the page cache: etcd before it 
 ${tableOf(onVolume, kindsOfValues, volumeSteps)}
 
 This machine evicts idle pages, which slows the reads of a large file: compare the times together with the disk reads. Two runs on the volume can differ by a factor of two, and by more in p99.
-[All results](../bench/RESULTS.md#targets-of-the-pods-workload) has those, profiles, small pods and three members.`;
+[All results](../bench/RESULTS.md#targets-of-the-pods-workload) has the disk reads, profiles, small pods and three members.`;
 }
 
 function titleOf({ shape }: PodsResult): string {

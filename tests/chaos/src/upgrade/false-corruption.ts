@@ -8,7 +8,6 @@ import { releasedBinaryOrSkip } from "./build-release.js";
 const released = releasedBinaryOrSkip("a478c781", "the upgrade after a false report of corruption");
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const services = { key: base64("service/"), range_end: base64("service0") };
-const within = { withinMs: 90_000 };
 
 type Reply = Readonly<{ ID?: string; hash?: number; kvs?: readonly Readonly<{ value: string; lease: string }>[] }>;
 
@@ -19,8 +18,21 @@ async function call(member: MemberProcess, path: string, body: object): Promise<
   return (await response.json()) as Reply;
 }
 
+/** This test expects corruption reports and exits, so the harness does not show them. A timeout has to. */
+function stateOf(member: MemberProcess): string {
+  const state = member.isRunning ? "is running" : `has exited with ${JSON.stringify(member.unexpectedExit)}`;
+  const lines = member.log.trimEnd().split("\n").slice(-30);
+  // The CI summary cuts long lines.
+  const log = lines.map((line) => line.replace(/"ts":"[^"]*","caller":"[^"]*",/, "")).join("\n");
+  return `${member.name} ${state}. Its log ends with:\n${log}\n`;
+}
+
+function waitFor<T>(member: MemberProcess, what: string, check: () => T | false | Promise<T | false>): Promise<T> {
+  return until(() => `${what}. ${stateOf(member)}`, check);
+}
+
 const mustCall = (member: MemberProcess, path: string, body: object): Promise<Reply> =>
-  until(`${member.name} responds to ${path}`, () => call(member, path, body), within);
+  waitFor(member, `a response to ${path}`, () => call(member, path, body));
 
 function registration(index: number): string {
   const endpoints = Array.from({ length: 60 }, (_, n) => ({
@@ -35,7 +47,7 @@ function registration(index: number): string {
 async function waitForFormat2(members: readonly MemberProcess[]): Promise<void> {
   for (const member of members) {
     const metrics = async () => await (await fetch(`${member.clientUrl}/metrics?quorate`)).text();
-    await until("data format 2", async () => /^quorate_mvcc_converted 1/m.test(await metrics()), within);
+    await waitFor(member, "data format 2", async () => /^quorate_mvcc_converted 1/m.test(await metrics()));
   }
 }
 
@@ -55,7 +67,7 @@ async function stopByReading(members: readonly MemberProcess[]): Promise<void> {
     await Promise.all(members.map((member) => assert.rejects(read(member))));
     if (repairs === 4) return;
     for (const member of members) {
-      await until(`repair ${repairs} of ${member.name}`, () => repairsOf(member) >= repairs, within);
+      await waitFor(member, `repair ${repairs}`, () => repairsOf(member) >= repairs);
     }
   }
 }
@@ -73,8 +85,8 @@ for (const size of [1, 3]) {
     }
     await stopByReading(members);
     for (const member of members) {
-      await until(`${member.name} stops`, () => !member.isRunning, within);
-      await until("its reason", () => member.log.includes("recover/repeated-repairs"));
+      await waitFor(member, "the exit", () => !member.isRunning);
+      await waitFor(member, "the reason for the exit", () => member.log.includes("recover/repeated-repairs"));
     }
 
     const logged = members.map((member) => member.log.length);

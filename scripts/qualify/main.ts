@@ -8,7 +8,7 @@ import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previou
 import { defects } from "./defects.ts";
 import { checksumOf, fingerprintOf } from "./fingerprint.ts";
 import { figureText } from "./regressions.ts";
-import { problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
+import { pendingStages, problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
 import { runBatch } from "./run-batch.ts";
 import { type Stage, stagesOf } from "./stages.ts";
 
@@ -78,7 +78,7 @@ async function qualify({
       if (line !== "") console.log(`    ${line}`);
   };
 
-  const pending = isStatus ? [] : chosen.filter((stage) => isAgain || problem(stage));
+  const pending = isStatus ? [] : pendingStages(root, report, chosen, isAgain);
   for (const stage of chosen) if (!pending.includes(stage)) show(stage);
   if (pending.length > 0) {
     if (!isShort) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.

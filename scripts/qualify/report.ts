@@ -56,6 +56,11 @@ export function problemOf(root: string, report: Report, stage: Stage): string | 
   return `found regressions that the changelog does not explain (${worse.map(figureText).join("; ")})`;
 }
 
+/** The chosen stages that a run has to execute: those that have not passed, or all of them with `--again`. */
+export function pendingStages(root: string, report: Report, chosen: readonly Stage[], isAgain: boolean): Stage[] {
+  return chosen.filter((stage) => isAgain || problemOf(root, report, stage) !== undefined);
+}
+
 /** Call it on the tree that has the release's version. @throws unless all stages have passed for it. */
 export function requireQualification(root: string, version: string): Report {
   const refuse = (reason: string) => new Error(`${reason}\nRun: npm run qualify -- ${version}`);

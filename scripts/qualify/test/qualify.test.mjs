@@ -10,7 +10,7 @@ import { cloneCandidate, previousRelease } from "../candidate.ts";
 import { filesToPlantIn } from "../defects.ts";
 import { fingerprintOf, partOf } from "../fingerprint.ts";
 import { unexplainedRegressions } from "../regressions.ts";
-import { record, requireQualification, writeReport } from "../report.ts";
+import { pendingStages, record, requireQualification, writeReport } from "../report.ts";
 import { runBatch } from "../run-batch.ts";
 import { sectionOutcome, stagesOf } from "../stages.ts";
 
@@ -82,6 +82,17 @@ it("a stage that is missing, failed, shortened or slower prevents the release", 
   assert.throws(release, /size: 2 MB, previously 1/);
   commit("CHANGELOG.md", "## Unreleased\n\n- Regression in `size`: Node has grown.\n");
   release();
+});
+
+it("a passed stage runs only with --again, and a failed repetition revokes its pass", (test) => {
+  const { root, report, release } = qualified(test);
+  const chosen = stagesOf(root).filter(({ name }) => name.startsWith("ci/"));
+  const pending = (isAgain) => pendingStages(root, report, chosen, isAgain).map(({ name }) => name);
+  assert.deepEqual(pending(false), []);
+  assert.deepEqual(pending(true), ["ci/quick", "ci/long"]);
+  record(report, chosen[1], "a2", { ...passed, hasSucceeded: false });
+  assert.deepEqual(pending(false), ["ci/long"]);
+  assert.throws(release, /ci\/long failed/);
 });
 
 it("a regression exceeds a tenth and the noise, and needs a reason under its own release", () => {

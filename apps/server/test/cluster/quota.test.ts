@@ -31,6 +31,19 @@ const smallQuota = { options: { quotaBytes: 150_000, quotaShown: 150_000 } };
 const tooLarge = { key: "k", value: new DataGenerator(1).token(200_000) };
 const noSpace = { error: { code: 8, message: "etcdserver: mvcc: database space exceeded" } };
 
+it("proposes one alarm for all the writes that it refuses before the alarm is applied", async () => {
+  const harness = await mustStart({ ...smallQuota, members: 1 });
+  const member = await harness.led();
+  await harness.level();
+  const lastIndex = async () => Number((await harness.must(member, "Maintenance/Status", {})).raftIndex);
+  const before = await lastIndex();
+  for (let write = 0; write < 4; write++) harness.begin(member, "KV/Put", tooLarge);
+  expect(await harness.ask(member, "KV/Put", tooLarge)).toEqual(noSpace);
+  await harness.cluster.advance(1000);
+  expect(harness.member(member).state.alarms.isActive(AlarmType.NOSPACE)).toBe(true);
+  expect((await lastIndex()) - before).toBe(1);
+});
+
 it("raises the alarm again after it was cleared in the batch that raised it", async () => {
   const harness = await mustStart({ ...smallQuota, members: 1 });
   const memberID = await harness.led();

@@ -19,16 +19,18 @@ async function call(member: MemberProcess, path: string, body: object): Promise<
 }
 
 /** This test expects corruption reports and exits, so the harness does not show them. A timeout has to. */
-function stateOf(member: MemberProcess): string {
-  const state = member.isRunning ? "is running" : `has exited with ${JSON.stringify(member.unexpectedExit)}`;
+async function stateOf(member: MemberProcess): Promise<string> {
+  const state = member.isRunning ? "is running" : `has exited with ${JSON.stringify(await member.exit)}`;
   const lines = member.log.trimEnd().split("\n").slice(-30);
   // The CI summary cuts long lines.
   const log = lines.map((line) => line.replace(/"ts":"[^"]*","caller":"[^"]*",/, "")).join("\n");
-  return `${member.name} ${state}. Its log ends with:\n${log}\n`;
+  return `${member.name} ${state}. Its log ends with:\n${log}`;
 }
 
 function waitFor<T>(member: MemberProcess, what: string, check: () => T | false | Promise<T | false>): Promise<T> {
-  return until(() => `${what}. ${stateOf(member)}`, check);
+  return until(what, check).catch(async (cause: Error) => {
+    throw new Error(`${cause.message}. ${await stateOf(member)}`, { cause });
+  });
 }
 
 const mustCall = (member: MemberProcess, path: string, body: object): Promise<Reply> =>

@@ -136,12 +136,14 @@ export const realRemedies: Remedies = {
   "clocks-apart": async (kind) => {
     const [, host] = await launchHosts(2);
     const skew = join(scratchDirectory(), "skew.cjs");
+    // The script must stay, because each thread loads it when it starts. Another file switches the skew.
+    writeFileSync(`${skew}.on`, "");
     writeFileSync(
       skew,
-      'const { now } = Date; Date.now = () => now() + (require("fs").existsSync(__filename) ? 5000 : 0);',
+      'const { now } = Date; Date.now = () => now() + (require("fs").existsSync(__filename + ".on") ? 5000 : 0);',
     );
     host.binary = under(`env NODE_OPTIONS=--require=${skew}`, checkoutLauncher);
     await startAll([host]);
-    await remedy(host, kind, "Synchronize both clocks", () => rmSync(skew));
+    await remedy(host, kind, "Synchronize both clocks", () => rmSync(`${skew}.on`));
   },
 };

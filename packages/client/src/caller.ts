@@ -14,6 +14,7 @@ import {
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
 import { type Effect, type Rpc, rpcs, type StreamRpc } from "./rpc.js";
+import { isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import { isAuthOff, type TokenSource } from "./token-source.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
@@ -57,6 +58,10 @@ const oldRevisionRepeatsMax = 100;
 const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
 /** With less time left than this, a member's "deadline exceeded" is about the call's own deadline. */
 const ownDeadlineMs = 1_000;
+/** Short, because an election takes about a second and a refusal costs the member little. */
+export const notServingBackoff: Backoff = { firstMs: 10, maxMs: 200 };
+/** About 15 s, for calls without a deadline. */
+const notServingRetriesMax = 100;
 const cleanupWaitMs = 1_000;
 
 /** Carries out calls with one answer: picks endpoints, repeats what may be repeated, keeps the token fresh. */
@@ -194,12 +199,22 @@ export class Caller {
     return (tokens.canRenew || token === undefined) && repeats < oldRevisionRepeatsMax;
   }
 
+  /**
+   * Whether the call waits for a member that is not serving. etcd would hold the request meanwhile, so these retries do not count
+   * toward `attemptsMax`.
+   */
+  waitsForService(error: ClientError, retries: number, deadlineMs: number): boolean {
+    if (!isNotServing(error) || this.#options.attemptsMax <= 1) return false;
+    return Number.isFinite(deadlineMs) || retries < notServingRetriesMax;
+  }
+
   async #attempt(attempts: Attempts, encode: () => Uint8Array, withToken: boolean): Promise<Uint8Array> {
     let message = encode();
     const { endpoints, tokens } = this.ports;
     let renewals = 0;
     let overtaken = 0;
     let unknowing = 0;
+    let refusals = 0;
     let last: Connection | undefined;
     for (let attempt = 1; ; attempt += 1) {
       if (withToken && !tokens.isReady) await this.waitForToken(attempts);
@@ -225,7 +240,9 @@ export class Caller {
       const others = attempts.options.endpoint === undefined ? endpoints.size : 1;
       if (error.code === "etcd/unimplemented") unknowing += 1;
       if (mayKnowElsewhere(error, unknowing, others) && !attempts.mayHaveRun) continue;
-      await this.#waitOrThrow(attempts, attempt - overtaken, error);
+      if (this.waitsForService(error, refusals, attempts.deadlineMs) && this.#mayRepeat(attempts, error)) {
+        await this.#backOff(attempts, { attempt: ++refusals, backoff: notServingBackoff }, error);
+      } else await this.#waitOrThrow(attempts, attempt - overtaken - refusals, error);
     }
   }
 

@@ -134,11 +134,17 @@ const byStatus = new Map<number, StatusServerCode | KnownServerCode>([
   [StatusCode.Unauthenticated, "etcd/unauthenticated"],
 ]);
 
+/** Whether a member that cannot serve has refused the request before any effect. etcd's Go client retries writes on this text too. */
+export function isNotServing({ status, message }: Readonly<{ status: number | undefined; message: string }>): boolean {
+  return status === StatusCode.Unavailable && message === "there is no connection available";
+}
+
 /** The code of a failure, and whether a request that was sent may have been carried out in spite of it. */
 export function classify(
   status: number,
   message: string,
 ): { code: KnownServerCode | StatusServerCode; mayHaveRun: boolean } {
+  if (isNotServing({ status, message })) return { code: "etcd/unavailable", mayHaveRun: false };
   const entry = byMessage.get(message);
   if (entry !== undefined) return { code: entry[1] as KnownServerCode, mayHaveRun: entry[2] !== undefined };
   return { code: byStatus.get(status) ?? "etcd/unknown", mayHaveRun: !refusals.has(status) };

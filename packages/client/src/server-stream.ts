@@ -1,6 +1,6 @@
 import { AsyncQueue } from "./async-queue.js";
 import type { StreamOptions } from "./call-options.js";
-import type { Caller } from "./caller.js";
+import { type Caller, notServingBackoff } from "./caller.js";
 import {
   abortedError,
   ClientError,
@@ -11,7 +11,7 @@ import {
   mayPass,
 } from "./client-error.js";
 import { checkCallOptions } from "./checks.js";
-import { boundedMs, checkedMs } from "./clock.js";
+import { backoffMs, boundedMs, checkedMs } from "./clock.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
@@ -36,6 +36,7 @@ export async function* readStream(
   const { clock, endpoints, random, tokens } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   let renewals = 0;
+  let refusals = 0;
   for (let attempt = 1; ; attempt += 1) {
     caller.checkActive(options.signal, request.path);
     if (!tokens.isReady) await caller.waitForToken({ path: request.path, options, deadlineMs, mayHaveRun: false });
@@ -53,11 +54,16 @@ export async function* readStream(
         renewals += 1;
         continue;
       }
+      if (caller.waitsForService(error, refusals, deadlineMs) && clock.nowMs() < deadlineMs) {
+        const waitMs = backoffMs(notServingBackoff, ++refusals, random());
+        await caller.pause(Math.min(waitMs, deadlineMs - clock.nowMs()), options.signal);
+        continue;
+      }
       const size = options.endpoint === undefined ? endpoints.size : 1;
-      if (attempt - renewals >= Math.max(attemptsMax, size)) throw error;
+      if (attempt - renewals - refusals >= Math.max(attemptsMax, size)) throw error;
       if (mayKnowElsewhere(error, attempt, size)) continue;
       if (!mayPass(error, size > 1)) throw error;
-      await caller.pause(Math.min(50 * attempt * (1 - random() / 2), deadlineMs - clock.nowMs()), options.signal);
+      await caller.pause(Math.min(50 * (attempt - refusals) * (1 - random() / 2), deadlineMs - clock.nowMs()), options.signal);
     }
   }
 }

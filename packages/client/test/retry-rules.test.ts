@@ -6,6 +6,7 @@ const oldRevision = failure(3, "etcdserver: revision of auth store is old");
 const invalidToken = failure(16, "etcdserver: invalid auth token");
 const userEmpty = failure(3, "etcdserver: user name is empty");
 const learner = failure(9, "etcdserver: rpc not supported for learner");
+const notServing = failure(14, "there is no connection available");
 const password = { credentials: { user: "ann", password: "secret" } };
 const fixedToken = { credentials: { token: "t" } };
 
@@ -57,6 +58,9 @@ const reads: Kind[] = ["read", "stream"];
 describe("what is repeated", () => {
   const asInGo: [string, CallFailure, Setting, Kind[]][] = [
     ["no connection", failure(14, "connection refused", false), {}, all],
+    ["a member that is not serving", notServing, { times: 50, attemptsMax: 2 }, all],
+    ["a member that never serves, without a deadline", notServing, { times: 1_000, timeoutMs: Infinity }, []],
+    ["a member that is not serving, with writes never retried", notServing, { retryWrites: "never" }, reads],
     ["a connection that breaks", failure(14, "connection reset"), {}, reads],
     ["a timeout", failure(14, "etcdserver: request timed out"), {}, reads],
     ["a new leader", failure(14, "etcdserver: leader changed"), {}, reads],

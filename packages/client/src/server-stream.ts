@@ -63,7 +63,10 @@ export async function* readStream(
       if (attempt - renewals - refusals >= Math.max(attemptsMax, size)) throw error;
       if (mayKnowElsewhere(error, attempt, size)) continue;
       if (!mayPass(error, size > 1)) throw error;
-      await caller.pause(Math.min(50 * (attempt - refusals) * (1 - random() / 2), deadlineMs - clock.nowMs()), options.signal);
+      await caller.pause(
+        Math.min(50 * (attempt - refusals) * (1 - random() / 2), deadlineMs - clock.nowMs()),
+        options.signal,
+      );
     }
   }
 }

@@ -2,7 +2,7 @@
 //
 // Measures Quorate and a peer that runs beside it, in short bursts in turns: A B, B A. Prints a table of both with their ratio and its spread. The peer is
 // the binary given, else `etcd` if that is found. `--rows` takes ids or their beginnings, `--list` prints them. `--headline` takes six main rows.
-// `pnpm bench pods`, `neighbors` and `control-plane` run the main.ts of those folders instead. Needs a built checkout.
+// `pnpm bench pods`, `neighbors`, `gray-failures` and `control-plane` run the main.ts of those folders instead. Needs a built checkout.
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -20,6 +20,10 @@ if (process.argv[2] === "pods") {
 }
 if (process.argv[2] === "control-plane") {
   await import("./control-plane/main.ts");
+  process.exit();
+}
+if (process.argv[2] === "gray-failures") {
+  await import("./gray-failures/main.ts");
   process.exit();
 }
 if (process.argv[2] === "neighbors") {

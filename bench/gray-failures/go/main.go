@@ -1,0 +1,165 @@
+// What clients of the official Go library experience while one member or link is faulty. ../main.ts runs it.
+//
+//	gray-failures [flags] SERVER[,SERVER...] DIRECTORY SCENARIO      in empty network and process namespaces, as root
+//
+// SERVER is the executable of all members, or of each.
+// It prints one line of JSON, with a summary for each kind of client: "balanced" ones know all endpoints, as with an external cluster;
+// "victim" and "others" know one member each, as kubeadm's API servers do.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+var (
+	size     = flag.Int("members", 3, "size of the cluster")
+	rtt      = flag.Duration("rtt", 2*time.Millisecond, "round trip between any two hosts")
+	warmUp   = flag.Duration("warm-up", 10*time.Second, "load before the fault")
+	duration = flag.Duration("fault", 30*time.Second, "length of the fault; the load continues for half as long after it")
+	library  = flag.String("library", "", "path of library-clients.ts; adds the kind \"library\"")
+	proxy    = flag.String("proxy", "", "executable of a gRPC proxy; adds the kind \"proxied\"")
+)
+
+type cluster struct {
+	*network
+	members []*exec.Cmd
+	pinned  []*client
+	leader  int
+}
+
+func clientURL(member int) string { return "http://" + address(member) + ":2379" }
+func peerURL(member int) string   { return "https://" + address(member) + ":2380" }
+
+func (c *cluster) start(member int) {
+	var peers []string
+	for other := range c.members {
+		peers = append(peers, fmt.Sprintf("m%d=%s", other, peerURL(other)))
+	}
+	directory := fmt.Sprintf("%s/m%d", flag.Arg(1), member)
+	servers := strings.Split(flag.Arg(0), ",")
+	command := c.command(member, append([]string{servers[member%len(servers)], fmt.Sprintf("--name=m%d", member), "--data-dir=" + directory, "--peer-auto-tls",
+		"--listen-client-urls=" + clientURL(member), "--advertise-client-urls=" + clientURL(member), "--initial-cluster=" + strings.Join(peers, ","),
+		"--listen-peer-urls=" + peerURL(member), "--initial-advertise-peer-urls=" + peerURL(member)}, strings.Fields(os.Getenv("STORE_FLAGS"))...)...)
+	command.Stderr = must(os.OpenFile(directory+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644))
+	must(0, command.Start())
+	c.members[member] = command
+}
+
+// startProxy runs a gRPC proxy on the clients' host, and returns clients that know only it.
+func (c *cluster) startProxy(endpoints []string) []*client {
+	const address = "127.0.0.1:23790"
+	command := c.command(*size, *proxy, "grpc-proxy", "start", "--listen-addr="+address, "--endpoints="+strings.Join(endpoints, ","), "--data-dir="+flag.Arg(1)+"/proxy")
+	command.Stderr = must(os.Create(flag.Arg(1) + "/proxy.log"))
+	must(0, command.Start())
+	clients := []*client{connect(address), connect(address)}
+	for _, client := range clients {
+		client.await()
+	}
+	return clients
+}
+
+func (c *cluster) stop(member int, signal syscall.Signal) {
+	c.members[member].Process.Signal(signal)
+	c.members[member].Wait()
+}
+
+func (c *client) await() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	must(c.Get(ctx, "ready"))
+}
+
+// findLeader returns the highest term that a running member reports.
+func (c *cluster) findLeader() (term uint64) {
+	for member, client := range c.pinned {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		if c.members[member].ProcessState == nil {
+			if status, err := client.Status(ctx, clientURL(member)); err == nil {
+				if term = max(term, status.RaftTerm); status.Leader == status.Header.MemberId {
+					c.leader = member
+				}
+			}
+		}
+		cancel()
+	}
+	return term
+}
+
+func main() {
+	flag.Parse()
+	chosen, isKnown := scenarios[flag.Arg(2)]
+	if !isKnown {
+		log.Fatal("no such scenario: ", flag.Arg(2))
+	}
+	must(0, os.MkdirAll(flag.Arg(1), 0o755))
+	c := &cluster{network: newNetwork(*size, *rtt/2), members: make([]*exec.Cmd, *size)}
+	var endpoints []string
+	for member := range c.members {
+		c.start(member)
+		endpoints = append(endpoints, clientURL(member))
+	}
+	for member := range c.members {
+		c.pinned = append(c.pinned, connect(endpoints[member]))
+		c.pinned[member].await()
+	}
+	var balanced []*client
+	for range 4 {
+		balanced = append(balanced, connect(endpoints...))
+	}
+	kinds := map[string][]*client{"balanced": balanced}
+	if *library != "" {
+		kinds["library"] = startLibraryClients(*library, 2, endpoints)
+	}
+	if *proxy != "" {
+		kinds["proxied"] = c.startProxy(endpoints)
+	}
+	all := slices.Concat(c.pinned, balanced, kinds["library"], kinds["proxied"])
+	load, endLoad := context.WithCancel(context.Background())
+	var pending sync.WaitGroup
+	for index, client := range all {
+		if client.Client != nil {
+			go client.watch()
+			go client.holdLease()
+		}
+		pending.Go(func() { client.send(load, fmt.Sprint("/client/", index), &pending) })
+		time.Sleep(2 * interval / time.Duration(len(all)))
+	}
+	time.Sleep(*warmUp)
+
+	term := c.findLeader()
+	victim := c.leader
+	if !chosen.strikesLeader {
+		victim = (victim + 1) % *size
+	}
+	began := time.Now()
+	chosen.strike(c, victim)
+	time.Sleep(time.Until(began.Add(*duration)))
+	for member := range c.members {
+		c.toAll(member, fault{})
+	}
+	healed := time.Now()
+	time.Sleep(*duration / 2)
+	endLoad()
+	pending.Wait()
+	time.Sleep(200 * time.Millisecond)
+
+	elections := c.findLeader() - term
+	history.Lock()
+	kinds["victim"], kinds["others"] = c.pinned[victim:victim+1], slices.Concat(c.pinned[:victim], c.pinned[victim+1:])
+	result := map[string]any{"elections": elections, "wrong": history.wrong}
+	for kind, clients := range kinds {
+		result[kind] = summarize(clients, began, healed)
+	}
+	json.NewEncoder(os.Stdout).Encode(result)
+}

@@ -1,0 +1,46 @@
+package main
+
+import (
+	"syscall"
+	"time"
+)
+
+var cut = fault{loss: 1}
+
+// A scenario strikes one member, the victim. In each, a healthy quorum remains.
+type scenario struct {
+	strikesLeader bool
+	strike        func(c *cluster, victim int)
+}
+
+func toPeers(f fault) func(*cluster, int) {
+	return func(c *cluster, victim int) { c.toPeers(victim, f) }
+}
+func toAll(f fault) func(*cluster, int) { return func(c *cluster, victim int) { c.toAll(victim, f) } }
+
+var scenarios = map[string]scenario{
+	"quiet":             {true, func(*cluster, int) {}},
+	"leader-killed":     {true, func(c *cluster, victim int) { c.stop(victim, syscall.SIGKILL) }},
+	"leader-vanishes":   {true, toAll(cut)},
+	"leader-isolated":   {true, toPeers(cut)},
+	"follower-isolated": {false, toPeers(cut)},
+	"leader-lossy":      {true, toPeers(fault{loss: 0.15})},
+	"follower-lossy":    {false, toPeers(fault{loss: 0.15})},
+	"leader-delayed":    {true, toPeers(fault{delay: 200 * time.Millisecond})},
+	"leader-mtu":        {true, toPeers(fault{largestPacket: 1400})},
+	"one-link-cut":      {false, func(c *cluster, victim int) { c.between(victim, c.leader, cut) }},
+	"leader-deaf": {true, func(c *cluster, victim int) {
+		for other := range c.members {
+			c.set(other, victim, cut)
+		}
+	}},
+	"rolling-restart": {true, func(c *cluster, victim int) {
+		for step := range c.members {
+			member := (victim + step) % len(c.members)
+			c.stop(member, syscall.SIGTERM)
+			c.start(member)
+			c.pinned[member].await()
+			time.Sleep(5 * time.Second)
+		}
+	}},
+}

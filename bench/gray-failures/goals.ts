@@ -1,0 +1,66 @@
+/** What the clients of one kind experienced, as go/client.go prints it. */
+export type Summary = Readonly<
+  Record<"down_s" | "failed" | "failed_reads" | "put_ms" | "get_ms" | "watch_lag_s" | "lost_leases", number>
+>;
+
+export const kinds = ["balanced", "victim", "others", "library", "proxied"] as const;
+type Kind = (typeof kinds)[number];
+
+export type Result = Readonly<{ elections: number; wrong: number } & Partial<Record<Kind, Summary>>>;
+
+/** Upper limits: seconds of downtime by kind, and elections. A kind has none if no server can mask the fault for it. */
+type Goal = Readonly<Partial<Record<Kind | "elections", number>>>;
+
+const everywhere = { library: 2, proxied: 2, elections: 3 };
+const watchLagSecondsMax = 5;
+const putMsMax = 150;
+
+export const goals: Readonly<Record<string, Goal>> = {
+  quiet: { balanced: 0, victim: 0, others: 0, library: 0, proxied: 0, elections: 0 },
+  "leader-killed": { balanced: 0.2, others: 0.2 },
+  "rolling-restart": { balanced: 0, elections: 5 },
+  "leader-vanishes": { others: 1 },
+  "leader-isolated": { balanced: 1.5, others: 1 },
+  "leader-deaf": { balanced: 1.5, others: 1 },
+  "follower-isolated": { balanced: 1, others: 0 },
+  "one-link-cut": { balanced: 1, victim: 3, others: 0.2 },
+  "leader-lossy": { balanced: 2, others: 2 },
+  "follower-lossy": { balanced: 1, others: 0 },
+  "leader-delayed": { balanced: 2, others: 2 },
+  "leader-mtu": { balanced: 2, others: 2 },
+};
+
+/** The goals that a result misses. */
+export function missesOf(scenario: string, result: Result): string[] {
+  const goal = { ...everywhere, ...goals[scenario] };
+  const ofKind = (kind: Kind): (string | false)[] => {
+    const [seen, downMax] = [result[kind], goal[kind]];
+    if (seen === undefined || downMax === undefined) return [];
+    return [
+      seen.down_s > downMax && `${kind}: downtime`,
+      seen.lost_leases > 0 && `${kind}: lost leases`,
+      seen.watch_lag_s > watchLagSecondsMax && `${kind}: watch lag`,
+      seen.put_ms > putMsMax && `${kind}: put latency`,
+      kind === "others" && seen.failed > 0 && `${kind}: failed requests`,
+      (kind === "library" || kind === "proxied") && seen.failed_reads > 0 && `${kind}: failed reads`,
+    ];
+  };
+  const overall = [result.wrong > 0 && "wrong results", result.elections > goal.elections && "elections"];
+  return [...overall, ...kinds.flatMap(ofKind)].filter((miss) => miss !== false);
+}
+
+/** The median of each figure, or the worse of the middle two. Wrong results are summed, so that none is hidden. */
+export function medianOf(runs: readonly Result[]): Result {
+  const median = (all: number[]): number => all.sort((a, b) => a - b)[all.length >> 1] ?? 0;
+  const summaries = kinds.flatMap((kind) => {
+    const all = runs.flatMap((run) => run[kind] ?? []);
+    if (all[0] === undefined) return [];
+    const names = Object.keys(all[0]) as (keyof Summary)[];
+    return [[kind, Object.fromEntries(names.map((name) => [name, median(all.map((one) => one[name]))]))]];
+  });
+  return {
+    elections: median(runs.map(({ elections }) => elections)),
+    wrong: runs.reduce((sum, { wrong }) => sum + wrong, 0),
+    ...Object.fromEntries(summaries),
+  };
+}

@@ -1,0 +1,120 @@
+// pnpm bench gray-failures [--peer PATH] [--scenarios a,b] [--runs 1] [--members 3] [--rtt 2ms] [--warm-up 10s] [--fault 30s]
+//                          [--clients library,proxied] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
+//
+// What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
+// Exits with 1 if Quorate misses a goal or a run does not finish.
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { text as readText } from "node:stream/consumers";
+import { parseArgs } from "node:util";
+import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
+import { markdownTable } from "../table.mjs";
+import { goals, kinds, medianOf, missesOf, type Result } from "./goals.ts";
+
+const root = join(import.meta.dirname, "../..");
+const text = { type: "string" } as const;
+const { values } = parseArgs({
+  args: process.argv.slice(3),
+  options: {
+    peer: text,
+    scenarios: text,
+    runs: { ...text, default: "1" },
+    members: { ...text, default: "3" },
+    rtt: { ...text, default: "2ms" },
+    "warm-up": { ...text, default: "10s" },
+    fault: { ...text, default: "30s" },
+    clients: text,
+    bin: { ...text, default: join(root, "bin") },
+    logs: text,
+    json: text,
+  },
+});
+const clientFlags = new Map([
+  ["library", `-library=${join(import.meta.dirname, "library-clients.ts")}`],
+  ["proxied", `-proxy=${join(root, "bin/etcd")}`],
+]);
+const durations = ["rtt", "warm-up", "fault"] as const;
+const ids = Object.keys(goals);
+const scenarios = values.scenarios?.split(",") ?? ids;
+const clients = values.clients?.split(",") ?? [];
+const servers = values.bin.split(",").map((folder) => resolve(folder, "etcd"));
+const peerVersion = values.peer && versionOf(values.peer);
+const problems = [
+  process.getuid?.() !== 0 && "this benchmark needs root, to create network namespaces",
+  !/^[1-9]\d*$/.test(values.runs) && "--runs must be a whole number above 0",
+  !/^[3-9]$/.test(values.members) && "--members must be from 3 to 9",
+  ![1, Number(values.members)].includes(servers.length) && "--bin takes one folder, or one for each member",
+  peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
+  ...durations.map((name) => !/^[\d.]+(ms|s|m)$/.test(values[name]) && `--${name} must be a duration, such as 8s`),
+  ...servers.map((path) => !existsSync(path) && `--bin: ${path} does not exist`),
+  ...clients.map((kind) => !clientFlags.has(kind) && `unknown client "${kind}"; choose from library, proxied`),
+  ...scenarios.map((id) => !ids.includes(id) && `unknown scenario "${id}"; choose from ${ids.join(", ")}`),
+].filter((problem) => problem !== false);
+if (problems.length > 0) {
+  console.error(problems.join("\n"));
+  process.exit(2);
+}
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-gray-"));
+let running: ChildProcess | undefined;
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
+process.once("exit", () => {
+  running?.kill("SIGKILL");
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+});
+const program = join(directory, "gray-failures");
+// That module pins the Go client for all tests and benchmarks.
+execFileSync("go", ["build", "-o", program, ...globSync(join(import.meta.dirname, "go/*.go"))], {
+  cwd: join(root, "tests/compat/go"),
+});
+const shape = (["members", ...durations] as const).map((name) => `-${name}=${values[name]}`);
+const flags = [...shape, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
+
+async function runOnce(name: string, executables: string, scenario: string): Promise<Result> {
+  const work = resolve(values.logs ?? directory, name);
+  rmSync(work, { recursive: true, force: true });
+  const isolated = ["-n", "-p", "-f", "--kill-child", "--mount-proc", "timeout", "600"];
+  const child = spawn("unshare", [...isolated, program, ...flags, executables, work, scenario], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  running = child;
+  child.on("error", ({ message }) => console.error(message));
+  const output = (await readText(child.stdout)).trim();
+  console.error(`${name} ${output || "did not finish; --logs keeps the members' logs"}`);
+  if (output === "") process.exit(1);
+  for (const data of globSync(join(work, "m[0-9]"))) rmSync(data, { recursive: true, maxRetries: 5 });
+  return JSON.parse(output);
+}
+
+const sides = { quorate: servers.join(), ...(values.peer && { peer: values.peer }) };
+const rows: { scenario: string; side: string; median: Result; runs: Result[] }[] = [];
+for (const scenario of scenarios) {
+  for (const [side, executables] of Object.entries(sides)) {
+    const runs: Result[] = [];
+    while (runs.length < Number(values.runs))
+      runs.push(await runOnce(`${scenario}-${side}-${runs.length + 1}`, executables, scenario));
+    rows.push({ scenario, side, median: medianOf(runs), runs });
+  }
+}
+
+const headings = ["downtime, s", "failed (reads)", "put / get, ms", "watch lag, s", "lost leases", "elections"];
+const lines = rows.flatMap(({ scenario, side, median }) =>
+  kinds.flatMap((kind) => {
+    const seen = median[kind];
+    if (seen === undefined) return [];
+    const [failed, latency] = [`${seen.failed} (${seen.failed_reads})`, `${seen.put_ms} / ${seen.get_ms}`];
+    return [[scenario, side, kind, seen.down_s, failed, latency, seen.watch_lag_s, seen.lost_leases, median.elections]];
+  }),
+);
+console.log(markdownTable(["scenario", "store", "clients", ...headings], lines));
+const missed = rows.flatMap(({ scenario, side, median }) =>
+  side === "quorate" ? missesOf(scenario, median).map((miss) => `${scenario}: ${miss}`) : [],
+);
+console.log([`\nmissed goals: ${missed.length}`, ...missed].join("\n"));
+if (values.json !== undefined) {
+  const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion, peer: peerVersion };
+  writeFileSync(values.json, `${JSON.stringify({ ...about, shape, rows }, undefined, 2)}\n`);
+}
+process.exitCode = missed.length > 0 ? 1 : 0;

@@ -34,6 +34,7 @@ export {
   systemError,
 } from "./simulated-disk.js";
 export { type ClockFaults, SimulatedLife, trueClock } from "./simulated-life.js";
+export type { LinkFault } from "./simulated-link.js";
 export { type DatabaseMark, SimulatedMachine } from "./simulated-machine.js";
 export { type ArrivalGate, calmNetwork, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
 export { SimulatedRandom } from "./simulated-random.js";

@@ -1,6 +1,7 @@
 import {
   type Clock,
   type MemberId,
+  type MessageUrgency,
   type PeerAddress,
   PeerError,
   type PeerNetwork,
@@ -8,6 +9,7 @@ import {
   type PeerStatus,
   type SnapshotSource,
 } from "@quorate/common";
+import { type LinkFault, SimulatedLink } from "./simulated-link.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 import { type SnapshotRoute, SnapshotTravel } from "./snapshot-travel.js";
 
@@ -52,6 +54,7 @@ export class SimulatedNetwork {
   readonly #groups = new Map<MemberId, number>();
   readonly #cut = new Set<string>();
   readonly #closedPorts = new Set<MemberId>();
+  readonly #links = new Map<MemberId, Map<MemberId, SimulatedLink>>();
   #faults: NetworkFaults;
   #sent = 0;
   #delivered = 0;
@@ -80,7 +83,7 @@ export class SimulatedNetwork {
       setPeers: (peers: readonly PeerAddress[]) => {
         end.peers = new Set(peers.map((peer) => peer.member));
       },
-      send: (to, parts) => this.#send(end, to, parts),
+      send: (to, parts, urgency = "ordered") => this.#send(end, to, parts, urgency),
       sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(end, to, snapshot, done),
       ask: (to, question, { timeoutMs }) => this.#ask(end, { to, question, timeoutMs }),
       receive: (next) => {
@@ -99,6 +102,7 @@ export class SimulatedNetwork {
     if (end === undefined) return;
     end.isGone = true;
     this.#ends.delete(member);
+    for (const links of this.#links.values()) links.get(member)?.reset();
     this.#reportLosses((_, to) => to === member);
     if (!isRefusing) return;
     for (const peer of this.#ends.keys()) {
@@ -146,8 +150,22 @@ export class SimulatedNetwork {
     this.#reportLosses((sender, receiver) => sender === from && receiver === to);
   }
 
-  /** Everybody reaches everybody again; the faults stay as set. */
+  /**
+   * Replaces the fault of one direction; `{}` ends it. From the first call on, that direction behaves
+   * like TCP: frames are not dropped, repeated or reordered, but wait for their retransmission, also
+   * after the fault has ended. A connection that is blocked for seven seconds is lost with its frames.
+   */
+  impair(from: MemberId, to: MemberId, fault: LinkFault): void {
+    const timedOut = (): void => this.#reportLosses((sender, receiver) => sender === from && receiver === to);
+    const links = this.#links.get(from) ?? new Map<MemberId, SimulatedLink>();
+    const link = links.get(to) ?? new SimulatedLink({ clock: this.#clock, random: this.#random, timedOut });
+    this.#links.set(from, links.set(to, link));
+    link.setFault(fault);
+  }
+
+  /** Everybody reaches everybody again, and the faults of `impair` end; those of `setFaults` stay. */
   heal(): void {
+    for (const links of this.#links.values()) for (const link of links.values()) link.setFault({});
     this.#groups.clear();
     this.#cut.clear();
     this.#closedPorts.clear();
@@ -156,13 +174,23 @@ export class SimulatedNetwork {
   /** True when nothing gets from one to the other. */
   isCut(from: MemberId, to: MemberId): boolean {
     const isUnconnected = this.#closedPorts.has(from) && this.#closedPorts.has(to);
+    if (this.#link(from, to)?.isDown === true) return true;
     return isUnconnected || this.#isApart(from, to) || this.#cut.has(`${from}>${to}`);
   }
 
-  #send(end: End, to: MemberId, parts: readonly Uint8Array[]): boolean {
+  #link(from: MemberId, to: MemberId): SimulatedLink | undefined {
+    return this.#links.get(from)?.get(to);
+  }
+
+  #send(end: End, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency): boolean {
     if (end.isGone || !(end.peers.has(to) || end.callers.has(to))) return false;
     this.#sent += 1;
     const frame = Buffer.concat(parts);
+    const link = this.#link(end.member, to);
+    if (link !== undefined) {
+      const sent = { lane: link.laneOf(urgency), bytes: frame.length, delayMs: this.#delayMs() };
+      return link.send(sent, () => this.#deliver(end.member, to, frame));
+    }
     const { dropChance, repeatChance } = this.#faults;
     const isDropped = this.#random.chance(dropChance);
     const copies = this.#random.chance(repeatChance) ? 2 : 1;
@@ -222,10 +250,11 @@ export class SimulatedNetwork {
   }
 
   #sendSnapshot(end: End, to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
+    const link = (): SimulatedLink | undefined => this.#link(end.member, to);
     const route: SnapshotRoute = {
-      isOpen: () => !end.isGone && !this.isCut(end.member, to),
+      isOpen: () => !end.isGone && !this.isCut(end.member, to) && link()?.blocks(snapshot.sizeBytes) !== true,
       breaks: () => this.#random.chance(this.#faults.breakChance ?? 0),
-      travel: (run) => void this.#clock.after(this.#delayMs(), run),
+      travel: (run, bytes = 0) => void this.#clock.after(this.#delayMs() + (link()?.transmit(bytes) ?? 0), run),
       atSender: (run) => this.#tell(end, run),
       receiver: () => {
         const receiving = this.#ends.get(to);
@@ -259,19 +288,14 @@ export class SimulatedNetwork {
     return new Promise((resolve, reject) => {
       const fail = (error: PeerError): void => this.#tell(end, () => reject(error));
       const timer = this.#clock.after(timeoutMs, () => fail(new PeerError({ code: "peer/timeout", member: to })));
-      const carry = (run: () => void): void => {
-        const isLost = this.#random.chance(this.#faults.dropChance);
-        const delayMs = this.#delayMs();
-        if (!isLost) this.#clock.after(delayMs, run);
-      };
-      const answered = (run: () => void): void => {
-        carry(() => {
+      const answered = (bytes: number, run: () => void): void => {
+        this.#carry(this.#link(to, end.member), bytes, () => {
           if (this.isCut(to, end.member)) return;
           timer.cancel();
           this.#tell(end, run);
         });
       };
-      carry(() => {
+      this.#carry(this.#link(end.member, to), question.length, () => {
         const asked = this.#ends.get(to);
         if (asked?.receiver === undefined || this.isCut(end.member, to)) {
           timer.cancel();
@@ -281,15 +305,23 @@ export class SimulatedNetwork {
         const { receiver } = asked;
         this.#tell(asked, () => {
           receiver.answer(end.member, question).then(
-            (answer) => answered(() => resolve(answer)),
+            (answer) => answered(answer.length, () => resolve(answer)),
             (error: unknown) => {
               const reason = error instanceof Error ? error.message : String(error);
-              answered(() => reject(new PeerError({ code: "peer/refused", member: to, reason })));
+              answered(reason.length, () => reject(new PeerError({ code: "peer/refused", member: to, reason })));
             },
           );
         });
       });
     });
+  }
+
+  /** Carries a question or its answer. `run` itself finds out whether the link is down. */
+  #carry(link: SimulatedLink | undefined, bytes: number, run: () => void): void {
+    const isLost = this.#random.chance(this.#faults.dropChance);
+    const delayMs = this.#delayMs();
+    if (link?.send({ lane: "urgent", bytes, delayMs }, run) === true) return;
+    if (!isLost) this.#clock.after(delayMs, run);
   }
 
   #status(from: MemberId, to: MemberId): PeerStatus {

@@ -6,7 +6,7 @@ export interface SnapshotRoute {
   /** True when the stream breaks here, although the way is open. */
   breaks(): boolean;
   /** Runs it after the time that a piece travels. */
-  travel(run: () => void): void;
+  travel(run: () => void, bytes?: number): void;
   atSender(run: () => void): void;
   /** The process that listens at the other end now, or undefined when there is none. */
   receiver(): SnapshotArrival | undefined;
@@ -57,7 +57,10 @@ export class SnapshotTravel {
   #next(attempt: Attempt): void {
     this.#route.atSender(() => {
       attempt.chunks.next().then(
-        (piece) => this.#route.travel(() => this.#arrive(attempt, piece.done === true ? undefined : piece.value)),
+        (piece) => {
+          const chunk = piece.done === true ? undefined : piece.value;
+          this.#route.travel(() => this.#arrive(attempt, chunk), chunk?.length);
+        },
         () => this.#abort(attempt),
       );
     });

@@ -221,3 +221,84 @@ describe("SimulatedNetwork", () => {
     ]);
   });
 });
+
+describe("an impaired link", () => {
+  const frame = (first: number, bytes = 1): Uint8Array[] => [new Uint8Array(bytes).fill(first)];
+
+  it("holds frames during a silent cut, and delivers them at the next retransmission", async () => {
+    const { clock, network, port, got, lost } = build();
+    network.impair(a, b, { isCut: true });
+    for (const first of [1, 2]) port.send(b, frame(first));
+    await clock.advance(700);
+    network.heal();
+    await clock.advance(700);
+    expect(got).toEqual([]);
+    await clock.advance(1);
+    expect([got, lost]).toEqual([[1, 2], []]);
+  });
+
+  it("loses the connection and its frames in a long cut, and connects again after it", async () => {
+    const { clock, network, port, got, lost } = build();
+    network.impair(a, b, { isCut: true });
+    port.send(b, frame(1));
+    await clock.advance(7010);
+    expect([lost, port.send(b, frame(2)), port.status(b)?.isConnected]).toEqual([[b], false, false]);
+    network.impair(a, b, {});
+    port.send(b, frame(3));
+    await clock.advance(1);
+    expect(got).toEqual([3]);
+  });
+
+  it("turns loss into stalls, and keeps the order", async () => {
+    const { clock, network, port, got } = build();
+    network.impair(a, b, { lossChance: 0.15 });
+    const sent = Array.from({ length: 100 }, (_, index) => index);
+    for (const first of sent) port.send(b, frame(first));
+    await clock.advance(200);
+    expect(got.length).toBeLessThan(50);
+    await clock.advance(7000);
+    expect(got).toEqual(sent);
+  });
+
+  it.each([
+    { hasUrgentLane: false, bytes: 2000, expected: [1] },
+    { hasUrgentLane: false, bytes: 300_000, expected: [1, 4] },
+    { hasUrgentLane: true, bytes: 2000, expected: [1, 4] },
+  ])("blocks what follows a large frame on its connection: %o", async ({ hasUrgentLane, bytes, expected }) => {
+    const { clock, network, port, got } = build();
+    network.impair(a, b, { frameBytesMax: 1400, hasUrgentLane });
+    for (const parts of [frame(1), frame(2, bytes), frame(3)]) port.send(b, parts);
+    port.send(b, frame(4), "urgent");
+    await clock.advance(5000);
+    expect(got).toEqual(expected);
+  });
+
+  it("adds delay and transmission time", async () => {
+    const { clock, network, port, got } = build();
+    network.impair(a, b, { delayMs: 50, bytesPerSecond: 10_000 });
+    for (const first of [1, 2]) port.send(b, frame(first, 1000));
+    await clock.runUntil(() => got.length === 2);
+    expect(clock.monotonicMs()).toBe(251);
+  });
+
+  it("flaps", async () => {
+    const { clock, network, port, got } = build();
+    network.impair(a, b, { isCut: true, flap: { faultyMs: 500, healthyMs: 500 } });
+    port.send(b, frame(1));
+    await clock.advance(1000);
+    port.send(b, frame(2));
+    await clock.advance(500);
+    expect(got).toEqual([1]);
+  });
+
+  it("affects answers and snapshots too", async () => {
+    const { clock, network, port } = build();
+    network.impair(b, a, { isCut: true });
+    network.impair(a, b, { frameBytesMax: 5 });
+    const results: unknown[] = [];
+    port.sendSnapshot(b, buildSnapshot(), (isDelivered) => results.push(isDelivered));
+    port.ask(b, new Uint8Array(1), { timeoutMs: 500 }).catch((error: PeerError) => results.push(error.code));
+    await clock.advance(500);
+    expect(results).toEqual([false, "peer/timeout"]);
+  });
+});

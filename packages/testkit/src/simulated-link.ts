@@ -1,0 +1,128 @@
+import type { Clock, MessageUrgency, Timer } from "@quorate/common";
+import type { SimulatedRandom } from "./simulated-random.js";
+
+/** A fault of one direction of a link, as it appears through TCP. `{}` is a healthy link. */
+export type LinkFault = Readonly<{
+  /** No packet passes. The sender is not told until its connection times out. */
+  isCut?: boolean;
+  delayMs?: number;
+  /** The chance that a transmission is lost. The frame and all behind it wait for the retransmission. */
+  lossChance?: number;
+  /** A larger frame never passes, and blocks those behind it. */
+  frameBytesMax?: number;
+  bytesPerSecond?: number;
+  /** Urgent frames always take the second connection. Otherwise they do only while the first is backlogged. */
+  hasUrgentLane?: boolean;
+  /** The fault comes and goes, beginning with a faulty period. */
+  flap?: Readonly<{ faultyMs: number; healthyMs: number }>;
+}>;
+
+/** Linux's minimum retransmission timeout, which doubles with each attempt. */
+const retransmitMs = 200;
+/** The transport's keep-alive interval plus its timeout. */
+const connectionTimeoutMs = 7000;
+const backlogBytes = 256 * 1024;
+
+type Frame = Readonly<{ bytes: number; dueMs: number; arrive: () => void }>;
+type Lane = { frames: Frame[]; bytes: number; timer: Timer | undefined };
+type Ports = Readonly<{ clock: Clock; random: SimulatedRandom; timedOut: () => void }>;
+
+/** One direction of a link: two connections, each of which delivers in order or not at all. */
+export class SimulatedLink {
+  readonly #ports: Ports;
+  readonly #lanes: Record<MessageUrgency, Lane> = {
+    ordered: { frames: [], bytes: 0, timer: undefined },
+    urgent: { frames: [], bytes: 0, timer: undefined },
+  };
+  #fault: LinkFault = {};
+  #sinceMs = 0;
+  #busyUntilMs = 0;
+  #hasTimedOut = false;
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+  }
+
+  /** The connections have timed out, and no new ones can be made yet. */
+  get isDown(): boolean {
+    this.#hasTimedOut &&= this.blocks(0);
+    return this.#hasTimedOut;
+  }
+
+  setFault(fault: LinkFault): void {
+    this.#fault = fault;
+    this.#sinceMs = this.#ports.clock.monotonicMs();
+  }
+
+  blocks(bytes: number): boolean {
+    const { isCut = false, frameBytesMax = Number.POSITIVE_INFINITY } = this.#current();
+    return isCut || bytes > frameBytesMax;
+  }
+
+  /** Reserves bandwidth for a transmission. @returns the time that the fault adds to it. */
+  transmit(bytes: number): number {
+    const { clock, random } = this.#ports;
+    const { delayMs = 0, lossChance = 0, bytesPerSecond } = this.#current();
+    let stallMs = 0;
+    while (stallMs < connectionTimeoutMs && random.chance(lossChance)) stallMs = 2 * stallMs + retransmitMs;
+    if (bytesPerSecond === undefined) return delayMs + stallMs;
+    const nowMs = clock.monotonicMs();
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + (1000 * bytes) / bytesPerSecond;
+    return delayMs + stallMs + this.#busyUntilMs - nowMs;
+  }
+
+  laneOf(urgency: MessageUrgency): MessageUrgency {
+    return this.#fault.hasUrgentLane === true || this.#lanes.ordered.bytes > backlogBytes ? urgency : "ordered";
+  }
+
+  /** @param frame `delayMs` is its travel time on a healthy link. @returns false while the link is down. */
+  send(frame: Readonly<{ lane: MessageUrgency; bytes: number; delayMs: number }>, arrive: () => void): boolean {
+    if (this.isDown) return false;
+    const { bytes } = frame;
+    const lane = this.#lanes[frame.lane];
+    const dueMs = this.#ports.clock.monotonicMs() + frame.delayMs + this.transmit(bytes);
+    lane.bytes += bytes;
+    if (lane.frames.push({ bytes, dueMs, arrive }) === 1) this.#awaitFirst(lane);
+    return true;
+  }
+
+  /** Closes both connections, and loses what they hold. */
+  reset(): void {
+    this.#busyUntilMs = 0;
+    for (const lane of Object.values(this.#lanes)) {
+      lane.timer?.cancel();
+      lane.frames = [];
+      lane.bytes = 0;
+    }
+  }
+
+  #current(): LinkFault {
+    const { flap } = this.#fault;
+    if (flap === undefined) return this.#fault;
+    const phaseMs = (this.#ports.clock.monotonicMs() - this.#sinceMs) % (flap.faultyMs + flap.healthyMs);
+    return phaseMs < flap.faultyMs ? this.#fault : {};
+  }
+
+  #awaitFirst(lane: Lane): void {
+    const { clock } = this.#ports;
+    const [first] = lane.frames;
+    if (first === undefined) return;
+    lane.timer = clock.after(first.dueMs - clock.monotonicMs(), () => this.#attempt(lane, first, 0));
+  }
+
+  #attempt(lane: Lane, frame: Frame, stalledMs: number): void {
+    if (stalledMs >= connectionTimeoutMs) {
+      this.reset();
+      this.#hasTimedOut = true;
+      this.#ports.timedOut();
+    } else if (this.blocks(frame.bytes)) {
+      const waitMs = Math.min(stalledMs + retransmitMs, connectionTimeoutMs - stalledMs);
+      lane.timer = this.#ports.clock.after(waitMs, () => this.#attempt(lane, frame, stalledMs + waitMs));
+    } else {
+      lane.frames.shift();
+      lane.bytes -= frame.bytes;
+      this.#awaitFirst(lane);
+      frame.arrive();
+    }
+  }
+}

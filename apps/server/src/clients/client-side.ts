@@ -22,6 +22,7 @@ import { type ClientLoad, collectTraffic } from "../metrics/collect-traffic.js";
 import type { Turn } from "../ports/turn.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ConnectionWork, type Scheduling } from "./connection-work.js";
+import { WarningBudget } from "./warning-budget.js";
 
 /** Streams do not end by themselves, so they are cut after this time. */
 const divertGraceMs = 500;
@@ -51,7 +52,7 @@ export type ClientSidePorts = Readonly<{
  */
 export class ClientSide {
   cpuLimit: CpuLimit | undefined;
-  #nextThrottledWarningMs = 0;
+  readonly #warnings = new WarningBudget();
   /** Counts calls. */
   readonly calls: CallMetrics;
   readonly #config: Config;
@@ -180,11 +181,7 @@ export class ClientSide {
     const { limits, http } = this.#config;
     if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
     const level = http.isDebug ? "debug" : "warn";
-    if (level === "warn" && this.cpuLimit?.isThrottled === true) {
-      // All requests are slow then, and a line for each would take CPU time that they lack.
-      if (clock.monotonicMs() < this.#nextThrottledWarningMs) return;
-      this.#nextThrottledWarningMs = clock.monotonicMs() + 1000;
-    }
+    if (level === "warn" && !this.#warnings.take(endedMs, this.cpuLimit?.isThrottled === true)) return;
     logRequestStats({ call, answer, tookMs, endedWallMs: clock.wallMs() }, { logger, level });
   };
 

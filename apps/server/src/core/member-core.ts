@@ -197,10 +197,9 @@ export class MemberCore implements CoreLink {
       case "pull":
         return this.#kernel.requests.pull(message.serial);
       case "cancel":
-        if (!this.#kernel.requests.cancel(message.serial)) this.#kernel.proposals.cancel(message.serial);
-        return;
+        return this.#cancel(message.serial);
       case "abandon":
-        return this.#kernel.requests.abandon(message.serial);
+        return this.#abandon(message.serial);
       case "give-up":
         return this.#giveUp(message.serial, message.waitedMs);
       default:
@@ -295,6 +294,18 @@ export class MemberCore implements CoreLink {
     this.#kernel.deletions.ask(message.serial, () => {
       if (!this.#isStopped) this.#propose(message);
     });
+  }
+
+  #cancel(serial: number): void {
+    const isKnown = this.#kernel.requests.cancel(serial) || this.#served.reads.cancel(serial);
+    if (!isKnown) this.#kernel.proposals.cancel(serial);
+  }
+
+  /** Drops what has not begun. Unlike after `cancel`, the front waits to hear that the work has ended. */
+  #abandon(serial: number): void {
+    const { requests, proposals } = this.#kernel;
+    if (this.#served.reads.cancel(serial)) requests.fail(serial, { code: "server/deadline" });
+    else if (!requests.abandon(serial)) proposals.abandon(serial);
   }
 
   /** The caller has waited as long as it may. A request that nobody knows is a proposal on its way. */

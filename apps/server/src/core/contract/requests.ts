@@ -57,11 +57,13 @@ export class Requests {
     return this.#permissionChecks.get(serial)?.();
   }
 
-  /** The client has gone. */
-  abandon(serial: number): void {
-    if (this.#owners.get(serial)?.isAbandonable !== true) return;
+  /** The client has gone. @returns false when the request is not here. */
+  abandon(serial: number): boolean {
+    const owner = this.#owners.get(serial);
+    if (owner?.isAbandonable !== true) return owner !== undefined;
     this.cancel(serial);
     this.fail(serial, { code: "server/deadline" });
+    return true;
   }
 
   /** The whole answer. */

@@ -27,7 +27,8 @@ export interface WaitingRead {
 }
 
 /** The reads of one turn, which share one question to the leader. */
-type Batch = { readonly number: number; readonly reads: WaitingRead[]; index: LogIndex | undefined };
+type Batch = { readonly number: number; readonly reads: WaitingRead[]; index: LogIndex | undefined; isListed: boolean };
+type Place = Readonly<{ read: WaitingRead; batch: Batch }>;
 
 function isDelayingClient({ index, reads }: Batch): boolean {
   return index === undefined && reads.some((read) => read.isBackground !== true);
@@ -56,6 +57,9 @@ export class ReadGate {
   #gathering: WaitingRead[] = [];
   /** Oldest first. */
   #waiting: Batch[] = [];
+  /** The reads of the listed batches, by serial if they have one. Few reads are ever looked up, so batches are listed on demand. */
+  readonly #places = new Map<number | WaitingRead, Place>();
+  #size = 0;
   #number = 0;
   /** It is left running when all reads are served: to set one for each read would cost more. */
   #retry: Timer | undefined;
@@ -92,9 +96,7 @@ export class ReadGate {
 
   /** Reads that wait. */
   get size(): number {
-    let size = this.#gathering.length;
-    for (const batch of this.#waiting) size += batch.reads.length;
-    return size;
+    return this.#size;
   }
 
   /** Serves a read as soon as it may be: at once where there is no other member to be asked. */
@@ -104,27 +106,25 @@ export class ReadGate {
       this.#spans?.allowedAlone(index);
       return read.serve();
     }
+    this.#size++;
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
   /** The read of a client's request, if it waits here. */
   find(serial: number): WaitingRead | undefined {
-    for (const { reads } of this.#waiting) {
-      const found = reads.find((read) => read.serial === serial);
-      if (found !== undefined) return found;
-    }
-    return this.#gathering.find((read) => read.serial === serial);
+    return this.#placeOf(serial)?.read ?? this.#gathering.find((read) => read.serial === serial);
   }
 
   /** Takes a read back. @returns false when it does not wait here. */
   forget(read: WaitingRead): boolean {
-    for (const reads of [...this.#waiting.map((batch) => batch.reads), this.#gathering]) {
-      const at = reads.indexOf(read);
-      if (at < 0) continue;
-      reads.splice(at, 1);
-      return true;
-    }
-    return false;
+    const key = read.serial ?? read;
+    const reads = this.#placeOf(key)?.batch.reads ?? this.#gathering;
+    const at = reads.indexOf(read);
+    if (at < 0) return false;
+    reads.splice(at, 1);
+    this.#places.delete(key);
+    this.#size--;
+    return true;
   }
 
   /**
@@ -152,6 +152,7 @@ export class ReadGate {
       const batch = this.#waiting[0] as Batch;
       if (batch.index === undefined || batch.index > index) return;
       this.#waiting.shift();
+      this.#release(batch);
       this.#asTask(() => {
         for (const read of batch.reads) read.serve();
       });
@@ -160,34 +161,54 @@ export class ReadGate {
 
   /** Another member leads: what the old leader has not answered is refused. */
   leaderChanged(): void {
-    const unanswered = this.#waiting.filter(({ index }) => index === undefined).flatMap(({ reads }) => reads);
-    this.#waiting = this.#waiting.filter(({ index }) => index !== undefined);
+    const unanswered = this.#take(({ index }) => index === undefined);
     if (unanswered.some((read) => read.isBackground !== true)) this.#observe.readIndexFailed();
     for (const read of unanswered) read.refuse({ code: "server/leader-changed" });
   }
 
   /** This member cannot apply: reads that only wait for that are refused, so that clients retry at another member. */
   stalled(): void {
-    const behind = this.#waiting.filter(({ index }) => index !== undefined).flatMap(({ reads }) => reads);
-    this.#waiting = this.#waiting.filter(({ index }) => index === undefined);
+    const behind = this.#take(({ index }) => index !== undefined);
     for (const read of behind) read.refuse({ code: "server/timed-out" });
   }
 
   /** Refuses all reads that wait. */
   stop(): void {
-    const reads = this.#waiting.flatMap((batch) => batch.reads).concat(this.#gathering);
-    this.#waiting = [];
+    const reads = this.#take(() => true).concat(this.#gathering);
+    this.#size = 0;
     this.#gathering = [];
     this.#retry?.cancel();
     this.#retry = undefined;
     for (const read of reads) read.refuse({ code: "server/stopped" });
   }
 
+  /** Removes batches. @returns their reads. */
+  #take(isTaken: (batch: Batch) => boolean): WaitingRead[] {
+    const taken = this.#waiting.filter(isTaken);
+    this.#waiting = this.#waiting.filter((batch) => !isTaken(batch));
+    for (const batch of taken) this.#release(batch);
+    return taken.flatMap(({ reads }) => reads);
+  }
+
+  #release({ reads, isListed }: Batch): void {
+    this.#size -= reads.length;
+    if (isListed) for (const read of reads) this.#places.delete(read.serial ?? read);
+  }
+
+  #placeOf(key: number | WaitingRead): Place | undefined {
+    const firstUnlisted = this.#waiting.findLastIndex(({ isListed }) => isListed) + 1;
+    for (const batch of this.#waiting.slice(firstUnlisted)) {
+      batch.isListed = true;
+      for (const read of batch.reads) this.#places.set(read.serial ?? read, { read, batch });
+    }
+    return this.#places.get(key);
+  }
+
   #askForGathered(): void {
     if (this.#gathering.length === 0) return;
     const number = ++this.#number;
     if (this.#waiting.length === 0) this.#retryAtMs = this.#clock.monotonicMs() + retryMs;
-    this.#waiting.push({ number, reads: this.#gathering, index: undefined });
+    this.#waiting.push({ number, reads: this.#gathering, index: undefined, isListed: false });
     this.#gathering = [];
     const context = this.#contextOf(number);
     this.#spans?.asking(context);
@@ -225,14 +246,26 @@ export class ReadGate {
     if (context.length !== readContextBytes) return false;
     for (let i = 0; i < lifeBytes; i++) if (context[i] !== this.#life[i]) return false;
     const number = readFixed(context, lifeBytes, readContextBytes);
-    let isAwaited = false;
-    for (const batch of this.#waiting) {
-      // A later question confirms earlier ones too: they were asked before it, and this index is at
-      // least theirs.
-      if (batch.number > number) continue;
-      batch.index = Math.min(batch.index ?? index, index) as LogIndex;
-      isAwaited = true;
+    const count = this.#countUpTo(number);
+    // A later question confirms earlier ones too: they were asked before it, and this index is at
+    // least theirs. So the indexes never fall from one batch to the next.
+    for (let at = count - 1; at >= 0; at--) {
+      const batch = this.#waiting[at] as Batch;
+      if (batch.index !== undefined && batch.index <= index) break;
+      batch.index = index;
     }
-    return isAwaited;
+    return count > 0;
+  }
+
+  /** How many waiting batches have at most this number. */
+  #countUpTo(number: number): number {
+    let low = 0;
+    let high = this.#waiting.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#waiting[middle] as Batch).number <= number) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }

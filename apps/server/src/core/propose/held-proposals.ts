@@ -6,6 +6,8 @@ const heldBytesMax = 67_108_864;
 const overheadBytes = 128;
 /** A front gives up its own proposals, a little after their time is over. */
 const graceMs = 1000;
+/** New proposals cause a search for expired ones at most this often. */
+const sweepMs = 100;
 
 /** A proposal of this member, or one that another has passed on. */
 export type HeldInput = Extract<RaftInput, { kind: "propose" | "propose-conf-change" | "message" }>;
@@ -20,7 +22,9 @@ export class HeldProposals {
   readonly #clock: Clock;
   readonly #bytesMax: number;
   readonly #waitMs: number;
-  #held: Held[] = [];
+  /** Oldest first, and by serial where there is one. */
+  readonly #held = new Map<number | symbol, Held>();
+  #sweepAtMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;
   /** When a proposal is forgotten, by the bytes of its entry. */
   readonly #until = new WeakMap<Uint8Array, number>();
@@ -33,37 +37,43 @@ export class HeldProposals {
   }
 
   get size(): number {
-    return this.#held.length;
+    return this.#held.size;
   }
 
   /** @returns false when too much waits already. */
   hold(input: HeldInput): boolean {
     const bytes = bytesOf(input) + overheadBytes;
-    this.#forgetOld();
+    if (this.#clock.monotonicMs() >= this.#sweepAtMs) this.#forgetOld();
     if (this.#bytes + bytes > this.#bytesMax) return false;
     const untilMs = this.#untilOf(input);
     if (untilMs <= this.#clock.monotonicMs()) return true; // its caller has given up
-    this.#held.push({ input, bytes, untilMs });
+    const key = (input.kind === "message" ? undefined : input.proposalId) ?? Symbol();
+    this.#delete(key);
+    this.#held.set(key, { input, bytes, untilMs });
     this.#bytes += bytes;
     return true;
   }
 
   /** There is a leader. @returns the proposals that waited, oldest first. */
   release(): readonly HeldInput[] {
-    if (this.#held.length === 0) return [];
+    if (this.#held.size === 0) return [];
     this.#forgetOld();
-    const inputs = this.#held.map(({ input }) => input);
-    this.#held = [];
+    const inputs = Array.from(this.#held.values(), ({ input }) => input);
+    this.#held.clear();
     this.#bytes = 0;
     return inputs;
   }
 
   /** Forgets a proposal whose caller waits no longer. @returns false when it is not held. */
   giveUp(serial: number): boolean {
-    const at = this.#held.findIndex(({ input }) => input.kind !== "message" && input.proposalId === serial);
-    if (at < 0) return false;
-    const [{ bytes }] = this.#held.splice(at, 1) as [Held];
-    this.#bytes -= bytes;
+    return this.#delete(serial);
+  }
+
+  #delete(key: number | symbol): boolean {
+    const held = this.#held.get(key);
+    if (held === undefined) return false;
+    this.#held.delete(key);
+    this.#bytes -= held.bytes;
     return true;
   }
 
@@ -83,9 +93,8 @@ export class HeldProposals {
    */
   #forgetOld(): void {
     const nowMs = this.#clock.monotonicMs();
-    if (!this.#held.some(({ untilMs }) => untilMs <= nowMs)) return;
-    this.#held = this.#held.filter(({ untilMs }) => untilMs > nowMs);
-    this.#bytes = this.#held.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#sweepAtMs = nowMs + sweepMs;
+    for (const [key, { untilMs }] of this.#held) if (untilMs <= nowMs) this.#delete(key);
   }
 }
 

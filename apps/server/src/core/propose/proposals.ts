@@ -132,6 +132,14 @@ export class Proposals {
     if (this.#changes.delete(serial)) this.#parts.spans.cancelled(serial);
   }
 
+  /** The client has gone. A write that still waits here is dropped; the front has counted its failure. */
+  abandon(serial: number): void {
+    if (!this.barrier.cancel(serial) && !this.#held.giveUp(serial)) return;
+    this.#parts.forwarded.delete(serial);
+    this.#parts.spans.cancelled(serial);
+    this.#parts.requests.fail(serial, { code: "server/deadline" });
+  }
+
   /** The caller of a proposal has waited as long as it may. */
   giveUp(serial: number, waitedMs: number): void {
     this.#parts.forwarded.delete(serial);

@@ -145,6 +145,14 @@ export class Reads {
     return true;
   }
 
+  /** The caller has gone. @returns false when no such read waits at the gate. */
+  cancel(serial: number): boolean {
+    const read = this.#parts.gate.find(serial);
+    if (!(read instanceof GatedRead)) return false;
+    read.cancel();
+    return true;
+  }
+
   /** Takes a read from the gate, because its caller has gone or has waited as long as it may. */
   takeBack(read: GatedRead): void {
     this.#parts.gate.forget(read);

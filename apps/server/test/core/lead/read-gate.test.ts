@@ -200,6 +200,25 @@ describe("ReadGate", () => {
     expect(gate.size).toBe(1);
   });
 
+  it("finds and forgets the reads of a backlog without searching it", () => {
+    const { gate, read, turn, allow, ended } = buildGate();
+    let looks = 0;
+    for (let serial = 0; serial < 2000; serial++) {
+      turn({
+        ...read(`${serial}`),
+        get serial() {
+          looks++;
+          return serial;
+        },
+      });
+      gate.find(-1);
+    }
+    for (let serial = 1998; serial > 0; serial--) gate.forget(gate.find(serial) as WaitingRead);
+    expect(looks).toBeLessThan(3 * 2000);
+    allow(1000, 0);
+    expect([ended, gate.size, gate.find(0), gate.find(1999)?.serial]).toEqual([["0"], 1, undefined, 1999]);
+  });
+
   it("forgets a read that is taken back, and asks no more when none is left", () => {
     const { gate, clock, asked, ended, read, turn, apply, allow } = buildGate();
     apply(1);

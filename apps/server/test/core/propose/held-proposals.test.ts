@@ -39,6 +39,24 @@ describe("HeldProposals", () => {
     expect([held.giveUp(1), held.giveUp(1), held.giveUp(9), held.size]).toEqual([true, false, true, 0]);
   });
 
+  it("gives up the proposals of a backlog without searching it", () => {
+    const { held } = buildHeld();
+    let looks = 0;
+    for (let serial = 0; serial < 2000; serial++) {
+      held.hold({
+        kind: "propose",
+        data: new Uint8Array(1),
+        get proposalId() {
+          looks++;
+          return serial;
+        },
+      });
+    }
+    for (let serial = 1999; serial >= 0; serial--) held.giveUp(serial);
+    expect(held.size).toBe(0);
+    expect(looks).toBeLessThan(3 * 2000);
+  });
+
   it("forgets what nobody waits for any more, but for changes of the members, whose callers have no limit", async () => {
     const { clock, held } = buildHeld();
     for (const input of [foreign, own(1), confChange]) held.hold(input);

@@ -19,7 +19,7 @@ function fromGo({ metadata }: CallOptions = {}): CallOptions {
 
 async function start(given: HarnessOptions = {}) {
   const harness = await mustStart(given);
-  const watch = async (options: CallOptions) => {
+  const watch = async (options: CallOptions, firstKey = "k") => {
     const stream = harness.stream(pathOf("Watch/Watch"), undefined, options);
     const responses = () => stream.take().map((message) => decodeResponse("Watch/Watch", message));
     const create = async (key = "k") => {
@@ -27,7 +27,7 @@ async function start(given: HarnessOptions = {}) {
       await harness.advance(10);
       return responses();
     };
-    return { stream, responses, create, first: await create() };
+    return { stream, responses, create, first: await create(firstKey) };
   };
   return { harness, must: harness.must.bind(harness), watch };
 }
@@ -42,18 +42,29 @@ describe("a watch stream of the Go client", () => {
     expect([stream.status?.code, responses()]).toMatchObject([Code.Unavailable, [{ canceled: false, events: [] }]]);
   });
 
-  it("ends when it adds a watcher with an expired token, while that of another client keeps its watchers", async () => {
+  it("keeps its watchers when it adds one with an expired token, like that of any client", async () => {
     const { harness, must, watch } = await start();
     await guard(must, ann);
     const token = await logIn(must, "ann");
-    const [go, other] = [await watch(fromGo(token)), await watch(token)];
-    await must("KV/Put", { key: "k" }, await logIn(must, "root"));
-    for (const { responses } of [go, other]) expect(responses()).toHaveLength(1);
+    const clients = [await watch(fromGo(token)), await watch(token)];
     await harness.advance(tokenTtlMs);
-    expect([await go.create(), go.stream.status?.code]).toEqual([[], Code.Unavailable]);
-    expect(await other.create()).toMatchObject([{ cancelReason: expect.stringContaining("invalid auth token") }]);
+    for (const { create } of clients) {
+      expect(await create()).toMatchObject([{ cancelReason: expect.stringContaining("invalid auth token") }]);
+    }
     await must("KV/Put", { key: "k" }, await logIn(must, "root"));
-    expect(other.responses()).toMatchObject([{ events: [{}] }]);
+    for (const { responses } of clients) expect(responses()).toMatchObject([{ events: [{}] }]);
+  });
+
+  it("keeps its user's permitted watchers when authentication is disabled and enabled again", async () => {
+    const { must, watch } = await start();
+    await guard(must, ann);
+    const { create, responses } = await watch(fromGo(await logIn(must, "ann")));
+    await must("Auth/AuthDisable", {}, await logIn(must, "root"));
+    for (const key of ["k", "forbidden"]) await create(key);
+    await must("Auth/AuthEnable", {});
+    expect(responses()).toMatchObject([{ watchId: 2n, cancelReason: expect.stringContaining("permission denied") }]);
+    await must("KV/Put", { key: "k" }, await logIn(must, "root"));
+    expect(responses()).toMatchObject([{ events: [{}] }, { events: [{}] }]);
   });
 
   it("is first told its progress if it would otherwise resume before a compaction", async () => {
@@ -78,7 +89,7 @@ describe("a watch stream of the Go client", () => {
   it("is not ended after its password has changed", async () => {
     const { must, watch } = await start();
     await guard(must, ann);
-    const { stream, create } = await watch(fromGo(await logIn(must, "ann")));
+    const { stream, create } = await watch(fromGo(await logIn(must, "ann")), "forbidden");
     await must("Auth/UserChangePassword", { name: "ann", password: "new" }, await logIn(must, "root"));
     expect([await create(), stream.isOver]).toMatchObject([[{ canceled: true }], false]);
   });
@@ -93,9 +104,10 @@ describe("a watch stream of the Go client", () => {
     await guard(must, ann);
     const issuer = new JwtTokens({ method: "EdDSA" }, { privateKey }, ports);
     const token = issuer.issue({ user: "ann", revision: harness.member.state.auth.revision });
-    const { stream, first, create } = await watch(fromGo(withToken(token)));
+    const { stream, first, create } = await watch(fromGo(withToken(token)), "forbidden");
+    expect(first).toMatchObject([{ cancelReason: expect.stringContaining("permission denied") }]);
     nowMs += tokenTtlMs;
-    expect([first, await create(), stream.isOver]).toMatchObject([[{ canceled: false }], [{ canceled: true }], false]);
+    expect([await create(), stream.isOver]).toMatchObject([[{ canceled: true }], false]);
   });
 
   it("is ended once for a JWT that was outdated before it arrived", async () => {

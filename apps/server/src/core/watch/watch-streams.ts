@@ -80,7 +80,7 @@ export type Watch = {
 type Stream = {
   readonly id: number;
   readonly caller: Caller;
-  /** When this is true, the stream is ended instead of refusing watchers. */
+  /** True once its credentials are invalid and another login would help. */
   readonly needsLogin: (() => boolean) | undefined;
   readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
@@ -338,10 +338,12 @@ export class WatchStreams {
     if (!this.#access.hasChanged()) return;
     for (const stream of this.#streams.values()) {
       const watches = [...stream.watches.values()];
-      if (watches.some(({ user }) => user === undefined) && this.#endsForLogin(stream)) continue;
+      // Watchers that were added while authentication was disabled belong to the same user as the others.
+      const user = watches.find((watch) => watch.user !== undefined)?.user;
+      if (user === undefined && watches.length > 0 && this.#endsForLogin(stream)) continue;
       for (const watch of watches) {
         if (watch.watcher === undefined) continue;
-        const refusal = this.#access.findLoss(stream.caller, watch.user, this.#hub.rangeOf(watch.watcher));
+        const refusal = this.#access.findLoss(stream.caller, user, this.#hub.rangeOf(watch.watcher));
         if (refusal !== undefined) this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, refusal));
       }
     }
@@ -354,7 +356,11 @@ export class WatchStreams {
     for (const id of [...this.#streams.keys()]) this.#close(id);
   }
 
-  /** Ends a stream whose client will log in again and resume its watches. @returns false if it goes on. */
+  /**
+   * Ends a stream whose client will log in again and resume its watches. The client closes them all if that login
+   * fails, so this is only for a stream without a watcher that could continue.
+   * @returns false if it goes on.
+   */
   #endsForLogin(stream: Stream): boolean {
     if (stream.needsLogin?.() !== true) return false;
     // The client resumes each watch after its last response, which a compaction may have passed.
@@ -369,7 +375,7 @@ export class WatchStreams {
   }
 
   #create(stream: Stream, request: WatchCreateRequest): void {
-    if (this.#endsForLogin(stream)) return;
+    if (stream.watches.size === 0 && this.#endsForLogin(stream)) return;
     let user: string | undefined;
     const plan = planWatch(request, (range) => {
       const permission = this.#access.findWatcher(stream.caller, range);

@@ -6,4 +6,5 @@ export { findShortage, spaceForCopy } from "./owner/space.js";
 export { ReadPool } from "./read/read-pool.js";
 export { countBefore } from "./record/count-before.js";
 export { type Copies, internalsOf } from "./replaceable-store.js";
+export { splitBatch } from "./watch/event-list.js";
 export type { HistoryRetention } from "./watch/watch-types.js";

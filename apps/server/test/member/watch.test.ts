@@ -44,7 +44,7 @@ describe("a watch of history", () => {
     expect(Math.max(...messages.map((message) => eventsOf(message).length))).toBeLessThanOrEqual(1000);
   });
 
-  it("in pieces when the client can take that, and else in one", async () => {
+  it("in pieces when the client can take that, and else in messages below 4 MiB", async () => {
     const harness = await mustStart();
     await putAll(harness, 100, "x".repeat(50_000));
     const pieces = open(harness, { ...everything, startRevision: 2n, fragment: true });
@@ -55,8 +55,10 @@ describe("a watch of history", () => {
     expect(sent.map(({ fragment }) => fragment)).toEqual(sent.map((_, i) => i < sent.length - 1));
     expect(new Set(sent.map(({ header }) => (header as PlainMessage).revision))).toEqual(new Set([101n]));
     expect(revisionsOf(sent)).toEqual(numbers(2, 101));
-    const [, one, ...others] = messagesOf(whole);
-    expect([revisionsOf([one as PlainMessage]), others]).toEqual([numbers(2, 101), []]);
+    const messages = messagesOf(whole).slice(1);
+    expect(messages.map(({ fragment }) => fragment)).toEqual([false, false]);
+    expect(revisionsOf(messages)).toEqual(numbers(2, 101));
+    for (const message of messages) expect(eventsOf(message).length * 50_000).toBeLessThan(4_000_000);
   });
 });
 

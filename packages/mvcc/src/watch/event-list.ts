@@ -133,6 +133,27 @@ export class EventList implements WatchBatch {
     return list;
   }
 
+  /**
+   * The events in consecutive groups of whole revisions. Only a group of one revision exceeds `bytesMax`.
+   * @param eventBytes is counted for each event, in addition to its size.
+   * @returns views of `bytes`.
+   */
+  split(bytesMax: number, eventBytes: number): Uint8Array[] {
+    const weigh = (list: EventList | undefined): number => (list ? list.byteLength + list.count * eventBytes : 0);
+    const groups: Uint8Array[] = [];
+    for (let end: EventList | undefined = this; end !== undefined; ) {
+      let start: EventList | undefined = end.before(end.lastRevision);
+      while (start !== undefined) {
+        const earlier = start.before(start.lastRevision);
+        if (weigh(end) - weigh(earlier) > bytesMax) break;
+        start = earlier;
+      }
+      groups.unshift(this.bytes.subarray(start?.byteLength ?? 0, end.byteLength));
+      end = start;
+    }
+    return groups;
+  }
+
   get parts(): readonly Uint8Array[] {
     if (this.#parts !== undefined) return this.#parts;
     const parts = new Array<Uint8Array>(this.count);
@@ -146,6 +167,15 @@ export class EventList implements WatchBatch {
     this.#bytes ??= this.count === 1 ? this.#part : Buffer.concat(this.parts, this.byteLength);
     return this.#bytes;
   }
+}
+
+/** `EventList.split` for a batch that a hub has delivered. */
+export function splitBatch(batch: WatchBatch, limit: Readonly<{ bytesMax: number; eventBytes: number }>): Uint8Array[] {
+  const { bytesMax, eventBytes } = limit;
+  const fits = batch.byteLength + batch.count * eventBytes <= bytesMax;
+  return fits || batch.firstRevision === batch.lastRevision
+    ? [batch.bytes]
+    : (batch as EventList).split(bytesMax, eventBytes);
 }
 
 const nothing = new Uint8Array(0);

@@ -1,4 +1,4 @@
-import { afterAll, describe, it } from "vitest";
+import { afterAll, describe, expect, it } from "vitest";
 import { judgeCase, listCases, parseApiCase, productSchema, readCase, replayApiCase } from "../../src/index.js";
 import { expectations, Tally, testdata } from "./expectations.js";
 
@@ -15,4 +15,11 @@ describe.concurrent("the member answers as recorded", () => {
       );
     });
   }
+});
+
+it("differs from api/watch/fragment only by dividing the history that etcd sends as one message of 5.4 MB", async () => {
+  const recorded = parseApiCase(readCase(testdata, "api/watch/fragment"));
+  const oversized = recorded.steps.filter((step) => "expect" in step && step.expect === "n")[1];
+  const steps = recorded.steps.map((step) => (step === oversized ? { ...step, merged: true } : step));
+  await expect(replayApiCase({ ...recorded, steps }, productSchema())).resolves.toBeUndefined();
 });

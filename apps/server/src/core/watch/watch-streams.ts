@@ -20,6 +20,7 @@ import {
   type WatchHub,
   type WatchSink,
 } from "@quorate/mvcc";
+import { splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
@@ -51,6 +52,11 @@ import { type Allotment, WatcherMemory } from "./watcher-memory.js";
 const inFlightBytesMax = 4_194_304;
 /** Upper bound of the bytes that a message has besides its events. */
 const headBytes = 64;
+/**
+ * gRPC clients refuse messages above 4 MiB by default. A message of several revisions stays below that also as JSON,
+ * which adds a third for base64, and field names to each event.
+ */
+const messageLimit = { bytesMax: 3_144_000, eventBytes: 256 };
 /** What a delivery costs beside its events, and the bytes beyond which those are not copied at once. */
 const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
 /** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
@@ -174,7 +180,7 @@ export class WatchStreams {
     this.#emit = (message) => parts.emit(message);
     this.#deliveryBytes = options.deliveryBytes;
     this.#progressMs = options.watchProgressMs;
-    this.#fragmentBytes = options.requestBytesMax + grpcOverheadBytes;
+    this.#fragmentBytes = Math.min(options.requestBytesMax + grpcOverheadBytes, messageLimit.bytesMax);
     this.#heap = new WatcherMemory(options, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
@@ -468,7 +474,10 @@ export class WatchStreams {
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
     if (this.#isFragmented(watch, batch)) this.#sendFragments(watch, revision, batch.parts, { isLast: true });
-    else this.#send(stream, [this.#replies.header(revision), watch.idField, batch.bytes]);
+    else {
+      for (const events of splitBatch(batch, messageLimit))
+        this.#send(stream, [this.#replies.header(revision), watch.idField, events]);
+    }
     return true;
   }
 

@@ -242,6 +242,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeBytes,
       fileBytes: () => this.size().totalBytes + this.head.bytes,
       wake: () => this.#scheduler.pump(),
+      isAwaited: (revision) => this.#compactions.isAwaited(revision) || this.#defragmentations.awaits(revision),
     });
     this.#live = new LiveBackups({
       path: parts.path,

@@ -161,6 +161,30 @@ describe("a watcher that lags because of its client", () => {
   });
 });
 
+describe.each([
+  { where: "between revisions", bounds: {}, last: ["canceled, compacted at 41"], code: undefined },
+  { where: "within a large revision", bounds: { watchRevisionBytes: 500, pieceBytes: 500 }, last: [], code: 14 },
+])("a watcher that is paused $where", ({ bounds, last, code }) => {
+  it.each([0, 20_000])("is named, and yields to a defragmentation %i ms after the compaction", async (afterMs) => {
+    const harness = await mustStart({ options: { memory: memoryWith({ watchBytes: 1000, ...bounds }) } });
+    const stream = open(harness);
+    stream.room = 0;
+    for (let i = 0; i < 40; i++) write(harness);
+    await harness.advance(10);
+    await harness.must("KV/Compact", { revision: 41n });
+    await harness.advance(afterMs);
+    expect(stream.isOver).toBe(false);
+    const defragmentation = harness.begin("Maintenance/Defragment", {});
+    await harness.advance(afterMs === 0 ? 4000 : 1000);
+    expect(defragmentation.status?.code).toBe(0);
+    expect((await harness.must("Insight/Diagnose", {})).findings).toMatchObject([
+      { kind: "slow-client", sentence: expect.stringContaining(stream.peer.remoteAddress) },
+    ]);
+    await read(harness, [stream], 5, 10);
+    expect([received(stream).slice(-1), stream.status?.code]).toEqual([last, code]);
+  });
+});
+
 it("answers a progress request at each step of a large deletion", async () => {
   const memory = memoryWith({ transactionBytes: 200, watchRevisionBytes: 500, pieceBytes: 500 });
   const harness = await mustStart({ turnMs: () => 1, options: { scheduling, memory } });

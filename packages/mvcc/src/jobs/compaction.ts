@@ -112,6 +112,10 @@ export class Compactions implements BackgroundTask {
     return this.#hashes.find((stored) => stored.revision === revision);
   }
 
+  isAwaited(revision: number): boolean {
+    return this.#waiters.some((waiter) => waiter.revision >= revision);
+  }
+
   whenFinished(revision: Revision | undefined): Promise<void> {
     if (revision === undefined || (this.#finished !== undefined && this.#finished >= revision))
       return Promise.resolve();

@@ -40,6 +40,11 @@ export class Defragmentations {
     });
   }
 
+  /** Whether a request needs the compaction to this revision to finish. */
+  awaits(revision: number): boolean {
+    return this.#requests.some(({ compacted }) => compacted >= revision);
+  }
+
   /** The last compaction has finished. */
   afterCompaction(): void {
     const { freePages, pages } = this.#parts.size();

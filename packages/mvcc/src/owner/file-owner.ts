@@ -11,20 +11,37 @@ export type Claim = rules.Use &
     client?: string | undefined;
     /** The owner's `delayed` when the work was requested, if that was before it first asked. */
     since?: Delayed;
+    /** Of a watcher: for how long its client has read nothing. */
+    stalledMs?: (() => number) | undefined;
     /** It has to end and be released soon. This and `press` may be called repeatedly. */
     cancel?(error: Error): void;
     press?(pressure: "spill" | "end"): void;
   }>;
 
+/** The hold of lagging watchers on the history that one compaction removes. */
+export type Grace = Readonly<{
+  /** @returns the test of which watchers may continue now. */
+  decide(): (lag: rules.Lag) => boolean;
+  /** Names the client that causes the delay, for the log and for `diagnose`. */
+  attribute(client: string | undefined): void;
+  release(): void;
+}>;
+
 /** For how long copies and clients have delayed maintenance in all, and how much the database has grown meanwhile. */
 type Delayed = Readonly<{ ms: number; bytes: number }>;
-type Request = { since: Delayed; blockers: readonly Claim[]; blockedAtMs: number; logged?: Claim };
+type Request = { since: Delayed; blockers: readonly Claim[]; blockedAtMs: number; logged?: Pick<Claim, "client"> };
 
 /** A client that has delayed maintenance. `atMs` is when it last did. */
 type SlowClient = Readonly<{ client: string; delayMs: number; atMs: number }>;
 
 /** `fileBytes` includes the write buffer. `wake` makes the work that uses `mayRun` ask again. */
-type OwnedStore = Readonly<{ usedBytes(): number; fileBytes(): number; wake(): void }>;
+type OwnedStore = Readonly<{
+  usedBytes(): number;
+  fileBytes(): number;
+  wake(): void;
+  /** Whether a request or a defragmentation waits for a compaction to this revision or a later one. */
+  isAwaited(revision: number): boolean;
+}>;
 type Options = Pick<MvccOptions, "path" | "quotaBytes" | "copyThreads">;
 type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes(): Promise<number | undefined> }>;
 
@@ -79,6 +96,30 @@ export class FileOwner {
   hold(claim: Claim): () => void {
     this.#holders.add(claim);
     return () => this.release(claim);
+  }
+
+  /**
+   * For a compaction that is being applied. The claim has no purpose, so that a paused watcher does not use up
+   * the delay that other clients' snapshots and responses may cause.
+   */
+  beginGrace(revision: number): Grace {
+    const [{ clock }, { quotaBytes = Infinity }] = [this.#ports, this.#options];
+    const usedBytes = (): number => this.#store?.usedBytes() ?? 0;
+    const [beganMs, beganBytes] = [clock.monotonicMs(), usedBytes()];
+    const claim: Claim = { kind: "reader", revision: revision - 1 };
+    return {
+      decide: () => {
+        const removal = {
+          ms: clock.monotonicMs() - beganMs,
+          growth: (usedBytes() - beganBytes) / rules.growthBytesMax(beganBytes, quotaBytes),
+          isAwaited: this.#store?.isAwaited(revision) === true,
+          usedQuotaShare: usedBytes() / quotaBytes,
+        };
+        return (lag) => rules.hasGrace(lag, removal);
+      },
+      attribute: (client) => void Object.assign(claim, { client }),
+      release: this.hold(claim),
+    };
   }
 
   /** For work in slices, before each one. Its claim stays in the queue until it is released. */
@@ -180,9 +221,12 @@ export class FileOwner {
     for (const { claim, request, blockers } of this.#waits()) {
       const [isMaintenance, waitedMs] = [rules.isMaintenance(claim), atMs - request.blockedAtMs];
       const delay = isMaintenance ? this.#delaySince(request.since) : { ms: waitedMs, growth: 0 };
-      const pressed = blockers.filter((one) => one.press && rules.pressureOn(one, delay));
+      const isAwaited = claim.kind === "compaction" && this.#store?.isAwaited(claim.revision ?? 0) === true;
+      const pressureOn = (one: Claim) =>
+        rules.blocksRemoval(one.stalledMs?.() ?? 0, isAwaited) ? "end" : rules.pressureOn(one, delay);
+      const pressed = blockers.filter((one) => one.press && pressureOn(one));
       if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
-      const holder = blockers.find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
+      const holder = [...pressed, ...blockers].find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
       const { client, purpose } = holder;
       if (client !== undefined && isMaintenance) this.slowClient = { client, delayMs: waitedMs, atMs };
       if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
@@ -191,9 +235,9 @@ export class FileOwner {
           `a ${claim.kind} waits for the database file`,
           fields,
         );
-        request.logged = holder;
+        request.logged = { client };
       }
-      for (const one of pressed) if (this.#holders.has(one)) one.press?.(rules.pressureOn(one, delay) ?? "spill");
+      for (const one of pressed) if (this.#holders.has(one)) one.press?.(pressureOn(one) ?? "spill");
       // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
       if (claim.purpose && rules.isMaintenance(holder) && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
     }

@@ -162,6 +162,28 @@ export function pressureOn({ bytes = 0 }: Use, { ms, growth }: Delay): "spill" |
   return ms >= spillAfterMs || growth >= 0.5 ? "spill" : undefined;
 }
 
+/** A watcher that still reads compacted history. `stalledMs` is for how long its client has read nothing. */
+export type Lag = Readonly<{ revisions: number; stalledMs: number }>;
+
+/** A compaction since it was applied. `isAwaited`: a request or a defragmentation waits for the removal of its rows. */
+export type PendingRemoval = Delay & Readonly<{ isAwaited: boolean; usedQuotaShare: number }>;
+
+/** Its `stalledMs` is below etcdctl's timeout for a physical compaction or a defragmentation. */
+const shortGrace = { totalMs: 10_000, stalledMs: 3000 };
+/** For a watcher whose events would fit into etcd's queue, unless the removal is urgent. */
+const longGrace = { totalMs: 60_000, stalledMs: 60_000, revisionsMax: 128 };
+
+/** Whether a watcher may go on delaying the removal of compacted rows. */
+export function hasGrace({ revisions, stalledMs }: Lag, removal: PendingRemoval): boolean {
+  const isUrgent = removal.isAwaited || removal.growth >= 0.5 || removal.usedQuotaShare >= 0.9;
+  const grace = isUrgent || revisions > longGrace.revisionsMax ? shortGrace : longGrace;
+  return removal.ms < grace.totalMs && stalledMs < grace.stalledMs;
+}
+
+/** Whether a watcher in the middle of a large revision has to end before `pressureOn` says so. */
+export const blocksRemoval = (stalledMs: number, isAwaited: boolean): boolean =>
+  isAwaited && stalledMs >= shortGrace.stalledMs;
+
 export const heldMsMax = (bytes: number): number => heldMsMin + bytes / 10_000;
 
 /** How much the database may grow while clients delay a compaction: 64 MiB or a quarter, but only half of the quota's rest. */

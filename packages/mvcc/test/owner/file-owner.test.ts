@@ -23,7 +23,7 @@ function open(freeMiB = 1000, options = {}) {
     { path: "db", ...options },
     { clock, logger: { ...silentLogger, warn }, measureFreeBytes },
   );
-  owner.attach({ usedBytes: () => world.usedBytes, fileBytes: () => bytes, wake() {} });
+  owner.attach({ usedBytes: () => world.usedBytes, fileBytes: () => bytes, wake() {}, isAwaited: () => false });
   const ask = async (purpose: CopyPurpose, signal = new AbortController().signal): Promise<Claim> => {
     const at = states.push("waiting") - 1;
     const become = (state: string) => void states.splice(at, 1, state);
@@ -224,4 +224,16 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     expect(internalsOf(store).owner.claims).toEqual([]);
   }
   expect([...errors]).toEqual(["mvcc/closed"]);
+});
+
+it.each([
+  { quotaMiB: 2000, grownMiB: 31, isLong: true },
+  { quotaMiB: 2000, grownMiB: 32, isLong: false },
+  { quotaMiB: 90, grownMiB: 0, isLong: true },
+  { quotaMiB: 88, grownMiB: 0, isLong: false },
+])("shortens the grace of watchers when the space is needed: %o", ({ quotaMiB, grownMiB, isLong }) => {
+  const { owner, world } = open(1000, { quotaBytes: quotaMiB * mebibyte });
+  const grace = owner.beginGrace(10);
+  world.usedBytes += grownMiB * mebibyte;
+  expect([0, 3000].map((stalledMs) => grace.decide()({ revisions: 1, stalledMs }))).toEqual([true, isLong]);
 });

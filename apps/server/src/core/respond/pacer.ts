@@ -21,6 +21,8 @@ export interface PacedJob {
   readonly isCostly?: boolean;
   /** Of a transaction that is held between its steps. */
   readonly operations?: number;
+  /** Of a watch response: for how long its client has read nothing. */
+  readonly stalledMs?: () => number;
   /** It has lost its place, and drops what it can work out again. */
   suspend?(): void;
   /** How often it has been suspended after it had sent something. */
@@ -248,7 +250,14 @@ export class Pacer {
     };
     this.#claims.set(
       job,
-      internalsOf(this.#store).owner.hold({ kind: "reader", purpose: "client", client, revision, press }),
+      internalsOf(this.#store).owner.hold({
+        kind: "reader",
+        purpose: "client",
+        client,
+        revision,
+        press,
+        stalledMs: job.stalledMs,
+      }),
     );
   }
 }

@@ -1,65 +1,81 @@
-import type { CompactionRequest } from "@quorate/proto";
 import type { Clock, Revision, Timer } from "@quorate/common";
-import type { Watcher, WatchHub } from "@quorate/mvcc";
-import type { HistoryRetention } from "@quorate/mvcc/internal";
+import type { WatchHub } from "@quorate/mvcc";
+import type { FileOwner, Grace, HistoryRetention } from "@quorate/mvcc/internal";
 
-/**
- * For how long after a compaction a watcher can read its history, and so delay the removal, and for how long its
- * client may read nothing. The latter is below etcdctl's timeout for a physical compaction.
- */
-const shortGrace = { totalMs: 10_000, stalledMs: 3000 };
-/** For a watcher whose events would fit into etcd's queue, unless a client waits for the removal. */
-const longGrace = { totalMs: 60_000, stalledMs: 60_000, revisionsMax: 128 };
 const reviewMs = 100;
+/** Another client is named only if it has stalled this much longer, so that two slow ones do not alternate in the log. */
+const renameAfterMs = 2000;
 
-type Compaction = { readonly atMs: number; isAwaited: boolean };
+type Parts<Handle> = Readonly<{
+  hub: WatchHub<Handle>;
+  owner: Pick<FileOwner, "beginGrace">;
+  /** For how long a watcher has been waiting for its client. */
+  stalledMs(handle: Handle): number;
+  describeClient(handle: Handle): string;
+}>;
+
+type Compaction<Handle> = {
+  readonly grace: Grace;
+  readonly retention: HistoryRetention<Handle>;
+  slowest: Handle | undefined;
+};
 
 /**
  * Lets watchers receive the events that were due before a compaction. etcd queues those in memory, whereas a
  * member postpones large revisions and deliveries to many watchers, and reads them from the history later.
+ * The owner of the database file decides for how long.
  */
 export class CompactionGrace<Handle> {
-  readonly #hub: WatchHub<Handle>;
+  readonly #parts: Parts<Handle>;
   readonly #clock: Clock;
-  readonly #stalledMs: (handle: Handle) => number;
-  readonly #compactions = new Map<HistoryRetention<Handle>, Compaction>();
+  readonly #compactions = new Set<Compaction<Handle>>();
   #timer: Timer | undefined;
 
-  /** @param stalledMs for how long a watcher has been waiting for its client. */
-  constructor(hub: WatchHub<Handle>, stalledMs: (handle: Handle) => number, clock: Clock) {
-    this.#hub = hub;
+  constructor(parts: Parts<Handle>, clock: Clock) {
+    this.#parts = parts;
     this.#clock = clock;
-    this.#stalledMs = stalledMs;
   }
 
-  /** The request is about to be applied. */
-  begin({ revision, physical }: CompactionRequest): void {
-    if (physical) for (const earlier of this.#compactions.values()) earlier.isAwaited = true;
-    const compaction = { atMs: this.#clock.monotonicMs(), isAwaited: physical };
-    const retention = this.#hub.retain(Number(revision) as Revision, this.#ruleOf(compaction));
+  /** A compaction to this revision is about to be applied. */
+  begin(revision: Revision): void {
+    const { hub, owner } = this.#parts;
+    // The first review is soon enough to decide, and a compaction without lagging watchers needs no claim.
+    const retention = hub.retain(revision, () => true);
     if (retention === undefined) return;
-    this.#compactions.set(retention, compaction);
-    this.#timer ??= this.#clock.after(reviewMs, () => this.#review());
+    this.#compactions.add({ grace: owner.beginGrace(revision), retention, slowest: undefined });
+    this.#timer ??= this.#clock.after(reviewMs, () => this.#reviewAll());
   }
 
   stop(): void {
     this.#timer?.cancel();
-    for (const retention of this.#compactions.keys()) retention.review(() => false);
+    for (const { retention, grace } of this.#compactions) {
+      retention.review(() => false);
+      grace.release();
+    }
     this.#compactions.clear();
   }
 
-  #ruleOf({ atMs, isAwaited }: Compaction): (watcher: Watcher<Handle>, behind: number) => boolean {
-    const elapsedMs = this.#clock.monotonicMs() - atMs;
-    return ({ handle }, behind) => {
-      const grace = isAwaited || behind > longGrace.revisionsMax ? shortGrace : longGrace;
-      return elapsedMs < grace.totalMs && this.#stalledMs(handle) < grace.stalledMs;
-    };
+  #reviewAll(): void {
+    for (const compaction of this.#compactions) this.#review(compaction);
+    this.#timer = this.#compactions.size === 0 ? undefined : this.#clock.after(reviewMs, () => this.#reviewAll());
   }
 
-  #review(): void {
-    for (const [retention, compaction] of this.#compactions) {
-      if (!retention.review(this.#ruleOf(compaction))) this.#compactions.delete(retention);
-    }
-    this.#timer = this.#compactions.size === 0 ? undefined : this.#clock.after(reviewMs, () => this.#review());
+  #review(compaction: Compaction<Handle>): void {
+    const { grace, retention, slowest: named } = compaction;
+    const mayContinue = grace.decide();
+    let slowest: Handle | undefined;
+    let longestMs = 0;
+    const isOpen = retention.review(({ handle }, revisions) => {
+      const stalledMs = this.#parts.stalledMs(handle);
+      if (!mayContinue({ revisions, stalledMs })) return false;
+      const rankMs = stalledMs + (handle === named ? renameAfterMs : 0);
+      if (rankMs > longestMs) [slowest, longestMs] = [handle, rankMs];
+      return true;
+    });
+    compaction.slowest = slowest;
+    grace.attribute(slowest === undefined ? undefined : this.#parts.describeClient(slowest));
+    if (isOpen) return;
+    this.#compactions.delete(compaction);
+    grace.release();
   }
 }

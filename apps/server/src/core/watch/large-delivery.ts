@@ -10,6 +10,8 @@ export interface LargeOutlet {
   readonly account: Account;
   /** False while the client has not taken enough of what was sent. `LargeDelivery.resume` follows. */
   readonly hasRoom: boolean;
+  /** For how long the client has read nothing. */
+  stalledMs(): number;
   /** Sends the next events; those of `restBytes` more follow. */
   send(events: readonly Uint8Array[], restBytes: number): void;
   /** @param fault why the stream has to end: what has been sent cannot be completed. */
@@ -40,6 +42,8 @@ export class LargeDelivery implements PacedJob {
   get account(): Account {
     return this.#outlet.account;
   }
+
+  readonly stalledMs = (): number => this.#outlet.stalledMs();
 
   start(): void {
     if (this.#memory.maySendWhole(this.#restBytes)) this.#pacer.run(this);

@@ -20,7 +20,7 @@ import {
   type WatchHub,
   type WatchSink,
 } from "@quorate/mvcc";
-import { splitBatch } from "@quorate/mvcc/internal";
+import { internalsOf, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
@@ -35,6 +35,7 @@ import {
   messageBytesMax,
   watchStreamBytesMin,
 } from "../contract/core-options.js";
+import { describeClient } from "../respond/describe-client.js";
 import type { Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Flow, Flows, WatcherObserver } from "../schedule/flows.js";
@@ -170,7 +171,15 @@ export class WatchStreams {
     this.#hub = parts.hub;
     const stepBytes = () => (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined);
     this.#catchUp = new StreamCatchUp({ hub: parts.hub, scheduler: parts.scheduler, stepBytes }, ports);
-    this.#grace = new CompactionGrace(parts.hub, ({ stream }) => this.#stalledMs(stream), ports.clock);
+    this.#grace = new CompactionGrace(
+      {
+        hub: parts.hub,
+        owner: internalsOf(parts.state.mvcc).owner,
+        stalledMs: ({ stream }) => this.#stalledMs(stream),
+        describeClient: ({ stream }) => describeClient(stream.flow),
+      },
+      ports.clock,
+    );
     this.#progressRequests = new ProgressRequests(parts.hub, (stream) =>
       this.#sendAll(stream, [this.#replies.progress(noWatcher, this.#mvcc.revision)]),
     );
@@ -315,7 +324,7 @@ export class WatchStreams {
 
   /** A compaction is about to be applied. */
   compacting(request: CompactionRequest): void {
-    this.#grace.begin(request);
+    this.#grace.begin(Number(request.revision) as Revision);
   }
 
   /**
@@ -500,6 +509,7 @@ export class WatchStreams {
     const bytesMin = this.#inFlightBytesMin;
     stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
       account: stream,
+      stalledMs: () => this.#stalledMs(stream),
       get hasRoom() {
         return stream.inFlightBytes < bytesMin;
       },

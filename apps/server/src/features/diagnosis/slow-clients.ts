@@ -28,9 +28,9 @@ export function findSlowClients(members: readonly MemberCondition[]): Finding[] 
         ageUs < currentUs
           ? [Severity.WARNING, "so far"]
           : [Severity.NOTE, `until ${duration(Number(ageUs) / 1000)} ago`];
-      const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${duration(Number(delayUs) / 1000)} ${when}, with a large response or a snapshot.`;
+      const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${duration(Number(delayUs) / 1000)} ${when}, with a watch, a large response or a snapshot.`;
       const advice =
-        "The member bounds this delay. If it recurs, check that client's network, or have it read in pages.";
+        "The member bounds this delay. If it recurs, check that client and its network, or have it read in pages.";
       return finding(
         { severity, kind: "slow-client", sentence, advice, about: [memberId] },
         { member, client, delayUs },

@@ -203,3 +203,32 @@ describe("a restore that fails", () => {
     });
   }
 });
+
+describe("restore beneath Kubernetes", () => {
+  const scene = (prefix: string, text: string): Scene => {
+    const object = (name: string, revision: bigint) => ({
+      ...pair(prefix + name, revision),
+      value: Buffer.from(`${text}${revision}`, "latin1"),
+    });
+    return {
+      past: [pair("/a", 3n), object("changed", 3n), object("deleted", 3n), pair("z", 3n)],
+      present: [object("changed", 8n), object("created-1", 8n), object("created-2", 9n)],
+    };
+  };
+  const totals = "4 restored, 2 deleted, 0 left as they are";
+
+  it.each([
+    ["the default prefix", "/registry/pods/", "any"],
+    ["protobuf", "/tenant/", "k8s\0\n\t\n\x02v1\x12\x03Pod"],
+    ["encryption", "/tenant/", "k8s:enc:aescbc:v1:key1:"],
+    ["JSON", "/tenant/", '{"apiVersion":"example.com/v1","kind":"Job","metadata":{"generation":'],
+    ["CBOR", "/tenant/", "\xd9\xd9\xf7\xa3DkindCJobHmetadata\xa0JapiVersionBv"],
+  ])("gives each object its own transaction, and the other keys one together: %s", async (_, prefix, text) => {
+    expect((await runOn(scene(prefix, text))).totals).toBe(`${totals}, in 5 transactions`);
+  });
+
+  it("uses one transaction for other JSON, and with --ignore-kubernetes", async () => {
+    expect((await runOn(scene("/jobs/", '{"kind":'))).totals).toBe(totals);
+    expect((await runOn(scene("/registry/", "any"), "restore --rev=5 --ignore-kubernetes")).totals).toBe(totals);
+  });
+});

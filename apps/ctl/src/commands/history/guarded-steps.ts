@@ -20,6 +20,8 @@ export type Step = {
   readonly lease: bigint;
   /** undefined: the key is deleted. */
   readonly put: KeyValue | undefined;
+  /** A Kubernetes watch resumes after the revision of its last event, and would miss other changes of that revision. */
+  readonly needsOwnRevision: boolean;
 };
 
 /**

@@ -2,11 +2,16 @@ import type { KeyValue } from "@quorate/proto";
 import { hexId } from "../../output/pairs.js";
 import type { Difference } from "./changes.js";
 import type { Step } from "./guarded-steps.js";
+import { isKubernetesObject } from "./kubernetes-object.js";
 
 /** The write that undoes a difference; undefined when the key was only written again as it was. */
-export function stepFor({ key, from, to }: Difference): Step | undefined {
+export function stepFor(
+  { key, from, to }: Difference,
+  options: { readonly ignoresKubernetes: boolean },
+): Step | undefined {
   if (from !== undefined && to !== undefined && isSame(from, to)) return undefined;
-  return { key, modRevision: from?.modRevision ?? 0n, lease: from?.lease ?? 0n, put: to };
+  const needsOwnRevision = !options.ignoresKubernetes && [from, to].some((pair) => pair && isKubernetesObject(pair));
+  return { key, modRevision: from?.modRevision ?? 0n, lease: from?.lease ?? 0n, put: to, needsOwnRevision };
 }
 
 function isSame(one: KeyValue, other: KeyValue): boolean {

@@ -62,6 +62,10 @@ export class RestoreWriter {
         report.left(step.key, objection);
         continue;
       }
+      if (step.needsOwnRevision) {
+        await this.#commit([step]);
+        continue;
+      }
       const bytes = sizeOf(step);
       if (this.#steps.length >= this.#stepsMax || this.#bytes + bytes > transactionBytes) await this.#commitGathered();
       this.#steps.push(step);

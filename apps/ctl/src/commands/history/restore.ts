@@ -17,6 +17,7 @@ import { readSubject } from "./subject.js";
 
 const flags = {
   "dry-run": { kind: "bool", help: "show the changes without applying them" },
+  "ignore-kubernetes": { kind: "bool", help: "let keys that only look like Kubernetes objects share a transaction" },
   "include-leased": { kind: "bool", help: "also delete, create, attach and detach keys of live leases" },
   "max-txn-ops": {
     kind: "int",
@@ -35,7 +36,10 @@ export const restore = defineCommand({
 
 The restore is one transaction, or several if there are more keys than --max-txn-ops allows. A key that is modified concurrently is skipped and
 reported, and so is one whose lease has expired. Keys of live leases represent locks, leaders and running services: without --include-leased they are not
-deleted, created, attached or detached. If a key is skipped, the exit code is 1.`,
+deleted, created, attached or detached. If a key is skipped, the exit code is 1.
+
+Each Kubernetes object gets its own transaction, because Kubernetes' watches rely on one revision for each change. Controllers act on each object as it
+appears: stop them before you restore objects that depend on each other.`,
   group: "Key-value commands",
   flags,
   async run(context) {
@@ -65,7 +69,7 @@ deleted, created, attached or detached. If a key is skipped, the exit code is 1.
       await untilInterrupted(world, async (interrupted) => {
         for await (const difference of readDifferences(session, subject, { from: now, to }, timeoutMs)) {
           if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
-          const step = stepFor(difference);
+          const step = stepFor(difference, { ignoresKubernetes: context.flags["ignore-kubernetes"] });
           if (step !== undefined) await writer.add(step);
         }
         if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");

@@ -58,7 +58,7 @@ export interface Limits {
   readonly keepAliveMinPingMs: number;
   /** Whether a client may ping (at that rate) while it has no stream. */
   readonly keepAliveWithoutStreams: boolean;
-  /** Connections of one listener, unless it shares a `ConnectionRoom`. Beyond: refused with the limit (UNAVAILABLE, 503), and closed. */
+  /** Connections of one listener, unless it shares a `ConnectionRoom`. Beyond: the longest idle one is closed. If none is idle, the new one is refused with the limit (UNAVAILABLE, 503), and closed. */
   readonly maxConnections: number;
 }
 

@@ -83,7 +83,7 @@ export function limitsTable(repository: Repository): string {
       [
         "Client connections (fewer under a low open-file limit)",
         count(defaultLimits.maxConnections),
-        "Unavailable or HTTP 503, `too many connections`; a TLS connection is closed",
+        "The longest idle one is closed. If none is idle: Unavailable or HTTP 503, `too many connections`; a TLS connection is closed",
       ],
     ],
   );

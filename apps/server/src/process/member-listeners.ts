@@ -67,7 +67,12 @@ export class MemberListeners {
     this.#ports = ports;
     this.#served = served;
     const { config, logger, metrics, tracing, crash: fatal } = context;
-    this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), config.frontThreads);
+    const counts = {
+      clients: config.clientListeners.length,
+      peers: config.peerListeners.length,
+      metrics: config.metricsListeners.length,
+    };
+    this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), counts, config.frontThreads);
     this.instance = Buffer.from(ports.random.bytes(16)).toString("hex");
     const room = this.#rooms.clients;
     this.view = new LateView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
@@ -203,12 +208,12 @@ export class MemberListeners {
 
   #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
-    return { ...options, services: this.peerServices, http, room: this.#rooms.others };
+    return { ...options, services: this.peerServices, http, room: this.#rooms.peers };
   }
 
   #metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const { config, logger } = this.#context;
     const { observeClient } = this.certificates;
-    return { ...listenerOptions(config, "metrics", plan, { logger, observeClient }), http, room: this.#rooms.others };
+    return { ...listenerOptions(config, "metrics", plan, { logger, observeClient }), http, room: this.#rooms.metrics };
   }
 }

@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { connectionRooms } from "../../src/listen/connection-rooms.js";
 
+const ports = { clients: 1, peers: 1, metrics: 0 };
 const sizes = (filesMax: number): number[] => {
-  const { clients, others } = connectionRooms(filesMax);
-  return [clients.size.max, others.size.max];
+  const { clients, peers } = connectionRooms(filesMax, ports);
+  return [clients.size.max, peers.size.max];
 };
 
 describe("connectionRooms", () => {
@@ -16,7 +17,16 @@ describe("connectionRooms", () => {
   }
 
   it("leaves front threads the files that they need", () => {
-    expect(connectionRooms(1024).clients.size.max - connectionRooms(1024, 4).clients.size.max).toBe(64);
+    const { max, reserved = 0 } = connectionRooms(1024, ports, 4).clients.size;
+    expect(connectionRooms(1024, ports).clients.size.max - (max + 4 * reserved)).toBe(64);
+  });
+
+  it("gives each kind of port its own limit, and each of several ports a reserve within it", () => {
+    expect(connectionRooms(1024, { clients: 2, peers: 1, metrics: 2 })).toMatchObject({
+      clients: { size: { max: 746 - 32 - 2 * 45, reserved: 45 } },
+      peers: { size: { max: 128, reserved: 0 } },
+      metrics: { size: { max: 32 - 2 * 2, reserved: 2 } },
+    });
   });
 
   it("takes no more than a listener does, however many files there may be", () => {
@@ -25,7 +35,7 @@ describe("connectionRooms", () => {
   });
 
   it("says where the limit comes from", () => {
-    expect(connectionRooms(1024).clients.refusal).toBe(
+    expect(connectionRooms(1024, ports).clients.refusal).toBe(
       "too many connections: no more than 746 may be open (this process may open 1024 files: LimitNOFILE= of its unit, or ulimit -n, can allow more)",
     );
   });

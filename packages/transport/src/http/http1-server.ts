@@ -50,6 +50,8 @@ export class Http1Server {
   private readonly stopNormalizing = new WeakMap<Socket, () => void>();
   private readonly methods = new WeakMap<Socket, string>();
   private readonly running = new Map<Socket, Running>();
+  private readonly respondedMs = new WeakMap<Socket, number>();
+  private readonly upgraded = new WeakSet<Socket>();
   private readonly ports: Http1Ports;
   private isStopping = false;
 
@@ -76,6 +78,12 @@ export class Http1Server {
     socket.allowHalfOpen = true;
     socket.on("end", () => this.onHalfClose(socket));
     socket.resume();
+  }
+
+  /** When its last response ended, or `initialMs` before the first. Undefined during a request, and for a WebSocket. */
+  idleSinceMs(socket: Socket, initialMs: number): number | undefined {
+    if (this.running.has(socket) || this.upgraded.has(socket) || socket.writableLength > 0) return undefined;
+    return this.respondedMs.get(socket) ?? initialMs;
   }
 
   /** A probe such as `printf ... | nc` closes its side and still reads the page. Any other client has gone. */
@@ -164,6 +172,7 @@ export class Http1Server {
     response.on("close", () => {
       if (this.running.get(socket) !== exchange) return;
       this.running.delete(socket);
+      this.respondedMs.set(socket, this.ports.clock.monotonicMs());
       if (this.isStopping) socket.end();
     });
   }
@@ -184,6 +193,7 @@ export class Http1Server {
 
   /** The library is loaded by the first client that wants it: a start does not wait for it. */
   private serveUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    this.upgraded.add(socket);
     this.stopNormalizing.get(socket)?.();
     const calls = this.calls as HttpCalls;
     const info = infoOf(request, this.peers.get(socket) as PeerInfo, "GET");

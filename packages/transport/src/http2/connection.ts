@@ -52,6 +52,8 @@ export class Connection implements WheelEntry, StreamHost {
   /** Moment of the read that is being parsed, or of the last one. Monotonic. */
   nowMs: number;
   openedMs: number;
+  /** When it was opened, or its last stream ended. */
+  private usedMs: number;
   hasSettings = false;
   lastStreamId = 0;
   /** Streams above this are ignored once GOAWAY has said so. */
@@ -102,6 +104,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.guard = new AbuseGuard(limits);
     this.nowMs = engine.clock.monotonicMs();
     this.openedMs = this.nowMs;
+    this.usedMs = this.nowMs;
     this.acknowledgedMs = this.nowMs;
     this.initialWindow = limits.initialWindowBytes;
     this.keepAlive = new KeepAlive(peer.isTls && engine.keepAliveOverTls === false ? noKeepAlive : limits, this.nowMs);
@@ -114,6 +117,11 @@ export class Connection implements WheelEntry, StreamHost {
   /** Nothing that comes in counts any more. */
   get isEnding(): boolean {
     return this.phase === "closing" || this.phase === "closed";
+  }
+
+  /** Undefined while it has a stream or unsent output. Pings do not count as use. */
+  get idleSinceMs(): number | undefined {
+    return this.streams.size > 0 || this.output.backlog > 0 ? undefined : this.usedMs;
   }
 
   /** Bytes have come from the peer and are about to be parsed. */
@@ -343,6 +351,7 @@ export class Connection implements WheelEntry, StreamHost {
       this.guard.expectFollowUp();
       if (this.streams.size === 0) {
         this.keepAlive.isIdle = true;
+        this.usedMs = this.engine.clock.monotonicMs();
         if (this.phase === "draining") this.finishDraining();
       }
     }

@@ -2,6 +2,8 @@
 export type RoomSize = Readonly<{
   /** Connections that may be open at once. */
   max: number;
+  /** Connections that each listener may have in addition, whatever the others have. Default 0. */
+  reserved?: number;
   /** Where the limit comes from, in words for people. */
   origin?: string | undefined;
   /** One number, in memory that threads can share: how many are open. */
@@ -10,10 +12,15 @@ export type RoomSize = Readonly<{
 
 /** How many connections may be open at once. Listeners that have the same one share the room. */
 export class ConnectionRoom {
-  readonly size: Required<RoomSize>;
+  readonly size: RoomSize & Required<Omit<RoomSize, "reserved">>;
 
-  constructor({ max, origin, taken = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }: RoomSize) {
-    this.size = { max, origin, taken };
+  constructor({
+    max,
+    reserved = 0,
+    origin,
+    taken = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
+  }: RoomSize) {
+    this.size = { max, reserved, origin, taken };
   }
 
   /** @returns false when there is no room. After true, `leave` is called once. */
@@ -30,7 +37,7 @@ export class ConnectionRoom {
 
   /** The limit in words. */
   get refusal(): string {
-    const { max, origin } = this.size;
-    return `too many connections: no more than ${max} may be open${origin === undefined ? "" : ` (${origin})`}`;
+    const { max, reserved = 0, origin } = this.size;
+    return `too many connections: no more than ${max + reserved} may be open${origin === undefined ? "" : ` (${origin})`}`;
   }
 }

@@ -28,6 +28,7 @@ import { Connection } from "../http2/connection.js";
 import { Counts, type Engine } from "../http2/engine.js";
 import { FrameReader } from "../http2/frame-reader.js";
 import { BufferPool } from "../http2/output.js";
+import { ErrorCode } from "../http2/protocol.js";
 import { QueuedMemory } from "../http2/queued-memory.js";
 import { LimitLog } from "../limit-log.js";
 import { type Limits, resolveLimits } from "../limits.js";
@@ -35,6 +36,7 @@ import { Wheel } from "../wheel.js";
 import { type ListenAddress, listenOn } from "./bind.js";
 import { ConnectionRoom } from "./connection-room.js";
 import { MetricReport } from "./metric-report.js";
+import { OpenConnections } from "./open-connections.js";
 import { Refusals } from "./refusals.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
@@ -122,6 +124,14 @@ type Link = {
 /** Node does the cryptography of a handshake outside of our calls, so its cost is an estimate. */
 const handshakeCostMs = 1.5;
 
+/** A new connection has this long for its handshake before it counts as idle, so that arrivals do not displace each other. */
+const newConnectionMs = 5000;
+/** The same between HTTP/2 calls. gRPC clients reconnect at once, and would displace each other without pause. */
+const betweenCallsMs = 1000;
+
+/** Of a TLS connection: the client's verified name, and the socket that was accepted. */
+type Secured = Readonly<{ commonName: string | undefined; plain: Socket }>;
+
 /** Makes a server. Nothing is bound before `listen`. */
 export function createListener(options: ListenerOptions, ports: ListenerPorts): Listener {
   checkType(ports, "ports (such as systemPorts())", "object");
@@ -139,7 +149,7 @@ class PortListener implements Listener {
   private readonly ports: ListenerPorts;
   private readonly limits: Limits;
   private readonly counts = new Counts();
-  private readonly room: ConnectionRoom;
+  private readonly connections: OpenConnections;
   private readonly refusals: Refusals;
   private readonly engine: Engine;
   private readonly application: GrpcApplication;
@@ -169,9 +179,10 @@ class PortListener implements Listener {
     this.options = options;
     this.ports = ports;
     this.limits = resolveLimits(options.limits);
-    this.room = options.room ?? new ConnectionRoom({ max: this.limits.maxConnections });
+    const room = options.room ?? new ConnectionRoom({ max: this.limits.maxConnections });
     const limitLog = new LimitLog(ports);
-    this.refusals = new Refusals(this.room, { clock: ports.clock, limitLog });
+    this.connections = new OpenConnections(room, { clock: ports.clock, limitLog });
+    this.refusals = new Refusals(room, { clock: ports.clock, limitLog });
     this.metrics = new MetricReport(options.services, ports);
     this.isOpen = options.startsPaused !== true;
     this.isHttp1Only = options.accepts === "http1Only";
@@ -259,7 +270,7 @@ class PortListener implements Listener {
     return new TlsAcceptor(this.options.tls, {
       prefersHttp1: this.isHttp1Only,
       schedule: (socket, work) => this.schedule(socket, work),
-      secured: (socket) => this.serveSecured(socket),
+      secured: (socket, plain) => this.serveSecured(socket, plain),
       failed: (socket, failure) => this.rejected(socket, failure),
       deadline: (socket, expired) => this.handshakeTimer(socket, "TLS handshake timeout")(expired),
     });
@@ -270,7 +281,7 @@ class PortListener implements Listener {
       socket.destroy();
       return;
     }
-    if (!this.room.enter()) return this.refusals.refuse(socket);
+    if (!this.connections.admit(socket)) return this.refusals.refuse(socket);
     this.options.scheduler?.accepted?.();
     this.sockets.add(socket);
     this.counts.connections++;
@@ -280,7 +291,7 @@ class PortListener implements Listener {
       this.sockets.delete(socket);
       this.beginners.delete(socket);
       this.counts.connections--;
-      this.room.leave();
+      this.connections.release(socket);
       if (this.sockets.size === 0) this.onEmpty?.();
     });
     this.beginners.add(socket);
@@ -289,6 +300,8 @@ class PortListener implements Listener {
 
   private serve(socket: Socket): void {
     const { tls } = this;
+    const idleFromMs = this.ports.clock.monotonicMs() + newConnectionMs;
+    this.connections.track(socket, { idleFromMs: () => idleFromMs });
     sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
       this.beginners.delete(socket);
       if (protocol === "tls" && tls !== undefined) {
@@ -324,9 +337,9 @@ class PortListener implements Listener {
     }
   }
 
-  private serveSecured(socket: TLSSocket): void {
+  private serveSecured(socket: TLSSocket, plain: Socket): void {
     const isVerified = (this.options.tls?.clientCertificate ?? "none") !== "none";
-    const identity = { commonName: isVerified ? commonNameOf(socket) : undefined };
+    const identity = { commonName: isVerified ? commonNameOf(socket) : undefined, plain };
     socket.on("error", () => {}); // "close" follows
     if (socket.alpnProtocol === "h2") this.serveHttp2(socket, nothing, identity);
     else
@@ -343,21 +356,19 @@ class PortListener implements Listener {
     socket.destroy();
   }
 
-  private serveProtocol(
-    socket: Socket,
-    protocol: string,
-    bytes: Buffer,
-    identity: { commonName: string | undefined } | undefined,
-  ): void {
+  private serveProtocol(socket: Socket, protocol: string, bytes: Buffer, identity: Secured | undefined): void {
+    const { http1 } = this;
     const { accepts } = this.options;
     if (protocol === "http2" && (accepts !== "httpOnly" || identity !== undefined))
       this.serveHttp2(socket, bytes, identity);
-    else if (protocol === "http1" && this.http1 !== undefined)
-      this.http1.accept(socket, bytes, peerOf(socket, identity));
-    else socket.destroy();
+    else if (protocol === "http1" && http1 !== undefined) {
+      const initialMs = this.ports.clock.monotonicMs() + newConnectionMs;
+      this.connections.track(identity?.plain ?? socket, { idleFromMs: () => http1.idleSinceMs(socket, initialMs) });
+      http1.accept(socket, bytes, peerOf(socket, identity));
+    } else socket.destroy();
   }
 
-  private serveHttp2(socket: Socket, bytes: Buffer, identity: { commonName: string | undefined } | undefined): void {
+  private serveHttp2(socket: Socket, bytes: Buffer, identity: Secured | undefined): void {
     if (this.isHttp1Only) socket.destroy();
     if (socket.destroyed) return;
     const wire = new SocketWire(socket);
@@ -370,6 +381,13 @@ class PortListener implements Listener {
     const receive = input === undefined ? parse : (chunk: Buffer): void => input.receive(chunk);
     const link = { connection, reader, input };
     this.links.add(link);
+    this.connections.track(identity?.plain ?? socket, {
+      idleFromMs: () => {
+        const { idleSinceMs } = connection;
+        return idleSinceMs === undefined || input?.heldBytes ? undefined : idleSinceMs + betweenCallsMs;
+      },
+      announceClose: () => connection.fail(ErrorCode.NO_ERROR, "max_idle"),
+    });
     connection.onClosed = () => this.links.delete(link);
     socket.on("end", () => {
       input?.flush();

@@ -45,7 +45,7 @@ type AcceptorSettings = Readonly<{
   /** Runs the verification of a client, now or later. */
   schedule: (socket: TLSSocket, work: () => void) => void;
   /** Gets each connection whose handshake is done. */
-  secured: (socket: TLSSocket) => void;
+  secured: (socket: TLSSocket, plain: Socket) => void;
   /** Gets the others, with the client's address. */
   failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
 }>;
@@ -84,7 +84,7 @@ export class TlsAcceptor {
         const code = verificationErrorOf(socket);
         Object.assign(socket, { authorized: code === undefined, authorizationError: code ?? null });
       }
-      settings.schedule(socket, () => socket.destroyed || this.admit(socket, fail));
+      settings.schedule(socket, () => socket.destroyed || this.admit(socket, plain, fail));
     };
     const deadline = settings.deadline(plain, () => endHandshake("TLS handshake timeout"));
     socket.on("secure", () => endHandshake());
@@ -121,9 +121,9 @@ export class TlsAcceptor {
     return socket;
   }
 
-  private admit(socket: TLSSocket, fail: (reason: string) => void): void {
+  private admit(socket: TLSSocket, plain: Socket, fail: (reason: string) => void): void {
     const decide = (refusal: string | undefined): void =>
-      refusal === undefined ? this.settings.secured(socket) : fail(refusal);
+      refusal === undefined ? this.settings.secured(socket, plain) : fail(refusal);
     const refusal = this.judge(socket);
     if (!(refusal instanceof Promise)) return decide(refusal);
     refusal.then(

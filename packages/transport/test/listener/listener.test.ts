@@ -153,8 +153,8 @@ describe("a listener", () => {
     const room = new ConnectionRoom({ max: 1, origin: "of 9 files" });
     const site = await start({ room });
     const other = await start({ room, http: () => new Response() });
-    const first = open(site.port, hello);
-    await expect.poll(() => site.listener.stats().connections).toBe(1);
+    const first = open(site.port, Buffer.concat([hello, unaryRequest(1, "/t.S/Hold", Buffer.alloc(0))]));
+    await expect.poll(() => site.service.held.length).toBe(1);
     for (const [port, greeting, said] of [
       [site.port, hello, /too many connections: no more than 1 may be open \(of 9 files\)$/],
       [other.port, Buffer.from("GET / HTTP/1.1\r\nHost: a\r\n\r\n"), /^HTTP\/1.1 503 .*no more than 1 may be open/s],

@@ -1,7 +1,8 @@
+import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { get } from "node:http";
 import { connect, type Socket } from "node:net";
-import { MemberProcess } from "@quorate/tests-harness";
+import { findFreePort, MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 
 const connections = 10_000;
@@ -47,5 +48,27 @@ it.skipIf(descriptorsMax < connections + 1000)(
     for (const socket of sockets) socket.destroy();
     while (descriptors() > before + 10) await new Promise((resolve) => setTimeout(resolve, 50));
     expect(await isHealthy()).toBe(true);
+  },
+);
+
+// The test holds 1,100 descriptors.
+it.skipIf(descriptorsMax < 2000)(
+  "serves probes that leave their connections open, at no cost to the peer port",
+  async () => {
+    const metricsPort = await findFreePort();
+    await using member = await MemberProcess.launch({
+      flags: [`--listen-metrics-urls=http://127.0.0.1:${metricsPort}`],
+    });
+    await expect.poll(async () => (await fetch(`${member.clientUrl}/health`)).ok, { timeout: 20_000 }).toBe(true);
+    const probe = async (socket: Socket, path: string): Promise<Socket> => {
+      socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+      expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1.1 200/);
+      return socket;
+    };
+    const sockets = [await probe(await open(member.peerPort), "/members")];
+    for (let i = 0; i < 1100; i++) sockets.push(await probe(await open(metricsPort), "/livez"));
+    sockets.push(await probe(await open(member.peerPort), "/members"));
+    expect(sockets.slice(0, 2).map(({ closed }) => closed)).toEqual([false, true]);
+    for (const socket of sockets) socket.destroy();
   },
 );

@@ -42,6 +42,8 @@ export interface PeerNetwork {
   ): Promise<Uint8Array>;
   /** Says who gets what arrives. The last caller counts. */
   receive(receiver: PeerReceiver): void;
+  /** A peer has been silent for too long. While this is repeated, the link is replaced as soon as a new one works. */
+  suspect?(member: MemberId): void;
   /** What is known of a member; undefined when it is not among the peers. */
   status(member: MemberId): PeerStatus | undefined;
 }

@@ -31,6 +31,8 @@ export type RaftInput =
   | { kind: "campaign" }
   /** Hand leadership over to `to`. */
   | { kind: "transfer"; to: MemberId }
+  /** A leader becomes a follower in its term, as it does when it has lost its quorum. */
+  | { kind: "step-down" }
   /** A follower that has reason to believe its leader gone may vote for another at once. */
   | { kind: "forget-leader" }
   /** The last message to `peer` may be lost. */

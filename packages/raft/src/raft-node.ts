@@ -8,7 +8,7 @@ import {
   type MemberId,
   type Term,
 } from "@quorate/common";
-import { drawElectionTimeout, forgetLeader } from "./become.js";
+import { becomeFollower, drawElectionTimeout, forgetLeader } from "./become.js";
 import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
 import { checkConfChange, checkMember, checkStart } from "./check-input.js";
@@ -193,6 +193,9 @@ export class RaftNode {
       case "transfer":
         checkMember(input.to, "input.to");
         return requestTransfer(raft, input.to);
+      case "step-down":
+        if (this.isLeader) becomeFollower(raft, raft.term, undefined);
+        return undefined;
       case "forget-leader":
         forgetLeader(raft);
         return undefined;

@@ -95,6 +95,8 @@ export const publicErrors = {
     message: "etcdserver: a compaction interrupted the events of a large revision; watch again",
   },
   "server/too-many-requests": { status: Code.Unknown, message: "etcdserver: too many requests" },
+  // The Go client repeats a write only after exactly this text.
+  "server/try-another-member": { status: Code.Unavailable, message: "there is no connection available" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },
   "server/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },
   "server/leader-changed": { status: Code.Unavailable, message: "etcdserver: leader changed" },

@@ -21,6 +21,8 @@ export type ServerFault =
   | { code: "server/watch-interrupted" }
   | { code: "server/too-many-requests" }
   | { code: "server/no-leader" }
+  /** This member cannot serve, and the request has had no effect. */
+  | { code: "server/try-another-member" }
   | { code: "server/not-leader" }
   | { code: "server/leader-changed" }
   | { code: "server/bad-leader-transferee" }

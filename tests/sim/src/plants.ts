@@ -83,8 +83,8 @@ export const plants: Readonly<Record<string, Plant>> = {
     firstSeed: 6,
   },
   "lead-while-stalled": {
-    file: "/apps/server/dist/core/milestones.js",
-    from: "stalledLeader.ticked();",
+    file: "/apps/server/dist/core/availability/decide-leader.js",
+    from: "forStall(facts, office) ??",
     to: "",
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,

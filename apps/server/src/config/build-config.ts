@@ -44,7 +44,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     },
     advertisedClientUrls: settings["advertise-client-urls"].map((url) => url.text),
     ...listenerSettings(settings),
-    raft: raftConfig(settings),
+    raft: { ...raftConfig(settings), masksFaults: isGateOn("FaultMasking") },
     store: storeConfig(settings),
     limits: limitsConfig(settings),
     frontThreads: settings["front-threads"],

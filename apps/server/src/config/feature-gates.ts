@@ -5,13 +5,15 @@ type Stage = "ALPHA" | "BETA";
 
 /**
  * Every gate of etcd 3.7.1, with its stage and what it is by default: as in etcd, but for
- * CompactHashCheck. It compares hashes that are there anyway, so it costs nothing.
+ * CompactHashCheck. It compares hashes that are there anyway, so it costs nothing. FaultMasking is
+ * Quorate's own.
  */
 const gates = {
   AllAlpha: { stage: "ALPHA", isOn: false },
   AllBeta: { stage: "BETA", isOn: false },
   CompactHashCheck: { stage: "ALPHA", isOn: true },
   FastLeaseKeepAlive: { stage: "BETA", isOn: true },
+  FaultMasking: { stage: "BETA", isOn: true },
   InitialCorruptCheck: { stage: "ALPHA", isOn: false },
   LeaseCheckpoint: { stage: "ALPHA", isOn: false },
   LeaseCheckpointPersist: { stage: "ALPHA", isOn: false },

@@ -16,6 +16,7 @@ import {
 } from "@quorate/raft";
 import type { Wal, WalEntry } from "@quorate/wal";
 import type { Applier } from "./apply/applier.js";
+import type { Availability } from "./availability/availability.js";
 import { CommitRecord } from "./commit-record.js";
 import type { CoreObserver } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
@@ -74,6 +75,7 @@ type DriverParts = Readonly<{
   leaderLease: LeaderLease;
   voteDelay: VoteDelay;
   failover: Failover;
+  availability: Pick<Availability, "noted">;
   forwarded: ForwardedProposals;
   deferred: DeferredProposals;
   stall: DiskStall;
@@ -149,7 +151,9 @@ export class Driver {
 
   /** @param sinceMs when a deferred proposal arrived. */
   #step(input: RaftInput, sinceMs?: number): void {
+    if (this.#parts.forwarded.isOutdated(input)) return;
     const fault = this.#raft.step(input);
+    this.#parts.failover.stepped(input);
     if (fault === undefined) this.#parts.forwarded.stepped(input);
     else if (isRetryable(fault)) this.#parts.proposals.hold([input as HeldInput]);
     else if (fault.code === "raft/proposal-dropped" && fault.reason === "uncommitted-limit")
@@ -196,8 +200,7 @@ export class Driver {
     }
     const fault = this.#raft.step({ kind: "propose-batch", proposals });
     if (isRetryable(fault)) this.#parts.proposals.hold(proposals);
-    else if (fault === undefined && !this.#raft.isLeader)
-      for (const one of proposals) this.#parts.forwarded.stepped(one);
+    else if (fault === undefined) for (const one of proposals) this.#parts.forwarded.stepped(one);
     return at - 1;
   }
 
@@ -209,7 +212,10 @@ export class Driver {
   /** Has the results of the steps carried out. @returns false when there were none. */
   #carryOut(): boolean {
     const ready = this.#raft.takeReady();
-    if (ready === undefined) return false;
+    if (ready === undefined) {
+      this.#parts.peers.flush(); // Link reports leave also when Raft has nothing to send.
+      return false;
+    }
     const { milestones, proposals, peers, spans, gate, leaderLease } = this.#parts;
     spans.ready(ready);
     if (ready.softState !== undefined) milestones.leaderChanged(ready.softState);
@@ -248,6 +254,7 @@ export class Driver {
     }
     if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
     this.#parts.failover.noted(event);
+    this.#parts.availability.noted(event);
     this.#eventLog.write(event);
   }
 

@@ -5,6 +5,7 @@ import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { Wal } from "@quorate/wal";
+import { Availability } from "./availability/availability.js";
 import { ChangeWitness } from "./condition/change-witness.js";
 import { MemberConditions } from "./condition/member-condition.js";
 import { AnswerHeaders } from "./contract/answer-headers.js";
@@ -94,6 +95,7 @@ export type Kernel = CoreParts &
     leaseExpiry: LeaseExpiry;
     witness: ChangeWitness;
     conditions: MemberConditions;
+    availability: Availability;
     copies: Copies;
   }>;
 
@@ -132,21 +134,27 @@ export function openKernel(
   const asTask = (run: () => void): void => scheduler.runNow({ flow: flows.internal, request: undefined, run });
   const gate = new ReadGate({ raft, inbox, progress, spans: readSpans, asTask }, ports);
   const transferring = (): void => leaseExpiry.transferring();
-  const leadership = new Leadership({ member, raft, inbox, transferring }, options, ports);
+  const successor = () => availability.successor();
+  const leadership: Leadership = new Leadership({ member, raft, inbox, transferring, successor }, options, ports);
   const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
   const questions = new PeerQuestions();
   const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);
   const failover = new Failover({ raft, log, inbox, voteDelay }, options.raft, ports);
   const forwarded: ForwardedProposals = new ForwardedProposals(
-    { raft, lost: (serial) => proposals.lost(serial) },
-    options.raft,
+    {
+      raft,
+      policy: state.compatibility,
+      lost: (serial) => proposals.lost(serial),
+      proposeAgain: (proposal) => proposals.proposeAgain(proposal),
+    },
+    options,
     ports,
   );
   const stall = new DiskStall({ progress }, options.raft, ports);
   const heartbeats = new HeartbeatWatch(options.raft, ports);
   const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
   const report = new FrontReport(
-    { state, progress, leadership, stall, emit },
+    { state, progress, leadership, stall, emit, service: () => availability.service },
     { ...options.limits, quotaBytes: options.store.quotaBytes },
     ports,
   );
@@ -167,6 +175,11 @@ export function openKernel(
   const witness = new ChangeWitness({ raft, gate }, ports);
   const conditions = new MemberConditions(
     { state, progress, leadership, stall, stages, questions, others, hub },
+    options,
+    ports,
+  );
+  const availability = new Availability(
+    { raft, inbox, progress, stall, leadership, failover, conditions },
     options,
     ports,
   );
@@ -204,6 +217,7 @@ export function openKernel(
     leaseExpiry,
     witness,
     conditions,
+    availability,
     copies: internalsOf(state.mvcc),
   };
 }

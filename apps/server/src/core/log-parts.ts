@@ -1,6 +1,4 @@
 import { Applier } from "./apply/applier.js";
-import { LeaveSlowDisk } from "./condition/leave-slow-disk.js";
-import { StalledLeader } from "./condition/stalled-leader.js";
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
 import { Driver } from "./driver.js";
@@ -23,8 +21,6 @@ export type LogParts = Readonly<{
   logCompaction: LogCompaction;
   installSnapshot: InstallSnapshot;
   peers: Peers;
-  leaveSlowDisk: LeaveSlowDisk;
-  stalledLeader: StalledLeader;
   milestones: Milestones;
   applier: Applier;
   driver: Driver;
@@ -34,7 +30,7 @@ export type LogParts = Readonly<{
 export function openLogParts(kernel: Kernel, served: RequestParts, roles: Features, features: FeatureSet): LogParts {
   const { state, raft, log, wal, hub, ids, markedIndex, options, ports, inbox, progress, requests, spans } = kernel;
   const { stages, report, gate, leadership, leaderLease, voteDelay, failover, stall, heartbeats } = kernel;
-  const { firstElection, proposals, forwarded, questions, publishMember, leaseExpiry, conditions } = kernel;
+  const { firstElection, proposals, forwarded, questions, publishMember, leaseExpiry, availability } = kernel;
   const { responses, logins, spaceAlarm, watches, changeMembers, leaveCluster, clusterVersion } = served;
   const { origins, logGuard, changes } = roles;
 
@@ -62,14 +58,14 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       origins,
       spans,
       heartbeats,
+      forwarded,
+      links: availability.links,
       failover,
       snapshotSender,
       snapshotReceiver,
     },
     ports,
   );
-  const leaveSlowDisk = new LeaveSlowDisk({ state, leadership, conditions }, options, ports);
-  const stalledLeader = new StalledLeader({ raft, stall, leadership, conditions }, options.raft, ports);
 
   const milestones = new Milestones(
     {
@@ -81,7 +77,8 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       leadership,
       leaderLease,
       stall,
-      stalledLeader,
+      availability,
+      failover,
       heartbeats,
       firstElection,
       report,
@@ -147,6 +144,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       voteDelay,
       failover,
       forwarded,
+      availability,
       deferred: new DeferredProposals(options.memory?.deferredBytes),
       stall,
       proposals,
@@ -166,8 +164,6 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
     logCompaction,
     installSnapshot,
     peers,
-    leaveSlowDisk,
-    stalledLeader,
     milestones,
     applier,
     driver,

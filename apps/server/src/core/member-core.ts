@@ -72,6 +72,11 @@ export class MemberCore implements CoreLink {
     return this.#kernel.stall.cause;
   }
 
+  /** Whether this member takes requests, and how its links are. */
+  get availability(): Pick<Kernel["availability"], "service" | "peers"> {
+    return this.#kernel.availability;
+  }
+
   /** Where this member stands, for metrics and pages. */
   facts(): { leader: MemberId | undefined; isLeader: boolean; term: Term; commit: LogIndex; applied: LogIndex } {
     const { leader, isLeader } = this.#kernel.leadership;
@@ -109,7 +114,6 @@ export class MemberCore implements CoreLink {
     this.#tick();
     this.#kernel.firstElection.start();
     this.#served.downgrade.start();
-    this.#logParts.leaveSlowDisk.start();
     this.#kernel.witness.start();
     this.#features.start();
   }
@@ -244,7 +248,6 @@ export class MemberCore implements CoreLink {
       parts.leaderLease,
       parts.failover,
       parts.forwarded,
-      parts.stalledLeader,
       parts.gate,
       parts.reads,
       parts.responses.pacer,
@@ -262,7 +265,6 @@ export class MemberCore implements CoreLink {
       parts.clusterVersion,
       parts.downgrade,
       this.#features,
-      parts.leaveSlowDisk,
       parts.logCompaction,
       parts.catchUp,
       parts.applier,

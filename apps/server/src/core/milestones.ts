@@ -10,7 +10,8 @@ import type { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import type { LeaderLease } from "./lead/leader-lease.js";
 import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
-import type { StalledLeader } from "./condition/stalled-leader.js";
+import type { Availability } from "./availability/availability.js";
+import type { Failover } from "./lead/failover.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
@@ -30,7 +31,8 @@ type MilestoneParts = Readonly<{
   leadership: Leadership;
   leaderLease: LeaderLease;
   stall: DiskStall;
-  stalledLeader: StalledLeader;
+  availability: Availability;
+  failover: Failover;
   heartbeats: HeartbeatWatch;
   firstElection: FirstElection;
   report: FrontReport;
@@ -54,21 +56,25 @@ export class Milestones {
    * How much time each lease gets when this member begins to lead, for the time without a leader.
    */
   readonly #leaseExtensionMs: number;
+  readonly #masksFaults: boolean;
 
   constructor(parts: MilestoneParts, options: RaftOptions) {
     this.#parts = parts;
     this.#leaseExtensionMs = electionTimeoutMs(options);
+    this.#masksFaults = options.masksFaults !== false;
   }
 
   /** A heartbeat interval has passed. Called before the consensus core gets its tick. */
   ticked(): void {
-    const { inbox, stall, stalledLeader, leaderLease, leaseExpiry, gate } = this.#parts;
+    const { inbox, stall, availability, failover, forwarded, leaderLease, leaseExpiry, gate } = this.#parts;
     if (stall.ticked()) {
       inbox.push({ kind: "stalled", isStalled: stall.isStalled, canPersist: stall.cause === "database" });
       leaseExpiry.stallChanged(stall);
     }
     if (stall.isProlonged) gate.stalled();
-    stalledLeader.ticked();
+    availability.ticked();
+    failover.ticked(stall);
+    forwarded.ticked();
     leaderLease.ticked();
     if (this.#isUpToDate()) this.#parts.features.upToDate();
     this.#parts.catchUp.ticked();
@@ -82,7 +88,7 @@ export class Milestones {
     leaderLease.leaderChanged();
     if (!leadership.isLeader) leaseExpiry.follow();
     if (isOtherLeader) {
-      gate.leaderChanged();
+      gate.leaderChanged({ asksAgain: this.#masksFaults });
       spans.leaderChanged();
       proposals.release();
       this.#parts.writes.leaderChanged();
@@ -119,6 +125,7 @@ export class Milestones {
 
   /** A snapshot has replaced the database: everything up to its entry counts as applied. */
   snapshotInstalled(): void {
+    this.#parts.forwarded.snapshotInstalled();
     this.#goOn();
   }
 
@@ -144,6 +151,7 @@ export class Milestones {
   #lookWhetherUpToDate(): void {
     const { leadership, leaseExpiry, clusterVersion, features, publishMember } = this.#parts;
     if (!this.#isUpToDate()) return;
+    this.#parts.availability.advanced();
     if (leadership.isLeader && !leaseExpiry.isLeading) {
       clusterVersion.look();
       leaseExpiry.lead(this.#leaseExtensionMs);

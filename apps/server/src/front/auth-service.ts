@@ -19,11 +19,12 @@ import {
   AuthUserRevokeRoleRequest,
 } from "@quorate/proto";
 import { EntryField } from "@quorate/state-machine";
-import type { GrpcServices, UnaryCall } from "@quorate/transport";
+import type { UnaryCall } from "@quorate/transport";
 import type { PasswordChange } from "../core/contract/core-link.js";
 import { callerOf } from "./caller.js";
 import { decodeRequest, type Front } from "./front.js";
 import { propose } from "./kv-service.js";
+import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.Auth/";
 
@@ -49,7 +50,7 @@ const logged = [
 ] as const;
 
 /** The service for users, roles, rights and logins. */
-export function registerAuth(services: GrpcServices, front: Front): void {
+export function registerAuth(services: Routes, front: Front): void {
   for (const [method, field, codec] of logged) {
     services.unary(`${service}${method}`, (call, message) => {
       if (decodeRequest<unknown>(call, codec, message) !== undefined) propose(front, call, field, message);

@@ -8,14 +8,15 @@ import {
   MemberUpdateRequest,
 } from "@quorate/proto";
 import type { MemberRequest } from "@quorate/state-machine";
-import type { GrpcServices, UnaryCall } from "@quorate/transport";
+import type { UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
 import { decodeRequest, type Front } from "./front.js";
+import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.Cluster/";
 
 /** The service that tells and changes who the members are. */
-export function registerCluster(services: GrpcServices, front: Front): void {
+export function registerCluster(services: Routes, front: Front): void {
   services.unary(`${service}MemberList`, (call, message) => {
     const request = decodeRequest(call, MemberListRequest, message);
     if (request === undefined) return;

@@ -13,17 +13,16 @@ import {
 } from "../core/contract/core-link.js";
 import {
   type CallerOptions,
-  electionTimeoutMs,
   type Limits,
-  type RaftOptions,
   type ResponseBounds,
   responseBoundsOf,
 } from "../core/contract/core-options.js";
+import { fullService, isSameService, ServiceLevel } from "../core/contract/service-level.js";
 import type { RequestIds } from "../core/wire/request-ids.js";
 import { CallDeadlines } from "./call-deadlines.js";
 import { CallRecorder, type RequestMemory } from "./call-recorder.js";
 import { LargeReplies, type PiecewiseCall } from "./large-replies.js";
-import { LeaderStreams } from "./leader-streams.js";
+import { ClientFailover } from "./failover/client-failover.js";
 import { notePiece } from "./request-stats.js";
 
 /** What waits for one answer: a unary call, whose context is its question, or something inside the process. */
@@ -58,6 +57,8 @@ const firstState: FrontState = {
   hasRoom: true,
   takesLeases: true,
   hasMemory: true,
+  service: fullService,
+  compactedRevision: 0,
 };
 
 /**
@@ -71,8 +72,9 @@ export class Front {
   readonly takesCertificateNames: boolean;
   readonly link: CoreLink;
   readonly ids: RequestIds;
-  /** Streams that end when there is no leader for long. */
-  readonly leaderStreams: LeaderStreams;
+  readonly failover: ClientFailover;
+  /** Called when `state.service` has changed. */
+  onServiceChanged: (() => void) | undefined;
   /** Remembers calls that are worth a look. */
   readonly recorder: CallRecorder;
   readonly refusedLeases: RefusalLog;
@@ -88,7 +90,6 @@ export class Front {
   constructor(
     parts: { link: CoreLink; ids: RequestIds; memory: RequestMemory },
     options: {
-      raft: RaftOptions;
       limits: Limits;
       auth?: CallerOptions | undefined;
       memory?: ResponseBounds | undefined;
@@ -104,8 +105,7 @@ export class Front {
     this.tracer = ports.tracer;
     this.recorder = new CallRecorder(parts.memory, ports);
     this.refusedLeases = new RefusalLog("refused leases", ports);
-    const electionMs = electionTimeoutMs(options.raft);
-    this.leaderStreams = new LeaderStreams(() => this.#state.leader !== undefined, { electionMs }, ports);
+    this.failover = new ClientFailover(this, ports);
     this.#deadlines = new CallDeadlines(
       { isOpen: (serial) => this.#calls.has(serial), expire: (serial, waitedMs) => this.#expire(serial, waitedMs) },
       this.limits.requestTimeoutMs,
@@ -257,8 +257,19 @@ export class Front {
       case "watch":
         return this.#watchReaders.get(message.stream)?.message(message.parts, message.restBytes);
       case "state":
-        this.#state = message.state;
+        return this.#setState(message.state);
     }
+  }
+
+  #setState(state: FrontState): void {
+    const before = this.#state.service;
+    this.#state = state;
+    if (isSameService(before, state.service)) return;
+    this.failover.serviceChanged();
+    this.onServiceChanged?.();
+    if (before.level >= ServiceLevel.unavailable || state.service.level < ServiceLevel.unavailable) return;
+    for (const [serial, call] of this.#calls.entries())
+      if (!call.isOver && !this.#largeReplies.has(serial)) this.failover.refuseWaiting(call);
   }
 
   /** A stream that has to be ended when the member stops. */
@@ -286,7 +297,7 @@ export class Front {
 
   /** Refuses all that waits. Nothing is remembered after this. */
   stop(): void {
-    this.leaderStreams.stop();
+    this.failover.stop();
     // A caller inside the process may react to its failure with another request.
     while (this.pending > 0) {
       for (const [serial, call] of this.#calls.entries()) {

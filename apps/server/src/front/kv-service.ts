@@ -24,18 +24,19 @@ import {
   txnCost,
   txnMessagesMax,
 } from "@quorate/state-machine";
-import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
+import type { StreamCall, UnaryCall } from "@quorate/transport";
 import type { ToCore } from "../core/contract/core-link.js";
 import { callerOf, clientOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
+import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.KV/";
 /** Entries that may be committed and not yet applied before requests are refused. */
 const applyBacklogMax = 5000;
 
 /** The key-value service: checks what clients ask, in etcd's order, and hands it to the core. */
-export function registerKv(services: GrpcServices, front: Front): void {
+export function registerKv(services: Routes, front: Front): void {
   services.unary(`${service}Range`, (call, message) => range(front, call, message));
   services.unary(`${service}Put`, (call, message) => put(front, call, message));
   services.unary(`${service}DeleteRange`, (call, message) => deleteRange(front, call, message));

@@ -7,16 +7,17 @@ import {
   LeaseTimeToLiveRequest,
 } from "@quorate/proto";
 import { EntryField, type Fault, leaseGrantCost } from "@quorate/state-machine";
-import type { GrpcServices, StreamCall, UnaryCall } from "@quorate/transport";
+import type { StreamCall, UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
 import { findQuotaFault, propose } from "./kv-service.js";
+import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.Lease/";
 
 /** The lease service. */
-export function registerLease(services: GrpcServices, front: Front): void {
+export function registerLease(services: Routes, front: Front): void {
   services.unary(`${service}LeaseGrant`, (call, message) => grant(front, call, message));
   services.unary(`${service}LeaseRevoke`, (call, message) => revoke(front, call, message));
   services.unary(`${service}LeaseTimeToLive`, (call, message) => timeToLive(front, call, message));
@@ -92,7 +93,7 @@ class KeepAliveStream {
     this.#front = front;
     this.#call = call;
     front.joinStreams(this);
-    front.leaderStreams.join(call, (fault) => this.end(fault));
+    front.failover.join(call, (fault) => this.end(fault));
     call.onMessage((message) => this.#take(message));
     call.onHalfClose(() => {
       this.#isHalfClosed = true;

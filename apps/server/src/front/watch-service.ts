@@ -1,12 +1,13 @@
 import { WatchRequest } from "@quorate/proto";
-import type { GrpcServices, StreamCall } from "@quorate/transport";
+import type { StreamCall } from "@quorate/transport";
 import { watchStreamBytesMin } from "../core/contract/core-options.js";
 import { callerOf, logsInForEachStream } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
+import type { Routes } from "./failover/refusable-routes.js";
 
 /** The watch service: carries requests to the core and answers back, in order. */
-export function registerWatch(services: GrpcServices, front: Front): void {
+export function registerWatch(services: Routes, front: Front): void {
   services.bidi("/etcdserverpb.Watch/Watch", (call) => new WatchStream(front, call));
 }
 
@@ -35,7 +36,7 @@ class WatchStream {
         end: (fault) => streamChunks.fail(call, fault),
       },
     );
-    front.leaderStreams.join(call, (fault) => {
+    front.failover.join(call, (fault) => {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
     });

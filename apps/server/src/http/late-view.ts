@@ -33,6 +33,7 @@ export class LateView implements MemberView {
   readonly linearizableRead = (signal: AbortSignal) => this.#read((view) => view.linearizableRead(signal));
   readonly versions = () =>
     this.#view?.versions() ?? { server: this.#options.serverVersion, cluster: undefined, storage: undefined };
+  readonly refusal = () => this.#view?.refusal?.();
   readonly alarms = () => this.#view?.alarms() ?? [];
   readonly hasLeader = () => this.#view?.hasLeader() ?? false;
   readonly clientUrls = () => this.#view?.clientUrls() ?? [];

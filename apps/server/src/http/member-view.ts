@@ -13,6 +13,8 @@ export interface MemberView {
   alarms(): readonly string[];
   /** Says what the repair is doing. Present only while the member is being repaired. */
   repair?(): string;
+  /** Why the member sends its clients to other members, while it does. */
+  refusal?(): string | undefined;
   hasLeader(): boolean;
   /** Where clients reach the members of the cluster, this one included. */
   clientUrls(): readonly string[];

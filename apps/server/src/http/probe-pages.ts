@@ -9,7 +9,7 @@ type Check = (member: MemberView, signal: AbortSignal) => Promise<string | undef
 const checks: Readonly<Record<CheckName, Check>> = {
   data_corruption: (member) => (member.alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : member.repair?.()),
   serializable_read: (member, signal) => member.serializableRead(signal),
-  linearizable_read: (member, signal) => member.linearizableRead(signal),
+  linearizable_read: (member, signal) => member.refusal?.() ?? member.linearizableRead(signal),
   non_learner: (member) => (member.isLearner() ? "not supported for learner" : undefined),
 };
 

@@ -28,6 +28,11 @@ export function viewMember(
     // The read alone would succeed as long as nothing new is committed.
     linearizableRead: async (signal) =>
       core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
+    // A disk has its own checks, which can be excluded separately.
+    refusal: () => {
+      const { cause } = front.state.service;
+      return cause === "none" || cause.startsWith("disk-") ? undefined : `sending clients to other members: ${cause}`;
+    },
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
     hasLeader: () => core.facts().leader !== undefined,

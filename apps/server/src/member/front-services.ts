@@ -7,6 +7,7 @@ import { registerCluster } from "../front/cluster-service.js";
 import { registerElection } from "../front/concurrency/election-service.js";
 import { registerLock } from "../front/concurrency/lock-service.js";
 import { WaitingCalls } from "../front/concurrency/waiting-calls.js";
+import { refusableRoutes } from "../front/failover/refusable-routes.js";
 import type { Front } from "../front/front.js";
 import { HealthService, type Readiness } from "../front/health-service.js";
 import { registerKv } from "../front/kv-service.js";
@@ -20,30 +21,34 @@ export class FrontServices {
   readonly #front: Front;
   readonly #ports: { clock: Clock; logger: Logger };
   readonly #health = new HealthService();
+  #readiness: Readiness = "ready";
 
   constructor(front: Front, ports: { clock: Clock; logger: Logger }) {
     this.#front = front;
     this.#ports = ports;
+    front.onServiceChanged = () => this.reportReadiness(this.#readiness);
   }
 
   register(services: GrpcServices): void {
     const front = this.#front;
-    registerKv(services, front);
-    registerWatch(services, front);
-    registerLease(services, front);
+    const refusable = refusableRoutes(services, front.failover, front.limits.txnOperationsMax);
+    registerKv(refusable, front);
+    registerWatch(refusable, front);
+    registerLease(refusable, front);
     registerMaintenance(services, front);
-    registerCluster(services, front);
-    registerAuth(services, front);
+    registerCluster(refusable, front);
+    registerAuth(refusable, front);
     const waiting = new WaitingCalls(front, this.#ports);
-    registerLock(services, waiting);
-    registerElection(services, waiting);
+    registerLock(refusable, waiting);
+    registerElection(refusable, waiting);
     this.#health.register(services);
     registerRpcs(services, front, featureRpcs);
     registerAbsent(services);
   }
 
   reportReadiness(readiness: Readiness): void {
-    this.#health.report(readiness);
+    this.#readiness = readiness;
+    this.#health.report(this.#front.failover.isServing ? readiness : "no-quorum");
   }
 
   /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */

@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { Clock, Timer } from "@quorate/common";
 import type { FromCore, FrontState } from "../core/contract/core-link.js";
+import { isSameService } from "../core/contract/service-level.js";
 import { AnswerPacker } from "./packed-answers.js";
 import type { FromFrontThread, FrontThreadData, ToFrontThread } from "./thread-messages.js";
 
@@ -105,6 +106,7 @@ export class FrontLine {
  */
 function isUrgent(told: FrontState, state: FrontState): boolean {
   return (
+    !isSameService(state.service, told.service) ||
     state.leader !== told.leader ||
     state.isLearner !== told.isLearner ||
     state.needsCallers !== told.needsCallers ||

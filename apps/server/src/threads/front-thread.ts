@@ -135,12 +135,12 @@ class FrontThread {
 
   #join({ member, startMs, store }: Extract<ToFrontThread, { kind: "join" }>): void {
     const { config, place } = this.#data;
-    const { raft, limits, auth, memory } = config;
+    const { limits, auth, memory } = config;
     const ports = { clock: this.#clock, logger: this.#logger };
     const ids = new RequestIds(member, startMs, place);
     const front = new Front(
       { link: this.#link, ids, memory: this.#memory },
-      { raft, limits, auth, memory },
+      { limits, auth, memory },
       { ...ports, tracer: this.#tracing?.tracer("@quorate/server") },
     );
     const services = new FrontServices(front, ports);

@@ -1,6 +1,7 @@
 import { deserialize, serialize } from "node:v8";
 import type { MemberId } from "@quorate/common";
 import type { FromCore, FrontState } from "../core/contract/core-link.js";
+import { type ServiceCause, serviceCauses, type ServiceLevel } from "../core/contract/service-level.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
 const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5, piece: 6, watchPiece: 7 } as const;
@@ -65,6 +66,10 @@ export class AnswerPacker {
     if (quotaBytes !== undefined) packer.number(quotaBytes);
     packer.number(state.databaseBytes);
     packer.number(state.applyBacklog);
+    packer.number(state.compactedRevision);
+    packer.byte(state.service.level);
+    packer.byte(serviceCauses.indexOf(state.service.cause));
+    packer.byte(Number(state.service.endsLeaderStreams));
   }
 }
 
@@ -102,6 +107,12 @@ function readState(unpacker: ByteUnpacker): FrontState {
     quotaBytes: says & State.quota ? unpacker.number() : undefined,
     databaseBytes: unpacker.number(),
     applyBacklog: unpacker.number(),
+    compactedRevision: unpacker.number(),
+    service: {
+      level: unpacker.byte() as ServiceLevel,
+      cause: serviceCauses[unpacker.byte()] as ServiceCause,
+      endsLeaderStreams: unpacker.byte() === 1,
+    },
     isLearner: (says & State.learner) !== 0,
     needsCallers: (says & State.needsCallers) !== 0,
     hasMemory: (says & State.memory) !== 0,

@@ -76,7 +76,7 @@ describe("a member that needs entries which have left the leader's memory", () =
   });
 
   it.each([1, 2, 3])("gets none of those that a later leader has replaced: seed %i", async (seed) => {
-    const { harness, leader: first, away, third } = await start({ segmentsKept: 100 }, seed);
+    const { harness, leader: first, away, third } = await start({ segmentsKept: 100, masksFaults: false }, seed);
     const { network } = harness.cluster;
     // The first leader's WAL gets entries that are never committed, and then their replacements.
     network.partition([[first]]);

@@ -2,7 +2,7 @@ import type { MemberId, PeerNetwork } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
 import { PeerQuestion } from "../../src/core/peers/peer-questions.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
-import { clusters } from "../support/clusters.js";
+import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 
@@ -99,7 +99,7 @@ describe("a leader that fails silently", () => {
       const put = harness.begin(followers[0], "KV/Put", { key: "a" });
       expect(await electionMs(harness, leader)).toBeGreaterThan(800);
       await harness.cluster.until(() => put.isOver, 50);
-      expect(put.status).toMatchObject(leaderFailed);
+      expect(put.status?.code).toBe(0);
     });
   }
 });
@@ -108,7 +108,7 @@ describe("a running leader whose connections are refused", () => {
   for (const members of [3, 5]) {
     for (const isOneWay of [false, true]) {
       it(`keeps leading while a minority's ${isOneWay ? "one-way " : ""}links flap: ${members} members`, async () => {
-        const { harness, cluster, leader, followers, term } = await started({ members });
+        const { harness, cluster, leader, followers, term } = await started({ members, ...asEtcd });
         const minority = followers.slice(0, (members - 1) / 2);
         for (const forMs of [5, 30, 150, 2500, 30, 5]) {
           for (const id of minority) cluster.network.reject(id, leader, { isOneWay });
@@ -182,8 +182,8 @@ describe("a running leader whose connections are refused", () => {
 });
 
 describe("requests in flight to a killed leader", () => {
-  it("end soon after the election, and no lost write is proposed again", async () => {
-    const { harness, cluster, leader, followers } = await started();
+  it("end soon after the election, and no lost write is proposed again without fault masking", async () => {
+    const { harness, cluster, leader, followers } = await started(asEtcd);
     const [at] = followers;
     await harness.must(at, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
     const learner = await harness.join(at, { isLearner: true });

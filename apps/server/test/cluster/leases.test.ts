@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerQuestions } from "../../src/core/peers/peer-questions.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
-import { clusters } from "../support/clusters.js";
+import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
@@ -139,7 +139,7 @@ describe("leases at a follower", () => {
   });
 
   it("time out when the leader cannot be reached", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart(asEtcd);
     const leader = await harness.led();
     await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
     const [follower] = others(harness, leader) as [MemberId];

@@ -2,12 +2,12 @@ import { type Logger, type MemberId, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { CoreObserver } from "../../src/core/contract/core-options.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
-import { clusters } from "../support/clusters.js";
+import { asEtcd, clusters } from "../support/clusters.js";
 
 const mustStart = clusters();
 
 /** A cluster that notes what its members count and write to their logs. */
-async function observed() {
+async function observed(given = {}) {
   const counts = new Map<
     MemberId,
     { changes: string[]; lateHeartbeats: number; slowReads: number; failedReads: number }
@@ -33,7 +33,7 @@ async function observed() {
   });
   const note = (id: MemberId) => (message: string) => linesOf(id).push(message);
   const logger = (id: MemberId): Logger => ({ ...silentLogger, info: note(id), warn: note(id) });
-  const harness = await mustStart({ observe, logger });
+  const harness = await mustStart({ ...given, observe, logger });
   return { harness, countsOf, linesOf };
 }
 
@@ -92,7 +92,7 @@ describe("a leader", () => {
 
 describe("a read index", () => {
   it("is counted as slow when it comes too late, and as failed when the leader changes", async () => {
-    const { harness, countsOf } = await observed();
+    const { harness, countsOf } = await observed(asEtcd);
     const leader = await harness.led();
     const [follower] = others(harness, leader) as [MemberId];
     harness.cluster.network.cut(follower, leader);

@@ -176,12 +176,12 @@ describe("serializable reads at a revision that another member has told", () => 
     expect(kvs).toMatchObject([{ value: "1" }]);
   });
 
-  it("are refused in a way that clients try again when the leader changes meanwhile", async () => {
+  it("are served when the leader changes meanwhile", async () => {
     const { harness, behind, revision } = await writeAhead();
     harness.cluster.network.partition([[harness.leader as MemberId]]);
     const call = harness.begin(behind, "KV/Range", { ...range, revision });
     await harness.cluster.until(() => call.isOver);
-    expect(answerOf("KV/Range", call)).toEqual({ error: { code: 14, message: "etcdserver: leader changed" } });
+    expect(answerOf("KV/Range", call)).toMatchObject({ ok: { kvs: [{ value: "1" }] } });
     const { kvs } = await harness.must(behind, "KV/Range", { key: "a" });
     expect(kvs).toMatchObject([{ value: "1" }]);
   });

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
-import { clusters } from "../support/clusters.js";
+import { asEtcd, clusters } from "../support/clusters.js";
 import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
@@ -118,7 +118,7 @@ describe("a cluster of three", () => {
 
 describe("a cluster without a leader, or without a majority", () => {
   it("leaves a minority that refuses writes and serves serializable reads, and a majority that goes on", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart(asEtcd);
     const leader = await harness.led();
     await harness.must(leader, "KV/Put", { key: "a", value: "1" });
     await harness.level();
@@ -148,7 +148,7 @@ describe("a cluster without a leader, or without a majority", () => {
   });
 
   it("tells a proposal that the connection to the leader may be to blame", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart(asEtcd);
     const leader = await harness.led();
     const [follower] = others(harness, leader) as [MemberId];
     harness.cluster.network.cut(follower, leader);
@@ -157,7 +157,7 @@ describe("a cluster without a leader, or without a majority", () => {
   });
 
   it("tells a proposal that got lost with the old leader that this may be to blame", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart(asEtcd);
     const leader = await harness.led();
     const [one, two] = others(harness, leader) as [MemberId, MemberId];
     harness.cluster.crash(leader, "process");
@@ -180,7 +180,7 @@ describe("a cluster without a leader, or without a majority", () => {
   });
 
   it("fails a read that waits for the old leader when there is a new one", async () => {
-    const harness = await mustStart();
+    const harness = await mustStart(asEtcd);
     const leader = await harness.led();
     const [follower] = others(harness, leader) as [MemberId];
     harness.cluster.crash(leader, "process");

@@ -1,6 +1,9 @@
 import { afterEach } from "vitest";
 import { ClusterHarness, type ClusterHarnessOptions } from "./cluster-harness.js";
 
+/** `--feature-gates=FaultMasking=false`: a fault reaches the client, with etcd's error. */
+export const asEtcd = { options: { masksFaults: false } };
+
 /** Clusters for the tests of one file; they are ended after each test. */
 export function clusters(): (given?: ClusterHarnessOptions) => Promise<ClusterHarness> {
   const running: ClusterHarness[] = [];

@@ -14,7 +14,7 @@ abstract class FakeEnd {
   readonly kind: CallKind;
   readonly metadata: Metadata;
   readonly peer: PeerInfo;
-  readonly deadlineMs = undefined;
+  readonly deadlineMs: number | undefined;
   readonly span: Span | undefined;
   context: unknown = undefined;
   /** How the call ended; undefined while it runs. */
@@ -41,6 +41,7 @@ abstract class FakeEnd {
     this.metadata = options.metadata ?? emptyMetadata;
     this.span = options.span;
     this.room = options.room ?? Number.POSITIVE_INFINITY;
+    this.deadlineMs = options.deadlineMs;
     this.peer =
       options.connection ?? (options.certificateName === undefined ? peer : certified(options.certificateName));
   }
@@ -118,6 +119,7 @@ abstract class FakeEnd {
 export type CallOptions = Readonly<{
   metadata?: Metadata | undefined;
   span?: Span | undefined;
+  deadlineMs?: number | undefined;
   /** The name in the client's verified certificate. */
   certificateName?: string | undefined;
   /** Calls share one connection unless they name another, or a certificate. */

@@ -2,6 +2,7 @@ import type { LeaseId, MemberId, Revision } from "@quorate/common";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { FromCore, ToCore } from "../../src/core/contract/core-link.js";
+import { serviceCauses, ServiceLevel } from "../../src/core/contract/service-level.js";
 import { AnswerPacker, readAnswers } from "../../src/threads/packed-answers.js";
 import { QuestionPacker, QuestionUnpacker } from "../../src/threads/packed-questions.js";
 
@@ -89,6 +90,7 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       hasRoom: fc.boolean(),
       takesLeases: fc.boolean(),
       hasMemory: fc.boolean(),
+compactedRevision: fc.nat(), service: fc.record({ level: fc.constantFrom(...Object.values(ServiceLevel)), cause: fc.constantFrom(...serviceCauses), endsLeaderStreams: fc.boolean() }),
     }),
   }),
 );

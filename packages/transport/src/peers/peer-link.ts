@@ -15,6 +15,7 @@ import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.j
 import { LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
 import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
+import { PathCheck } from "./path-check.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -47,6 +48,8 @@ export interface LinkHost {
  * whether the peer is gone.
  */
 const redialMs = [0, 5, 20];
+/** The least time that an old connection gets to answer once a new one has. */
+const answerMsMin = 150;
 
 type Lane = { readonly name: MessageUrgency; readonly queue: MessageQueue; stream: LaneStream | undefined };
 
@@ -64,6 +67,9 @@ export class PeerLink {
   /** Questions that wait for their answer. */
   private questions = 0;
   private readonly prober: Prober;
+  private readonly pathCheck: PathCheck;
+  /** The peer has answered the last attempt with a refusal. */
+  private isTurnedAway = false;
   private readonly toLabel: Readonly<{ To: string }>;
   /** The URL in use, or tried last. */
   private urlPlace = 0;
@@ -91,6 +97,14 @@ export class PeerLink {
     const { limits } = host;
     this.prober = new Prober(
       { member, limits, ask: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
+      host,
+    );
+    this.pathCheck = new PathCheck(
+      {
+        open: () => this.openClient(),
+        probe: (client, timeoutMs) => this.answers(client, timeoutMs),
+        returned: (tookMs) => void this.pathReturned(tookMs),
+      },
       host,
     );
     this.connect();
@@ -198,8 +212,34 @@ export class PeerLink {
     this.connectLater(this.host.limits.reconnectMinMs);
   }
 
+  /** @see PeerNetwork.suspect */
+  suspect(): void {
+    if (!this.isTurnedAway) void this.pathCheck.run();
+  }
+
+  private async answers(client: CallChannel, timeoutMs: number): Promise<boolean> {
+    const request = { path: peerMethods.probe, metadata: this.headers, message: noBytes, timeoutMs, signal: undefined };
+    return (await client.call(request)).kind === "answer";
+  }
+
+  private async pathReturned(tookMs: number): Promise<void> {
+    const { stream } = this.ordered;
+    if (stream !== undefined) {
+      const waitMs = Math.max(answerMsMin, 2 * tookMs);
+      const isWorking = await new Promise<boolean>((resolve) => {
+        this.host.clock.after(waitMs, () => resolve(false));
+        void this.answers(stream.client, waitMs).then(resolve);
+      });
+      if (isWorking || this.ordered.stream !== stream) return;
+    }
+    this.down("it is silent, and a new connection is not");
+    this.failures = 0;
+    if (!this.isClosed) this.connect();
+  }
+
   close(): void {
     this.isClosed = true;
+    this.pathCheck.cancel();
     this.prober.stop();
     this.timer?.cancel();
     this.down("closed");
@@ -242,6 +282,8 @@ export class PeerLink {
     this.activeSinceMs = clock.monotonicMs();
     this.rejections = 0;
     this.redials = [];
+    this.isTurnedAway = false;
+    this.pathCheck.cancel();
     this.reverse = new ReverseCalls(this.urgent.stream.client, this.headers, {
       member: this.member,
       limits: this.host.limits,
@@ -261,6 +303,7 @@ export class PeerLink {
     // A link that breaks as soon as it is up gets the usual pauses, so that it cannot spin.
     if (this.isRejected && upMs >= limits.reconnectMinMs) this.redials = [...redialMs];
     this.rejections = this.isRejected && !this.isUp ? this.rejections + 1 : 0;
+    this.isTurnedAway = refusal !== undefined;
     this.down(reason);
     if (refusal !== undefined) this.host.refused(this.member, refusal);
     this.host.disconnected(this.member);

@@ -208,6 +208,10 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     return status && { ...status, inboundSinceMs: this.service.reverseChannel(member)?.sinceMs };
   }
 
+  suspect(member: MemberId): void {
+    this.links.get(member)?.suspect();
+  }
+
   stats(): PeerNetworkStats {
     let [linksUp, queuedBytes] = [0, 0];
     for (const link of this.links.values()) {

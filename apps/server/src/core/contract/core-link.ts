@@ -1,6 +1,7 @@
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
 import type { Fault, MemberRequest } from "@quorate/state-machine";
+import { isSameService, type Service } from "./service-level.js";
 
 /**
  * Who a client is, as far as a front can tell. The core finds out what a token is worth; a name
@@ -128,6 +129,9 @@ export type FrontState = Readonly<{
   takesLeases: boolean;
   /** False while this member is so close to its memory limit that it refuses writes. */
   hasMemory: boolean;
+  service: Service;
+  /** 0 before the first compaction. */
+  compactedRevision: number;
 }>;
 
 /** True when the two tell a front the same. The quota never changes. */
@@ -138,6 +142,8 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
     one.needsCallers === other.needsCallers &&
     one.databaseBytes === other.databaseBytes &&
     one.applyBacklog === other.applyBacklog &&
+    isSameService(one.service, other.service) &&
+    one.compactedRevision === other.compactedRevision &&
     one.hasRoom === other.hasRoom &&
     one.hasMemory === other.hasMemory &&
     one.takesLeases === other.takesLeases

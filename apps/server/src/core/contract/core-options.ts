@@ -48,6 +48,8 @@ export type RaftOptions = Readonly<{
   /** Skip most of the first election timeout once enough others are there for an election. */
   advancesFirstElection?: boolean | undefined;
   isPreVoteOn: boolean;
+  /** The feature gate `FaultMasking`; on when absent. */
+  masksFaults?: boolean | undefined;
   /** Applied entries between two snapshots; older log segments can be deleted after each. */
   snapshotCount: number;
   /** Entries kept in memory for members that lag. */

@@ -8,7 +8,7 @@ const slotHeartbeats = 0.2;
 /** The time that a vote gets before the next campaign, in heartbeat intervals. It includes disk syncs. */
 const voteHeartbeats = 3;
 
-type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks" | "isPreVoteOn">;
+type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks" | "isPreVoteOn" | "masksFaults">;
 type Parts = Readonly<{
   raft: Pick<RaftNode, "id" | "term" | "leader" | "confState">;
   log: Pick<MemoryLog, "lastIndex" | "term">;
@@ -16,7 +16,7 @@ type Parts = Readonly<{
   voteDelay: { readonly remainingMs: number };
 }>;
 
-/** The early campaigns after one leader has refused connections. */
+/** The early campaigns after one leader is gone. */
 type Attempt = {
   /** This member's position among the remaining voters, by ID, and their number. */
   readonly rank: number;
@@ -32,8 +32,9 @@ type Attempt = {
 };
 
 /**
- * Starts an election without waiting for the election timeout when the leader refuses connections.
- * The refusal is only a hint. Members that still hear the leader ignore the pre-vote, the leader's
+ * Elects a leader without Raft's random wait when the old one refuses connections, has stepped down,
+ * or has been silent for the election timeout.
+ * Each is only a hint. Members that still hear the leader ignore the pre-vote, the leader's
  * next message ends the attempt, and `VoteDelay` protects its lease.
  * @see docs/decisions/0037-fast-failover.md
  */
@@ -44,6 +45,8 @@ export class Failover {
   readonly #logger: Logger;
   readonly #slotMs: number;
   #attempt: Attempt | undefined;
+  /** The last leader that this member has heard, and the ticks since then. */
+  readonly #heard = { leader: undefined as MemberId | undefined, term: 0, ticks: 0 };
 
   constructor(parts: Parts, options: Options, ports: { clock: Clock; logger: Logger }) {
     this.#parts = parts;
@@ -54,7 +57,7 @@ export class Failover {
   }
 
   connectionRefused(peer: MemberId): void {
-    const { raft, inbox, voteDelay } = this.#parts;
+    const { raft, inbox } = this.#parts;
     // Without a pre-vote, one member's campaign would raise the term and depose a healthy leader.
     if (!this.#options.isPreVoteOn) return;
     inbox.stepNow(); // the leader's last messages would otherwise make this member follow it again
@@ -63,8 +66,34 @@ export class Failover {
       "local-member-id": raft.id.toString(16),
       "raft.leader": peer.toString(16),
     });
+    this.#replace(peer);
+  }
+
+  /** The leader has reported that it no longer leads. */
+  resigned(leader: MemberId): void {
+    if (this.#isMasking) this.#replace(leader);
+  }
+
+  /** Called before Raft gets its tick. A stalled member is left to Raft, which lets the others go first. */
+  ticked({ isStalled }: { isStalled: boolean }): void {
+    const { raft, inbox } = this.#parts;
+    const heard = this.#heard;
+    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || !this.#isMasking) return;
+    inbox.stepNow();
+    if (heard.ticks === 0 || heard.leader === undefined || heard.term !== raft.term) return;
+    if (raft.confState.voters.includes(raft.id)) this.#replace(heard.leader);
+  }
+
+  get #isMasking(): boolean {
+    return this.#options.isPreVoteOn && this.#options.masksFaults !== false;
+  }
+
+  #replace(peer: MemberId): void {
+    const { raft, inbox, voteDelay } = this.#parts;
+    this.#heard.leader = undefined;
     inbox.stepNow({ kind: "forget-leader" });
     this.stop();
+    if (raft.leader !== undefined) return;
     const voters = raft.confState.voters.filter((id) => id !== peer);
     if (!voters.includes(raft.id)) return;
     const rank = voters.filter((id) => id < raft.id).length;
@@ -73,6 +102,17 @@ export class Failover {
     this.#attempt = { rank, voters: voters.length, untilMs, ...counts, timer: undefined, isYielding: false };
     // The first member waits a moment too, so that the others have noticed.
     this.#postpone(this.#attempt, voteDelay.remainingMs + (rank + 0.25) * this.#slotMs);
+  }
+
+  /** Raft has accepted an input. */
+  stepped(input: RaftInput): void {
+    if (input.kind !== "message") return;
+    const { message, from } = input;
+    const isFromLeader = message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot";
+    if (!isFromLeader || message.term !== this.#parts.raft.term) return;
+    this.#heard.leader = from;
+    this.#heard.term = message.term;
+    this.#heard.ticks = 0;
   }
 
   /** Gives an election that is in progress time to finish. */

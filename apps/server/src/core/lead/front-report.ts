@@ -2,6 +2,7 @@ import type { MemberState } from "@quorate/state-machine";
 import { type FromCore, type FrontState, isSameState } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import { quotaUsage } from "../contract/quota-usage.js";
+import type { Service } from "../contract/service-level.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
 import type { Limits, MemoryGauge } from "../contract/core-options.js";
@@ -15,6 +16,7 @@ type ReportParts = Readonly<{
   progress: Progress;
   leadership: Leadership;
   stall: Pick<DiskStall, "isProlonged">;
+  service(): Service;
   emit(message: FromCore): void;
 }>;
 
@@ -55,6 +57,8 @@ export class FrontReport {
       applyBacklog: progress.backlog,
       hasRoom: this.#hasRoom(),
       hasMemory: this.#memory?.pressure() !== "critical",
+      service: this.#parts.service(),
+      compactedRevision: mvcc.compactedRevision ?? 0,
       takesLeases: this.#leases.takes(lessor.size, lessor.size * leaseBytes),
     };
     if (this.#told !== undefined && isSameState(this.#told, state)) return;

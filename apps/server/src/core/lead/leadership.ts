@@ -19,6 +19,8 @@ type LeadershipParts = Readonly<{
   inbox: Inbox;
   /** A transfer is about to begin. What is proposed now reaches the successor before it is elected. */
   transferring(): void;
+  /** The voter that should lead when this member stops. */
+  successor(): MemberId | undefined;
 }>;
 type LeadershipPorts = Readonly<{
   clock: Clock;
@@ -117,7 +119,7 @@ export class Leadership {
   }
 
   /**
-   * Hands leadership to the voter that has been connected longest, before this member stops, so
+   * Hands leadership to the best connected voter, before this member stops, so
    * that the others need not wait for an election. It is done once, however often it is asked for.
    * @returns when it has happened, when there is no such voter, or when it takes too long.
    */
@@ -137,7 +139,7 @@ export class Leadership {
       this.#logger.info("skipped leadership transfer for single voting member cluster", fields);
       return;
     }
-    const to = this.#longestConnected();
+    const to = this.#parts.successor();
     const fault = await new Promise<Fault | undefined>((resolve) => {
       if (to === undefined) resolve({ code: "server/unhealthy" });
       else this.move(to, resolve, this.#handOverTimeoutMs());
@@ -165,22 +167,6 @@ export class Leadership {
       move.timer.cancel();
       move.tell({ code: "server/stopped" });
     }
-  }
-
-  #longestConnected(): MemberId | undefined {
-    const { member, raft } = this.#parts;
-    // A voter that lacks committed entries may have a stalled disk, and is chosen only when all do.
-    const { commit, progress } = raft.status();
-    const others = raft.confState.voters.filter(
-      (id) => id !== member && reachableSinceMs(this.#network, id) !== undefined,
-    );
-    const current = others.filter((id) => progress.some((peer) => peer.member === id && peer.match >= commit));
-    let longest: { id: MemberId; sinceMs: number } | undefined;
-    for (const id of current.length > 0 ? current : others) {
-      const sinceMs = reachableSinceMs(this.#network, id);
-      if (sinceMs !== undefined && (longest === undefined || sinceMs < longest.sinceMs)) longest = { id, sinceMs };
-    }
-    return longest?.id;
   }
 
   #endMoves(leader: MemberId | undefined): void {

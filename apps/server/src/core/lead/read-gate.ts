@@ -159,8 +159,13 @@ export class ReadGate {
     }
   }
 
-  /** Another member leads: what the old leader has not answered is refused. */
-  leaderChanged(): void {
+  /** Another member leads. It is asked what the old leader has not answered, or else those reads are refused, as in etcd. */
+  leaderChanged({ asksAgain = false } = {}): void {
+    if (asksAgain) {
+      const newest = this.#waiting.at(-1);
+      if (newest !== undefined) this.#inbox.stepNow({ kind: "read-index", context: this.#contextOf(newest.number) });
+      return;
+    }
     const unanswered = this.#take(({ index }) => index === undefined);
     if (unanswered.some((read) => read.isBackground !== true)) this.#observe.readIndexFailed();
     for (const read of unanswered) read.refuse({ code: "server/leader-changed" });

@@ -1,6 +1,7 @@
 import { type SpanContext, TraceFlags } from "@opentelemetry/api";
-import { type MemberId, varintLength, writeVarint } from "@quorate/common";
+import { type LogIndex, type MemberId, type Term, varintLength, writeVarint } from "@quorate/common";
 import { decodeMessage, RaftError, type RaftMessage } from "@quorate/raft";
+import type { ProposeMessage } from "../propose/forwarded-proposals.js";
 import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { withoutAskedIn } from "../wire/read-question.js";
 
@@ -11,8 +12,10 @@ import { withoutAskedIn } from "../wire/read-question.js";
  * length and its bytes; a message that is passed on also names the member that it comes from.
  */
 const formatVersion = 1;
-const section = { own: 0, passedOn: 1, traces: 2 } as const;
+const section = { own: 0, passedOn: 1, traces: 2, inTerm: 3 } as const;
 const lifeBytes = 6;
+/** Releases up to 0.4 choose a life below this. They send no link reports, and cannot read the section `inTerm`. */
+export const currentLifeMin = 3 * 2 ** 46;
 const lifeAt = 1;
 const toAt = lifeAt + lifeBytes;
 const numberAt = toAt + lifeBytes;
@@ -63,6 +66,25 @@ export function encodeMessageHead(byteLength: number, from: MemberId | undefined
   return out;
 }
 
+/** Goes before a proposal that only the leader of `term` may append. */
+export function encodeTermHead(byteLength: number, term: Term): Uint8Array {
+  const at = 1 + varintLength(term);
+  const out = new Uint8Array(at + varintLength(byteLength));
+  out[0] = section.inTerm;
+  writeVarint(out, 1, term);
+  writeVarint(out, at, byteLength);
+  return out;
+}
+
+/** A link report travels as a response of term 0. Earlier releases ignore that, where a new section would fail the frame. */
+export function wrapReport(context: Uint8Array): RaftMessage {
+  return { kind: "read-index-response", term: 0 as Term, index: 0 as LogIndex, context };
+}
+
+export function unwrapReport(message: RaftMessage): Uint8Array | undefined {
+  return message.kind === "read-index-response" && message.term === 0 ? message.context : undefined;
+}
+
 /** The section that follows a message some of whose entries are traced. */
 export function encodeTraces(traces: ReadonlyMap<number, SpanContext>): Uint8Array {
   const length = traces.size * tracedBytes;
@@ -108,6 +130,7 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
   while (reader.at < bytes.length) {
     const kind = reader.byte();
     const from = kind === section.passedOn ? (reader.id() as MemberId) : sender;
+    const onlyInTerm = kind === section.inTerm ? (reader.varint() as Term) : undefined;
     const content = reader.bytes();
     if (kind === section.traces) {
       const last = delivered.pop();
@@ -115,8 +138,14 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
       delivered.push({ ...last, traces: decodeTraces(content) });
       continue;
     }
-    if (kind > section.passedOn) throw new FrameError(`unknown section ${kind}`);
+    if (kind > section.inTerm) throw new FrameError(`unknown section ${kind}`);
     const message = decodeMessage(content);
+    if (onlyInTerm !== undefined) {
+      if (message.kind !== "propose") throw new FrameError("a term for a message that is no proposal");
+      const bound: ProposeMessage = { kind: "propose", entries: message.entries, onlyInTerm };
+      delivered.push({ from, message: bound, traces: undefined });
+      continue;
+    }
     const mayBePassedOn = message.kind === "propose" || message.kind === "read-index";
     if (kind === section.passedOn && !mayBePassedOn) throw new FrameError("a message in another member's name");
     // Its state travels on a stream of its own, and the message with it.

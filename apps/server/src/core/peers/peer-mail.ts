@@ -8,24 +8,31 @@ import {
   type PeerReceiver,
   type Random,
   type SnapshotSink,
+  type Term,
 } from "@quorate/common";
 import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Failover } from "../lead/failover.js";
+import type { ForwardedProposals, ProposeMessage } from "../propose/forwarded-proposals.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { FrameWindow } from "./frame-window.js";
+import type { LinkObserver } from "./link-observer.js";
 import {
+  currentLifeMin,
   decodeFrameBody,
   decodeFrameHead,
   type Delivered,
   encodeFrameHead,
   encodeMessageHead,
+  encodeTermHead,
   encodeTraces,
   isFrameFault,
+  unwrapReport,
+  wrapReport,
 } from "./peer-frame.js";
 import type { PeerQuestions } from "./peer-questions.js";
 import { Postponed } from "./postponed.js";
@@ -37,11 +44,16 @@ const soonMs = 0.5;
 /** Shortest time between two log lines about unreadable frames, in milliseconds. */
 const complainEveryMs = 10_000;
 
+/** Shortest time between two repetitions of the frames that a link may have lost. */
+const repeatEveryMs = 1000;
+
 /** What a mailbox needs of the rest of a core. */
 export type MailParts = Readonly<{
   member: MemberId;
   network: RoutedNetwork;
-  raft: Pick<RaftNode, "confState">;
+  raft: Pick<RaftNode, "confState" | "term">;
+  forwarded?: Pick<ForwardedProposals, "bind" | "framesTo">;
+  links?: LinkObserver;
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
@@ -65,6 +77,9 @@ type Box = {
   /** The proposals in the next frame. */
   proposals: HeldInput[];
   number: number;
+  /** Frames may have been lost since they were last repeated. */
+  hasLost: boolean;
+  repeatedAtMs: number;
   readonly window: FrameWindow;
   readonly postponed: Postponed;
 };
@@ -121,8 +136,8 @@ export class PeerMail implements PeerReceiver {
     this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#logger = ports.logger;
-    // From 1 on, since 0 stands for a life that is not known.
-    this.#life = 1 + ports.random.integer(0, 2 ** 47);
+    this.#life = currentLifeMin + ports.random.integer(0, 2 ** 46 - 1);
+    parts.links?.attach((to, report) => this.#putReport(to, report));
     parts.network.receive(this);
     this.#direct = parts.network.direct;
   }
@@ -180,9 +195,12 @@ export class PeerMail implements PeerReceiver {
       if (!isFrameFault(error)) throw error;
       return this.#complain(from, error.message);
     }
-    if (delivered.length === 0) return;
+    if (delivered.length === 0) return this.flush();
+    if (delivered.some(({ message }) => hasEntries(message))) this.#parts.links?.entriesReceived(from, bytes.length);
     const inputs: RaftInput[] = [];
     for (const { from: origin, message, traces } of delivered) {
+      if (message.kind === "append-response" && message.rejection === undefined)
+        this.#parts.links?.entriesAcknowledged(from, message.index);
       if (message.kind === "propose") this.#proposedBy(from);
       if (traces !== undefined) this.#parts.spans.arrived(origin, message, traces);
       inputs.push({ kind: "message", from: origin, message });
@@ -197,10 +215,12 @@ export class PeerMail implements PeerReceiver {
   }
 
   linkLost(member: MemberId): void {
+    this.#box(member).hasLost = true;
     if (!this.#isStopped) this.#parts.inbox.pushAll([{ kind: "unreachable", peer: member }]);
   }
 
   connectionRefused(member: MemberId): void {
+    this.#parts.links?.connectionRefused(member);
     if (!this.#isStopped) this.#parts.failover?.connectionRefused(member);
   }
 
@@ -246,9 +266,37 @@ export class PeerMail implements PeerReceiver {
     if (this.#direct?.carries(to) === true) return this.#sendDirect(this.#direct, envelope);
     const box = this.#box(to);
     if (from !== this.#parts.member) return this.#write(box, message, from);
+    if (message.kind === "propose" && box.window.life >= currentLifeMin) return this.#writeProposals(box, message);
     const nowMs = this.#clock.monotonicMs();
     if (box.postponed.takes(message, nowMs)) this.#releaseAfter(box.postponed.remainingMs(nowMs));
     else this.#write(box, message);
+  }
+
+  /** The requests of clients are bound to the current term, so that they can be proposed again after it. */
+  #writeProposals(box: Box, message: ProposeMessage): void {
+    const { forwarded, raft } = this.#parts;
+    const frame = { to: box.to, parts: box.parts.ordered };
+    const { bound, free } = Object.groupBy(message.entries, (entry) =>
+      forwarded?.bind(entry, frame) ? "bound" : "free",
+    );
+    if (free !== undefined) this.#write(box, { kind: "propose", entries: free });
+    if (bound !== undefined) this.#write(box, { kind: "propose", entries: bound }, undefined, raft.term);
+  }
+
+  /** A report waits behind entries, since it measures their way. It leaves with the other messages of this turn. */
+  #putReport(to: MemberId, report: Uint8Array): void {
+    if (this.#isStopped || this.#direct?.carries(to) === true) return;
+    this.#write(this.#box(to), wrapReport(report));
+  }
+
+  /** A link works again. The frames keep their numbers, so the leader drops those that it has had. */
+  #repeatProposals(box: Box): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - box.repeatedAtMs < repeatEveryMs) return;
+    box.repeatedAtMs = nowMs;
+    box.hasLost = false;
+    for (const parts of this.#parts.forwarded?.framesTo(box.to) ?? [])
+      if (parts !== box.parts.ordered && !this.#parts.network.send(box.to, parts, "ordered")) box.hasLost = true;
   }
 
   #sendDirect(route: DirectRoute, envelope: Envelope): void {
@@ -282,15 +330,19 @@ export class PeerMail implements PeerReceiver {
   }
 
   /** @param from who has given it to this member to pass on. */
-  #write(box: Box, message: RaftMessage, from?: MemberId): void {
+  #write(box: Box, message: RaftMessage, from?: MemberId, onlyInTerm?: Term): void {
     const { spans, member } = this.#parts;
     if (box.parts.ordered.length + box.parts.urgent.length === 0) this.#nonEmpty.push(box);
-    const parts = box.parts[urgencyOf[message.kind]];
+    const parts = box.parts[unwrapReport(message) === undefined ? urgencyOf[message.kind] : "ordered"];
     if (parts.length === 0) parts.push(new Uint8Array(0)); // the head takes this place
     const bytes = this.#encoder.encodeParts(message.kind === "read-index" ? withAskedIn(message) : message);
     let length = 0;
     for (const part of bytes) length += part.length;
-    parts.push(encodeMessageHead(length, from), ...bytes);
+    parts.push(
+      onlyInTerm === undefined ? encodeMessageHead(length, from) : encodeTermHead(length, onlyInTerm),
+      ...bytes,
+    );
+    if (hasEntries(message)) this.#parts.links?.entriesSent(box.to, length);
     if (message.kind === "propose") box.proposals.push({ kind: "message", from: from ?? member, message });
     if (spans.isQuiet) return;
     const leaving = spans.leaving(message, box.to);
@@ -299,8 +351,17 @@ export class PeerMail implements PeerReceiver {
 
   #open(from: MemberId, bytes: Uint8Array): readonly Delivered[] {
     const { head, start } = decodeFrameHead(bytes);
-    const delivered = decodeFrameBody(bytes, start, from);
-    if (!this.#box(from).window.take(head.life, head.number)) return [];
+    const all = decodeFrameBody(bytes, start, from);
+    const box = this.#box(from);
+    const { life } = box.window;
+    if (!box.window.take(head.life, head.number)) return [];
+    if (head.life !== life) this.#parts.links?.restarted(from);
+    if (box.hasLost) this.#repeatProposals(box);
+    const delivered = all.filter(({ message }) => {
+      const report = unwrapReport(message);
+      if (report !== undefined) this.#parts.links?.reported(from, report, head.to === this.#life);
+      return report === undefined;
+    });
     if (head.to === this.#life) return delivered;
     // The frame was sent to an earlier run of this member, which may have taken it. Only proposals
     // must not come twice.
@@ -311,7 +372,16 @@ export class PeerMail implements PeerReceiver {
     let box = this.#boxes.get(member);
     if (box === undefined) {
       const parts = { ordered: [], urgent: [] };
-      box = { to: member, parts, proposals: [], number: 0, window: new FrameWindow(), postponed: new Postponed() };
+      box = {
+        to: member,
+        parts,
+        proposals: [],
+        number: 0,
+        hasLost: false,
+        repeatedAtMs: Number.NEGATIVE_INFINITY,
+        window: new FrameWindow(),
+        postponed: new Postponed(),
+      };
       this.#boxes.set(member, box);
     }
     return box;
@@ -328,4 +398,8 @@ export class PeerMail implements PeerReceiver {
       "peer.unreadable.frames": this.#unreadable,
     });
   }
+}
+
+function hasEntries(message: RaftMessage): boolean {
+  return (message.kind === "append" || message.kind === "propose") && message.entries.length > 0;
 }

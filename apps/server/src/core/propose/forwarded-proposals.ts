@@ -1,44 +1,71 @@
-import { type Clock, IdMap, type Term, type Timer } from "@quorate/common";
-import { decodeConfChange, type ProposedEntry, type RaftInput, type RaftNode } from "@quorate/raft";
-import { viewEntry } from "@quorate/state-machine";
-import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
+import { type Clock, IdMap, type MemberId, type Term, type Timer } from "@quorate/common";
+import { decodeConfChange, type ProposedEntry, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
+import { type Compatibility, viewEntry } from "@quorate/state-machine";
+import { type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 
 /** Further requests are not tracked, and end with their timeout. */
 const trackedMax = 262_144;
 
+export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; proposalId: number }>;
+
+/** With `onlyInTerm`, only the leader of that term may append the entries, and nobody passes them on. */
+export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & { readonly onlyInTerm?: Term };
+
+/** A frame as it was sent. Its receiver takes it at most once. */
+type SentFrame = Readonly<{ to: MemberId; parts: readonly Uint8Array[] }>;
+
+type Tracked = {
+  /** Absent if it is never proposed again: a membership change, this member's own entry, or one whose client has left. */
+  proposal: ClientProposal | undefined;
+  /** The term in which it was sent or appended. Undefined while it waits at this member. */
+  term: Term | undefined;
+  /** It can enter the log only in that term, and this member would see it there. */
+  isBound: boolean;
+  frame: SentFrame | undefined;
+  isOld: boolean;
+};
+
+type Parts = Readonly<{
+  raft: Pick<RaftNode, "id" | "term" | "isLeader">;
+  policy: Pick<Compatibility, "isMigrating">;
+  /** The outcome is unknown. */
+  lost(serial: number): void;
+  /** It is certainly not in the log, and never will be. */
+  proposeAgain(proposal: ClientProposal): void;
+}>;
+
 /**
- * The requests that this member has sent to a leader. When an entry of a later term is applied,
- * everything that the old leader committed has been applied too. The remaining requests are almost
- * certainly lost, and fail at once. They are not proposed again, because a delayed message or an old
- * leader that is still running can yet deliver them to the new leader.
+ * The requests that this member has given to a leader. Once an entry of a later term is applied, so is everything
+ * that the earlier terms will ever commit. A remaining request that was bound to its term is then proposed again.
+ * Any other fails, because a delayed message or the old leader can still deliver it to the new one.
+ * @see docs/decisions/0067-fault-masking.md
  */
 export class ForwardedProposals {
-  readonly #raft: Pick<RaftNode, "id" | "term" | "isLeader">;
+  readonly #parts: Parts;
   readonly #clock: Clock;
-  readonly #transferGraceMs: number;
-  readonly #lost: (serial: number) => void;
-  /** The term in which each was sent, by serial. */
-  readonly #sent = new IdMap<Term>();
+  readonly #options: Pick<CoreOptions, "raft" | "limits">;
+  readonly #tracked = new IdMap<Tracked>();
   #appliedTerm = 0;
   /** The last term that began with a leadership transfer. */
   #transferTerm = 0;
+  #sweptAtMs = 0;
   #timer: Timer | undefined;
 
-  constructor(
-    parts: { raft: Pick<RaftNode, "id" | "term" | "isLeader">; lost: (serial: number) => void },
-    options: Pick<RaftOptions, "heartbeatMs" | "electionTicks">,
-    ports: { clock: Clock },
-  ) {
-    this.#raft = parts.raft;
-    this.#lost = parts.lost;
+  constructor(parts: Parts, options: Pick<CoreOptions, "raft" | "limits">, ports: { clock: Clock }) {
+    this.#parts = parts;
+    this.#options = options;
     this.#clock = ports.clock;
-    this.#transferGraceMs = electionTimeoutMs(options);
   }
 
-  /** Raft has accepted an input. On a follower, a proposal is now on its way to the leader. */
+  /** A client's request is about to be proposed for the first time. */
+  expect(proposal: ClientProposal): void {
+    if (this.#options.raft.masksFaults === false || this.#parts.policy.isMigrating) return;
+    this.#track(proposal.proposalId, proposal);
+  }
+
+  /** Raft has accepted an input. A proposal is now in this leader's log, or on its way to the leader. */
   stepped(input: RaftInput): void {
-    if (this.#raft.isLeader || this.#sent.size >= trackedMax) return;
     if (input.kind === "propose" || input.kind === "propose-conf-change") {
       if (input.proposalId !== undefined) this.add(input.proposalId);
     } else if (input.kind === "message") {
@@ -49,18 +76,78 @@ export class ForwardedProposals {
     }
   }
 
+  /** Whether an input has missed the only leader that may append it. Its sender will find out. */
+  isOutdated(input: RaftInput): boolean {
+    if (input.kind !== "message" || input.message.kind !== "propose") return false;
+    const { onlyInTerm } = input.message as ProposeMessage;
+    const { raft } = this.#parts;
+    return onlyInTerm !== undefined && !(raft.isLeader && raft.term === onlyInTerm);
+  }
+
+  /**
+   * An entry of this member is about to leave in `frame`, for a leader that honors `onlyInTerm`.
+   * @returns true if it must be sent for the current term only.
+   */
+  bind(entry: ProposedEntry, frame: SentFrame): boolean {
+    const tracked = this.#tracked.get(serialOf(entry) ?? -1);
+    if (tracked?.proposal?.data !== entry.data || tracked.term !== this.#parts.raft.term) return false;
+    tracked.isBound = true;
+    tracked.frame = frame;
+    return true;
+  }
+
+  /** The frames to a member whose requests are still awaited. */
+  framesTo(member: MemberId): Set<SentFrame["parts"]> {
+    const frames = new Set<SentFrame["parts"]>();
+    for (const { frame } of this.#tracked.values()) if (frame?.to === member) frames.add(frame.parts);
+    return frames;
+  }
+
   /** A proposal could not be sent and waits here, so it is safe to send to the next leader. */
   held(input: RaftInput): void {
-    for (const serial of this.#ownSerials(input)) this.#sent.delete(serial);
+    for (const serial of this.#ownSerials(input)) {
+      const proposal = this.#tracked.get(serial)?.proposal;
+      this.#tracked.delete(serial);
+      if (proposal !== undefined) this.#track(serial, proposal);
+    }
   }
 
   add(serial: number): void {
-    this.#sent.set(serial, this.#raft.term);
+    const { term, isLeader } = this.#parts.raft;
+    const tracked = this.#tracked.get(serial) ?? (isLeader ? undefined : this.#track(serial, undefined));
+    if (tracked === undefined) return;
+    tracked.term = term;
+    tracked.isBound = isLeader;
   }
 
   /** @returns false when it was not tracked. */
   delete(serial: number): boolean {
-    return this.#sent.size > 0 && this.#sent.delete(serial);
+    return this.#tracked.size > 0 && this.#tracked.delete(serial);
+  }
+
+  /** Its client has left, and would not expect the write to take effect much later. */
+  abandon(serial: number): void {
+    const tracked = this.#tracked.get(serial);
+    if (tracked === undefined) return;
+    tracked.proposal = undefined;
+    tracked.frame = undefined;
+    if (tracked.term === undefined) this.#tracked.delete(serial);
+  }
+
+  /** Releases the requests that have outlasted their timeout. */
+  ticked(): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#sweptAtMs < this.#options.limits.requestTimeoutMs) return;
+    this.#sweptAtMs = nowMs;
+    for (const [serial, tracked] of this.#tracked.entries()) {
+      if (tracked.isOld) this.abandon(serial);
+      tracked.isOld = true;
+    }
+  }
+
+  /** A snapshot may contain any request that has been sent. */
+  snapshotInstalled(): void {
+    for (const tracked of this.#tracked.values()) tracked.isBound = false;
   }
 
   /** Entries up to one of this term are applied. */
@@ -68,10 +155,16 @@ export class ForwardedProposals {
     if (term <= this.#appliedTerm) return;
     this.#appliedTerm = term;
     this.stop();
-    if (this.#sent.size === 0) return;
-    // After a transfer the old leader forwards what it has received, so those requests still succeed.
+    for (const [serial, { proposal, isBound }] of this.#sentBefore(term)) {
+      if (!isBound || proposal === undefined) continue;
+      this.#tracked.delete(serial);
+      this.#track(serial, proposal);
+      this.#parts.proposeAgain(proposal);
+    }
+    if (this.#tracked.size === 0) return;
+    // After a transfer the old leader forwards the unbound ones, so those still succeed.
     if (term === this.#transferTerm)
-      this.#timer = this.#clock.after(this.#transferGraceMs, () => this.#failBefore(term));
+      this.#timer = this.#clock.after(electionTimeoutMs(this.#options.raft), () => this.#failBefore(term));
     else this.#failBefore(term);
   }
 
@@ -79,17 +172,28 @@ export class ForwardedProposals {
     this.#timer?.cancel();
   }
 
+  #track(serial: number, proposal: ClientProposal | undefined): Tracked | undefined {
+    if (this.#tracked.size >= trackedMax) return undefined;
+    const tracked = { proposal, term: undefined, isBound: false, frame: undefined, isOld: false };
+    this.#tracked.set(serial, tracked);
+    return tracked;
+  }
+
+  /** In the order of their arrival. */
+  #sentBefore(term: Term): (readonly [number, Tracked])[] {
+    return [...this.#tracked.entries()].filter(([, sent]) => (sent.term ?? term) < term);
+  }
+
   #failBefore(term: Term): void {
-    for (const [serial, sentIn] of this.#sent.entries()) {
-      if (sentIn >= term) continue;
-      this.#sent.delete(serial);
-      this.#lost(serial);
+    for (const [serial] of this.#sentBefore(term)) {
+      this.#tracked.delete(serial);
+      this.#parts.lost(serial);
     }
   }
 
   /** The requests in a message of this member that could not be sent, or that came back. */
   #ownSerials(input: RaftInput): number[] {
-    if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== this.#raft.id) return [];
+    if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== this.#parts.raft.id) return [];
     return input.message.entries.flatMap((entry) => serialOf(entry) ?? []);
   }
 }

@@ -9,7 +9,7 @@ import type { ReadGate } from "../lead/read-gate.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
-import { type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
+import { type ClientProposal, type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
 import { PermissionBarrier } from "./permission-barrier.js";
 
@@ -65,8 +65,15 @@ export class Proposals {
   propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
     this.#parts.spans.proposed(serial, caller);
     const input = { kind: "propose", data: entry, proposalId: serial } as const;
+    this.#parts.forwarded.expect(input);
     if (this.#parts.requests.hasPermissionCheck(serial)) this.#submit(input);
     else this.#parts.inbox.push(input);
+  }
+
+  /** The leader that had this request has been replaced without committing it. */
+  proposeAgain(proposal: ClientProposal): void {
+    this.#parts.spans.proposedAgain(proposal.proposalId);
+    this.#submit(proposal);
   }
 
   /** True while proposals wait for a leader, or for the end of a transfer. */
@@ -134,6 +141,7 @@ export class Proposals {
 
   /** The client has gone. A write that still waits here is dropped; the front has counted its failure. */
   abandon(serial: number): void {
+    this.#parts.forwarded.abandon(serial);
     if (!this.barrier.cancel(serial) && !this.#held.giveUp(serial)) return;
     this.#parts.forwarded.delete(serial);
     this.#parts.spans.cancelled(serial);
@@ -232,6 +240,7 @@ export class Proposals {
   }
 
   #fail(serial: number, fault: Fault): void {
+    this.#parts.forwarded.delete(serial);
     this.#observe.proposalFailed();
     this.#parts.spans.dropped(serial, fault.code);
     this.#parts.requests.fail(serial, fault);

@@ -169,6 +169,14 @@ export class ProposalSpans {
     this.#propose(serial, trace.setSpanContext(ROOT_CONTEXT, caller), undefined);
   }
 
+  /** A request was lost with its leader. The spans of that attempt end, and those of the next one begin. */
+  proposedAgain(serial: number): void {
+    const parent = this.#bySerial.get(serial)?.parent;
+    if (parent === undefined) return;
+    this.dropped(serial, "core/leader-changed");
+    this.#propose(serial, parent, undefined);
+  }
+
   /** The core is about to propose something by itself, under a span from `start`. */
   proposedAlone(serial: number, root: Span): void {
     if (root.isRecording()) this.#propose(serial, trace.setSpan(ROOT_CONTEXT, root), root);

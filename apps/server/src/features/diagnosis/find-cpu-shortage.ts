@@ -1,5 +1,5 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
-import { isSyncCpuBound, throttledDelayUs, throttledPercentMin } from "../../core/condition/better-leader.js";
+import { isSyncCpuBound, throttledDelayUs, throttledPercentMin } from "../../core/condition/disk-speed.js";
 import { duration } from "./explain-request.js";
 import { finding } from "../../core/condition/finding.js";
 

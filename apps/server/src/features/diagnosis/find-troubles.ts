@@ -7,7 +7,7 @@ import {
   type PeerCondition,
   type TraceSummary,
 } from "@quorate/proto";
-import { findBetterLeader, isSyncCpuBound, slowSyncUs } from "../../core/condition/better-leader.js";
+import { findFasterDisk, isSyncCpuBound, slowSyncUs } from "../../core/condition/disk-speed.js";
 import { findExpiringCertificates } from "./expiring-certificates.js";
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent, isAway } from "./find-absent.js";
@@ -195,7 +195,7 @@ function judgeLink(
 }
 
 function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
-  const better = findBetterLeader(members);
+  const better = findFasterDisk(members);
   if (better === undefined) return [];
   const [leader, best] = better;
   const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;

@@ -15,11 +15,12 @@ import {
   type ResponseHeader,
 } from "@quorate/proto";
 import type { Fault } from "@quorate/state-machine";
-import type { GrpcServices, StreamCall } from "@quorate/transport";
+import type { StreamCall } from "@quorate/transport";
 import { decodeRequest } from "../front.js";
 import { type OwnClient, RefusedError } from "./own-client.js";
 import { deletion, endOf, everyKey, findOwner, ifStill, joinQueue, waitForTurn } from "./owner-keys.js";
 import type { WaitingCalls } from "./waiting-calls.js";
+import type { Routes } from "../failover/refusable-routes.js";
 
 const service = "/v3electionpb.Election/";
 
@@ -27,7 +28,7 @@ const service = "/v3electionpb.Election/";
  * Elections for clients that have none of their own: candidates queue as for a lock, and the value
  * of the oldest key is what the leader says.
  */
-export function registerElection(services: GrpcServices, calls: WaitingCalls): void {
+export function registerElection(services: Routes, calls: WaitingCalls): void {
   services.unary(`${service}Campaign`, (call, message) => {
     const request = decodeRequest(call, CampaignRequest, new Uint8Array(message));
     if (request !== undefined) calls.answer(call, (client, signal) => campaign(client, request, signal));

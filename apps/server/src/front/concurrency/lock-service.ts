@@ -1,10 +1,10 @@
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "@quorate/proto";
 import type { Fault } from "@quorate/state-machine";
-import type { GrpcServices } from "@quorate/transport";
 import { decodeRequest } from "../front.js";
 import type { OwnClient } from "./own-client.js";
 import { deletion, joinQueue, waitForTurn } from "./owner-keys.js";
 import type { WaitingCalls } from "./waiting-calls.js";
+import type { Routes } from "../failover/refusable-routes.js";
 
 const service = "/v3lockpb.Lock/";
 
@@ -12,7 +12,7 @@ const service = "/v3lockpb.Lock/";
  * Locks for clients that have none of their own. Who has a lock has a key, which goes with its
  * lease.
  */
-export function registerLock(services: GrpcServices, calls: WaitingCalls): void {
+export function registerLock(services: Routes, calls: WaitingCalls): void {
   services.unary(`${service}Lock`, (call, message) => {
     const request = decodeRequest(call, LockRequest, message);
     if (request === undefined) return;

@@ -10,8 +10,9 @@ import {
   WatchRequest,
   WatchResponse,
 } from "@quorate/proto";
-import { type CallInfo, Code, type LocalCall, type LocalCaller, type Status } from "@quorate/transport";
+import { type CallInfo, Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
 import type { CallSteps, RequestMark } from "../call-steps.js";
+import { failoverHeader } from "../failover/retry-habit.js";
 
 /** A question that the member's own services have refused. */
 export class RefusedError extends Error {
@@ -112,7 +113,9 @@ export class OwnClient {
   }
 
   #open(method: string, replies: Parameters<LocalCaller["call"]>[2]): LocalCall {
-    const { metadata, peer, span } = this.#client;
+    const { peer, span } = this.#client;
+    // A step is never sent to another member, because the steps before it have had their effect.
+    const metadata = Metadata.fromWire([[failoverHeader, "false"], ...this.#client.metadata.wireFields]);
     return this.#caller.call(`/etcdserverpb.${method}`, { metadata, peer, span, timeoutMs: undefined }, replies);
   }
 }

@@ -23,7 +23,7 @@ export function isSyncCpuBound({ syncMedianUs, delayMedianUs, cpuThrottledPercen
 }
 
 /** @returns the leader and the voter that should lead in its place, when the leader's disk is far slower. */
-export function findBetterLeader(
+export function findFasterDisk(
   members: readonly MemberCondition[],
 ): readonly [leader: MemberCondition, best: MemberCondition] | undefined {
   const leader = members.find((member) => member.leader);

@@ -1,0 +1,219 @@
+import { formatGoDuration, type MemberId } from "@quorate/common";
+import type { RaftEvent, RaftNode } from "@quorate/raft";
+import type { MemberConditions } from "../condition/member-condition.js";
+import type { CoreOptions, CorePorts } from "../contract/core-options.js";
+import type { Inbox } from "../contract/inbox.js";
+import type { Progress } from "../contract/progress.js";
+import { fullService, type Service, ServiceLevel } from "../contract/service-level.js";
+import type { DiskStall } from "../lead/disk-stall.js";
+import type { Failover } from "../lead/failover.js";
+import type { Leadership } from "../lead/leadership.js";
+import { ApplyLag } from "./apply-lag.js";
+import type { LeaderChange } from "./decide-leader.js";
+import { decide } from "./decide.js";
+import type { Facts, LinkFacts, Office } from "./facts.js";
+import { Links } from "./links.js";
+import { membersWith, TermOfOffice } from "./term-of-office.js";
+import { type Timing, timingOf } from "./timing.js";
+
+/** Periods for which a member is no successor after it has handed over because of its links. Each time doubles it. */
+const restPeriods = { first: 10, max: 640 };
+/** A leader that was elected later than `startMs` after its start leads for `leadsMs` before it leaves a slow disk. */
+const slowDisk = { startMs: 15_000, leadsMs: 600_000 };
+
+type Parts = Readonly<{
+  raft: RaftNode;
+  inbox: Pick<Inbox, "push">;
+  progress: Progress;
+  stall: DiskStall;
+  leadership: Pick<Leadership, "move">;
+  failover: Pick<Failover, "resigned">;
+  conditions: Pick<MemberConditions, "all">;
+}>;
+
+/** Collects the facts for `decide` with each tick, and carries out the decision. */
+export class Availability {
+  readonly links: Links;
+  /** As of the last tick. */
+  service: Service = fullService;
+  peers: readonly LinkFacts[] = [];
+  readonly #parts: Parts;
+  readonly #options: CoreOptions;
+  readonly #ports: CorePorts;
+  readonly #timing: Timing;
+  readonly #lag = new ApplyLag();
+  /** The time that ticks have counted. */
+  #nowMs = 0;
+  #lagMs = 0;
+  #leaderlessMs = 0;
+  #unavailableMs = 0;
+  #office: TermOfOffice | undefined;
+  #transferTerm = 0;
+  #resignedTerm = 0;
+  #handedOverAtMs = Number.NEGATIVE_INFINITY;
+  #rest = { untilMs: Number.NEGATIVE_INFINITY, periods: 0 };
+
+  constructor(parts: Parts, options: CoreOptions, ports: CorePorts) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#ports = ports;
+    this.#timing = timingOf(options);
+    this.links = new Links(parts.raft.id, this.#timing, ports);
+  }
+
+  noted(event: RaftEvent): void {
+    if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
+  }
+
+  ticked(): void {
+    const { raft, progress, failover } = this.#parts;
+    const { heartbeatMs } = this.#timing;
+    const { leader } = raft;
+    this.#nowMs += heartbeatMs;
+    this.#leaderlessMs = leader === undefined ? this.#leaderlessMs + heartbeatMs : 0;
+    this.#followOffice();
+    const ids = this.#peerIds();
+    const status = this.#office && ids.length > 0 ? raft.status() : undefined;
+    const isLoaded = status?.progress.some(({ state }) => state === "snapshot") === true;
+    this.peers = this.links.ticked(ids, leader, { isLoaded });
+    this.#lagMs = this.#lag.measure(this.#nowMs, progress.applied.index, this.#furthestPeerIndex());
+
+    const disk = this.#disk();
+    const facts = this.#facts(disk, status && this.#office?.ticked(this.#nowMs, status, disk, this.peers));
+    const { service, leaderChange, isHealthy, isFit } = decide(facts);
+    this.#serve(service);
+    if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
+    const wanted = status?.transferee === undefined ? leaderChange : undefined;
+    if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
+    const standing = {
+      isHealthy: isHealthy && progress.halt === undefined,
+      isFit: isFit && progress.halt === undefined,
+      isResting: facts.isResting,
+      appliedIndex: progress.applied.index,
+      resignedTerm: this.#resignedTerm,
+      links: new Map(this.peers.map(({ id, grade }) => [id, grade])),
+    };
+    this.links.publish(standing, leader);
+    for (const { id, standing } of this.peers)
+      if (id === leader && standing?.resignedTerm === raft.term) failover.resigned(id);
+  }
+
+  /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */
+  advanced(): void {
+    const { raft, progress } = this.#parts;
+    if (this.service.level < ServiceLevel.unavailable || raft.leader === undefined) return;
+    this.#leaderlessMs = 0;
+    this.peers = this.links.facts(this.#peerIds());
+    this.#lagMs = this.#lag.measure(this.#nowMs, progress.applied.index, this.#furthestPeerIndex());
+    this.#serve(decide(this.#facts(this.#disk(), undefined)).service);
+  }
+
+  /** The voter that should lead when this member stops. */
+  successor(): MemberId | undefined {
+    const status = this.#parts.raft.status();
+    const current = membersWith(status, status.commit);
+    const office = { current, conditions: undefined, tried: [], isAppointed: false, mayLeaveSlowDisk: false };
+    this.peers = this.links.facts(this.#peerIds());
+    return decide(this.#facts(this.#disk(), { ...office, isStopping: true })).leaderChange?.to;
+  }
+
+  #peerIds(): MemberId[] {
+    const { id, confState } = this.#parts.raft;
+    return [...confState.voters, ...confState.learners].filter((other) => other !== id);
+  }
+
+  #disk(): Facts["disk"] {
+    const { cause, waitMs } = this.#parts.stall;
+    return { stall: cause, waitMs, isFull: this.#ports.hasRoom?.() === false };
+  }
+
+  #facts(disk: Facts["disk"], office: Office | undefined): Facts {
+    const { id: self, leader, confState } = this.#parts.raft;
+    return {
+      timing: this.#timing,
+      isMasking: this.#options.raft.masksFaults !== false,
+      self,
+      voters: confState.voters,
+      links: this.peers.filter(({ id }) => confState.voters.includes(id)),
+      leader,
+      leaderlessMs: this.#leaderlessMs,
+      unavailableMs: this.#unavailableMs,
+      lagMs: this.#lagMs,
+      disk,
+      isResting: this.#nowMs < this.#rest.untilMs,
+      office,
+    };
+  }
+
+  #furthestPeerIndex(): number | undefined {
+    let furthest: number | undefined;
+    for (const { standing, ageMs } of this.peers)
+      if (standing !== undefined && ageMs <= 2 * this.#timing.heartbeatMs)
+        furthest = Math.max(furthest ?? 0, standing.appliedIndex);
+    // Beside a leader that sends no reports, the gaps between the other followers' are no lag.
+    const { leader } = this.#parts.raft;
+    return furthest ?? (this.peers.some(({ id, grade }) => id === leader && grade === "unknown") ? 0 : undefined);
+  }
+
+  #followOffice(): void {
+    const { raft, conditions } = this.#parts;
+    const nowMs = this.#nowMs;
+    if (this.#office !== undefined && (!raft.isLeader || raft.term !== this.#office.term)) {
+      this.#resignedTerm = this.#office.term;
+      this.#office = undefined;
+      if (nowMs - this.#handedOverAtMs <= 2 * this.#timing.periodMs) this.#beginRest();
+    }
+    if (!raft.isLeader || this.#office !== undefined) return;
+    const fromMs = nowMs < slowDisk.startMs ? slowDisk.startMs : nowMs + slowDisk.leadsMs;
+    const start = {
+      term: raft.term,
+      isByTransfer: raft.term === this.#transferTerm,
+      slowDiskFromMs: this.#options.maintenance?.leavesSlowDisk === true ? fromMs : Number.POSITIVE_INFINITY,
+      poll: () => conditions.all(),
+    };
+    this.#office = new TermOfOffice(start, this.#timing);
+  }
+
+  #beginRest(): void {
+    const { periodMs } = this.#timing;
+    const isRepeated = this.#nowMs - this.#rest.untilMs < restPeriods.max * periodMs;
+    const periods = isRepeated ? Math.min(2 * this.#rest.periods, restPeriods.max) : restPeriods.first;
+    this.#rest = { untilMs: this.#nowMs + periods * periodMs, periods };
+  }
+
+  #serve(service: Service): void {
+    const { logger } = this.#ports;
+    const wasServing = this.service.level === ServiceLevel.serving;
+    this.service = service;
+    const { level, cause } = service;
+    if (level < ServiceLevel.unavailable) this.#unavailableMs = 0;
+    if (wasServing === (level === ServiceLevel.serving) || !this.#hasHadLeader) return;
+    if (wasServing) logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });
+    else logger.info("serving all clients");
+  }
+
+  /** A member that waits for its peers at the start has no clients to send away. */
+  get #hasHadLeader(): boolean {
+    return this.#leaderlessMs < this.#nowMs;
+  }
+
+  #handOver({ to, reason }: LeaderChange): void {
+    const { leadership, inbox, stall } = this.#parts;
+    const { logger } = this.#ports;
+    const fields = { reason, "transferee-member-id": to?.toString(16) ?? "" };
+    if (reason === "disk-stalled") {
+      const wait = { "waiting-for": stall.cause ?? "", waited: formatGoDuration(stall.waitMs) };
+      logger.warn("transferring leadership because the disk is stalled or full", { ...fields, ...wait });
+    } else if (reason === "slow-disk") logger.warn("hands leadership to a member with a faster disk", fields);
+    else {
+      this.#handedOverAtMs = this.#nowMs;
+      logger.warn("giving up leadership because of this member's links", { ...fields, links: this.#describeLinks() });
+    }
+    if (to === undefined) inbox.push({ kind: "step-down" });
+    else leadership.move(to, () => {}); // A later tick tries again while the reason lasts.
+  }
+
+  #describeLinks(): string {
+    return this.peers.map(({ id, grade }) => `${id.toString(16)}=${grade}`).join(",");
+  }
+}

@@ -1,0 +1,128 @@
+import type { MemberId } from "@quorate/common";
+import type { MemberCondition } from "@quorate/proto";
+import { findFasterDisk } from "../condition/disk-speed.js";
+import {
+  type Facts,
+  isConnected,
+  isQuorum,
+  isUsable,
+  type LinkFacts,
+  type Office,
+  ownReach,
+  reachOf,
+} from "./facts.js";
+import type { LinkGrade } from "./link-report.js";
+
+export type LeaderChangeReason = "stopping" | "disk-stalled" | "slow-disk" | "cut-link" | "slow-link" | "no-quorum";
+
+export type LeaderChange = Readonly<{
+  /** Undefined: step down, and let the others elect a leader. */
+  to: MemberId | undefined;
+  reason: LeaderChangeReason;
+  /** How long a change must have been the decision before it is carried out. */
+  afterMs: number;
+}>;
+
+/** In periods. The less a change gains, and the weaker the evidence is, the longer it waits. */
+const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 1 };
+/** A leader that holds up all members steps down after so many failed transfers. */
+const transfersMax = 2;
+/**
+ * A stall has to be `factor` times as long as the successor's longest recent wait, so that the leadership stays
+ * where it is when all disks are slow. After `elections` election timeouts, earlier waits no longer count.
+ */
+const stall = { factor: 2, elections: 5 };
+/** Sync latency is a median over a minute. */
+const slowDiskAfterMs = 45_000;
+
+/** Who should lead instead of this member. Undefined unless somebody is clearly better. */
+export function decideLeader(facts: Facts, office: Office): LeaderChange | undefined {
+  if (office.isStopping) return forShutdown(facts, office);
+  return forStall(facts, office) ?? forLinks(facts, office) ?? forSlowDisk(facts, office);
+}
+
+/** Any connected voter is better than an election. */
+function forShutdown(facts: Facts, { current }: Office): LeaderChange | undefined {
+  const best = bestOf(
+    facts.links.filter(({ isRefusing, grade, standing }) => !isRefusing && (grade !== "cut" || standing !== undefined)),
+    (link) => [
+      isConnected(link.grade),
+      current.includes(link.id),
+      link.standing?.isFit !== false,
+      reachOf(facts, link, isUsable),
+    ],
+  );
+  return best && { to: best.id, reason: "stopping", afterMs: 0 };
+}
+
+/** A transfer needs no write to the stalled disk, but the other voters have to be a quorum. */
+function forStall(facts: Facts, { conditions = [], current, tried }: Office): LeaderChange | undefined {
+  const { disk, timing, links } = facts;
+  if (disk.stall === undefined) return undefined;
+  const idOf = ({ memberId }: MemberCondition): MemberId => memberId as MemberId;
+  const healthy = conditions
+    .filter((one) => !one.silent && links.some(({ id }) => id === idOf(one)) && current.includes(idOf(one)))
+    .filter(({ diskWaitUs }) => Number(diskWaitUs) / 1000 < timing.electionMs / 2);
+  // This member can still store its vote when only its database is stalled.
+  if (!isQuorum(facts, healthy.length + (disk.stall === "database" ? 1 : 0))) return undefined;
+  const isPatient = disk.waitMs < stall.elections * timing.electionMs;
+  const best = bestOf(
+    healthy.filter(({ diskWaitMaxUs }) => !isPatient || (stall.factor * Number(diskWaitMaxUs)) / 1000 <= disk.waitMs),
+    (one) => [-tried.lastIndexOf(idOf(one)), !one.diskFull, -Number(one.diskWaitMaxUs)],
+  );
+  return best && { to: idOf(best), reason: "disk-stalled", afterMs: 0 };
+}
+
+/**
+ * A successor has to reach more voters than this member, on links that are two grades better. The gap keeps the
+ * leadership in place when all links are equally bad.
+ */
+function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | undefined {
+  const { links, voters, timing, isResting } = facts;
+  if (!facts.isMasking || links.every(({ grade }) => isUsable(grade))) return undefined;
+  const connected = ownReach(facts, isConnected);
+  const usable = isAppointed ? connected : ownReach(facts, isUsable);
+  const change = (to: MemberId | undefined, reason: LeaderChangeReason, periods: number): LeaderChange => {
+    return { to, reason, afterMs: periods * timing.periodMs };
+  };
+  const reachingMore = (than: number, passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
+    const reach = (link: LinkFacts): number => reachOf(facts, link, passes);
+    const better = links.filter((link) => mayLead(link) && reach(link) > than && isQuorum(facts, reach(link)));
+    return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(facts, link, isConnected)])?.id;
+  };
+  const isGood = (grade: LinkGrade): boolean => grade === "good";
+  const mayStepDown = !isResting && isQuorum(facts, voters.length - 1);
+
+  const better = reachingMore(usable, isGood);
+  if (better !== undefined && !isQuorum(facts, usable)) {
+    const to = mayStepDown && tried.length >= transfersMax ? undefined : better;
+    return change(to, usable < connected ? "slow-link" : "cut-link", waits.forAll);
+  }
+  // Raft does not notice this while heartbeats pass and entries do not.
+  if (!isQuorum(facts, connected)) return mayStepDown ? change(undefined, "no-quorum", waits.stepDown) : undefined;
+  const wider = reachingMore(connected, isGood);
+  if (wider !== undefined) return change(wider, "cut-link", waits.cutLink);
+  if (better !== undefined) return change(better, "slow-link", waits.slowLink);
+  const unsteady = reachingMore(connected, (grade) => isGood(grade) || grade === "unsteady");
+  return unsteady === undefined ? undefined : change(unsteady, "cut-link", waits.unsteadySuccessor);
+}
+
+function mayLead({ grade, standing }: LinkFacts): boolean {
+  return isConnected(grade) && standing?.isFit === true && !standing.isResting;
+}
+
+function forSlowDisk(facts: Facts, { mayLeaveSlowDisk, conditions }: Office): LeaderChange | undefined {
+  if (!mayLeaveSlowDisk || conditions === undefined) return undefined;
+  const faster = findFasterDisk(conditions)?.[1].memberId;
+  const link = facts.links.find(({ id }) => id === faster);
+  if (link === undefined || reachOf(facts, link, isUsable) < ownReach(facts, isUsable)) return undefined;
+  return { to: link.id, reason: "slow-disk", afterMs: slowDiskAfterMs };
+}
+
+/** The first item with the highest scores, of which earlier ones count more. */
+function bestOf<Item>(items: readonly Item[], scoresOf: (item: Item) => (number | boolean)[]): Item | undefined {
+  return items.toSorted((one, other) => {
+    const scores = scoresOf(one);
+    return scoresOf(other).reduce<number>((order, score, at) => order || Number(score) - Number(scores[at]), 0);
+  })[0];
+}

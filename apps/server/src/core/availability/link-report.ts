@@ -1,0 +1,96 @@
+import type { MemberId } from "@quorate/common";
+
+/**
+ * How well entries pass a link. The position is the number on the wire.
+ * - `unsteady`: it was late recently, but too rarely to act on.
+ * - `unknown`: the peer is connected and sends no reports, like etcd and releases up to 0.4.
+ */
+export const linkGrades = ["good", "unsteady", "unknown", "slow", "cut"] as const;
+export type LinkGrade = (typeof linkGrades)[number];
+
+/** What a member tells all its peers about itself. */
+export type Standing = Readonly<{
+  /** It serves promptly right now, so clients can be sent there. */
+  isHealthy: boolean;
+  /** Its disk and its log allow it to lead. */
+  isFit: boolean;
+  /** It has recently given up the leadership because of its links. */
+  isResting: boolean;
+  appliedIndex: number;
+  /** The last term that it led and no longer leads; 0 if none. */
+  resignedTerm: number;
+  links: ReadonlyMap<MemberId, LinkGrade>;
+}>;
+
+/** The part of a report that measures the round trip, without comparing clocks. */
+export type Echo = Readonly<{
+  number: number;
+  /** The last report that the sender has received, and how long ago. */
+  acknowledged: number;
+  heldMs: number;
+}>;
+
+export type LinkReport = Readonly<{
+  echo: Echo;
+  standing: Standing;
+  wantsReply: boolean;
+  /** The sender's own load explains a delay. */
+  isBusy: boolean;
+  paddingBytes: number;
+}>;
+
+const flag = { wantsReply: 1, busy: 2, healthy: 4, fit: 8, resting: 16 };
+const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, resigned: 25, links: 31 };
+const numberBytes = 6;
+const linkBytes = 9;
+
+/** The padding is zeros, so a later release can add fields after the links. */
+export function encodeReport({ echo, standing, wantsReply, isBusy, paddingBytes }: LinkReport): Uint8Array {
+  const out = Buffer.allocUnsafe(at.links + standing.links.size * linkBytes + paddingBytes).fill(0);
+  out[at.flags] =
+    (wantsReply ? flag.wantsReply : 0) |
+    (isBusy ? flag.busy : 0) |
+    (standing.isHealthy ? flag.healthy : 0) |
+    (standing.isFit ? flag.fit : 0) |
+    (standing.isResting ? flag.resting : 0);
+  out.writeUInt16BE(standing.links.size, at.count);
+  out.writeUIntBE(echo.number, at.number, numberBytes);
+  out.writeUIntBE(echo.acknowledged, at.acknowledged, numberBytes);
+  out.writeFloatBE(echo.heldMs, at.held);
+  out.writeUIntBE(standing.appliedIndex % 2 ** 48, at.applied, numberBytes);
+  out.writeUIntBE(standing.resignedTerm % 2 ** 48, at.resigned, numberBytes);
+  let next = at.links;
+  for (const [member, grade] of standing.links)
+    next = out.writeUInt8(linkGrades.indexOf(grade), out.writeBigUInt64BE(member, next));
+  return out;
+}
+
+/** Undefined for bytes that are too short to be a report. */
+export function decodeReport(given: Uint8Array): LinkReport | undefined {
+  if (given.length < at.links) return undefined;
+  const bytes = Buffer.from(given.buffer, given.byteOffset, given.length);
+  const end = at.links + bytes.readUInt16BE(at.count) * linkBytes;
+  if (bytes.length < end) return undefined;
+  const links = new Map<MemberId, LinkGrade>();
+  for (let next = at.links; next < end; next += linkBytes)
+    links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8)] ?? "unknown");
+  const flags = bytes.readUInt8(at.flags);
+  return {
+    echo: {
+      number: bytes.readUIntBE(at.number, numberBytes),
+      acknowledged: bytes.readUIntBE(at.acknowledged, numberBytes),
+      heldMs: bytes.readFloatBE(at.held),
+    },
+    standing: {
+      isHealthy: (flags & flag.healthy) !== 0,
+      isFit: (flags & flag.fit) !== 0,
+      isResting: (flags & flag.resting) !== 0,
+      appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
+      resignedTerm: bytes.readUIntBE(at.resigned, numberBytes),
+      links,
+    },
+    wantsReply: (flags & flag.wantsReply) !== 0,
+    isBusy: (flags & flag.busy) !== 0,
+    paddingBytes: bytes.length - end,
+  };
+}

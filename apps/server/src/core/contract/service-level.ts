@@ -1,0 +1,38 @@
+/** How far a member goes in sending its clients elsewhere. Each level includes those below it. */
+export const ServiceLevel = {
+  serving: 0,
+  /** It works, but another member is clearly better. It is not ready, and refuses clients that retry. */
+  degraded: 1,
+  /** It cannot serve. Reads that are already waiting are refused too. */
+  unavailable: 2,
+  movingKeepAlives: 3,
+  movingWatches: 4,
+  /** The outage has outlasted a request, so waiting no longer helps clients that may not retry. */
+  refusingAll: 5,
+} as const;
+export type ServiceLevel = (typeof ServiceLevel)[keyof typeof ServiceLevel];
+
+/** Why a member sends its clients elsewhere. The names appear in logs, metrics and traces. */
+export const serviceCauses = [
+  "none",
+  "no-quorum",
+  "no-leader",
+  "slow-link",
+  "disk-stalled",
+  "disk-full",
+  "catching-up",
+] as const;
+export type ServiceCause = (typeof serviceCauses)[number];
+
+export type Service = Readonly<{
+  level: ServiceLevel;
+  cause: ServiceCause;
+  /** Streams that require a leader end with etcd's error. */
+  endsLeaderStreams: boolean;
+}>;
+
+export const fullService: Service = { level: ServiceLevel.serving, cause: "none", endsLeaderStreams: false };
+
+export function isSameService(one: Service, other: Service): boolean {
+  return one.level === other.level && one.cause === other.cause && one.endsLeaderStreams === other.endsLeaderStreams;
+}

@@ -1,0 +1,90 @@
+/** The Go client pauses 25 ms after each quorum of its endpoints, so by then it would have found another one. */
+const returnMs = 100;
+/** The attempts of one request have the same deadline, apart from jitter. */
+const deadlineStepMs = 50;
+/** A later request is a new one. Without a deadline, only this tells a retry from a poll. */
+const forgetMs = { withDeadline: 1000, withoutDeadline: 150 };
+/** How long a connection whose requests came back is served without a test. */
+const pinnedMs = 3000;
+/** With more refused requests to remember, further ones are accepted. */
+const requestsMax = 16_384;
+/** New streams that are refused in a row, and the pause that begins a new row. */
+const streams = { refusals: 8, pauseMs: 1000 };
+
+type Request = { readonly firstMs: number; untilMs: number; hasReturned: boolean };
+
+/**
+ * Finds out whether the Go client of one connection has another endpoint, which it does not say: a request that
+ * keeps coming back has nowhere else to go. That one is accepted, and waits as it would on etcd.
+ */
+export class RefusedConnection {
+  readonly #requests = new Map<string, Request>();
+  #returned = 0;
+  #departed = 0;
+  #pinnedUntilMs = Number.NEGATIVE_INFINITY;
+  #streamRefusals = 0;
+  #streamRefusedAtMs = Number.NEGATIVE_INFINITY;
+
+  /** @param content a checksum of the request. */
+  refusesRequest(content: number, deadlineMs: number | undefined, nowMs: number): boolean {
+    if (this.isPinned(nowMs)) return false;
+    this.#forget(nowMs);
+    const key = `${content} ${Math.floor((deadlineMs ?? 0) / deadlineStepMs)}`;
+    const untilMs = nowMs + (deadlineMs === undefined ? forgetMs.withoutDeadline : forgetMs.withDeadline);
+    const known = this.#requests.get(key);
+    const request =
+      known !== undefined && known.untilMs > nowMs ? known : { firstMs: nowMs, untilMs, hasReturned: false };
+    if (known !== undefined) this.#remove(key, known);
+    if (this.#requests.size >= requestsMax) return false;
+    request.untilMs = untilMs;
+    request.hasReturned = nowMs - request.firstMs >= returnMs;
+    this.#requests.set(key, request);
+    if (!request.hasReturned) return true;
+    this.#returned++;
+    if (2 * this.#returned > this.#requests.size) {
+      this.#pinnedUntilMs = nowMs + pinnedMs;
+      this.#departed = 0;
+      this.#returned = 0;
+      this.#requests.clear();
+    }
+    return false;
+  }
+
+  /** Most of its requests have come back. */
+  isPinned(nowMs: number): boolean {
+    return nowMs < this.#pinnedUntilMs;
+  }
+
+  /** A refused request has stayed away. */
+  hasOtherEndpoint(nowMs: number): boolean {
+    this.#forget(nowMs);
+    return this.#departed > 0;
+  }
+
+  /** An open stream was ended, and may come back a few times before it finds another member. */
+  streamEnded(nowMs: number): void {
+    this.refusesStream(nowMs);
+    this.#streamRefusals -= 2;
+  }
+
+  refusesStream(nowMs: number): boolean {
+    if (nowMs - this.#streamRefusedAtMs > streams.pauseMs) this.#streamRefusals = 0;
+    if (this.isPinned(nowMs) || this.#streamRefusals >= streams.refusals) return false;
+    this.#streamRefusals++;
+    this.#streamRefusedAtMs = nowMs;
+    return true;
+  }
+
+  #forget(nowMs: number): void {
+    for (const [key, request] of this.#requests) {
+      if (request.untilMs > nowMs) return;
+      this.#remove(key, request);
+      if (!request.hasReturned) this.#departed++;
+    }
+  }
+
+  #remove(key: string, request: Request): void {
+    this.#requests.delete(key);
+    if (request.hasReturned) this.#returned--;
+  }
+}

@@ -1,0 +1,19 @@
+import type { CallInfo } from "@quorate/transport";
+
+export const failoverHeader = "quorate-failover";
+
+/**
+ * What a client does when a member refuses a request as `server/try-another-member`.
+ * - `moves`: it has said that it has another endpoint to go to.
+ * - `stays`: it has said that it has none.
+ * - `retries`: etcd's Go client. It tries its next endpoint up to 100 times, which may be this one again.
+ * - `unknown`: the application may get the error.
+ */
+export type RetryHabit = "moves" | "stays" | "retries" | "unknown";
+
+export function retryHabitOf({ metadata }: Pick<CallInfo, "metadata">): RetryHabit {
+  const stated = metadata.get(failoverHeader);
+  if (stated !== undefined) return stated === "true" ? "moves" : "stays";
+  const isGo = metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-go/");
+  return isGo === true ? "retries" : "unknown";
+}

@@ -25,8 +25,6 @@ export type LeaderChange = Readonly<{
 
 /** In periods. The less a change gains, and the weaker the evidence is, the longer it waits. */
 const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 1 };
-/** A leader that holds up all members steps down after so many failed transfers. */
-const transfersMax = 2;
 /**
  * A stall has to be `factor` times as long as the successor's longest recent wait, so that the leadership stays
  * where it is when all disks are slow. After `elections` election timeouts, earlier waits no longer count.
@@ -95,7 +93,9 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(facts, usable)) {
-    const to = mayStepDown && tried.length >= transfersMax ? undefined : better;
+    // Raft abandons a transfer whose target has not caught up within an election timeout.
+    const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > 0.75 * timing.electionMs);
+    const to = mayStepDown && (isTooFar || tried.length > 0) ? undefined : better;
     return change(to, usable < connected ? "slow-link" : "cut-link", waits.forAll);
   }
   // Raft does not notice this while heartbeats pass and entries do not.

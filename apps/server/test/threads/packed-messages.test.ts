@@ -90,7 +90,12 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       hasRoom: fc.boolean(),
       takesLeases: fc.boolean(),
       hasMemory: fc.boolean(),
-compactedRevision: fc.nat(), service: fc.record({ level: fc.constantFrom(...Object.values(ServiceLevel)), cause: fc.constantFrom(...serviceCauses), endsLeaderStreams: fc.boolean() }),
+      compactedRevision: fc.nat(),
+      service: fc.record({
+        level: fc.constantFrom(...Object.values(ServiceLevel)),
+        cause: fc.constantFrom(...serviceCauses),
+        endsLeaderStreams: fc.boolean(),
+      }),
     }),
   }),
 );

@@ -137,6 +137,8 @@ export interface Relay {
   /** Takes no bytes from either side any more, and says nothing. */
   stall(): void;
   resume(): void;
+  /** Carries new connections again. Those that are stalled stay so. */
+  admitNew(): void;
   /** Cuts what is open. */
   cut(): void;
   /** Changes what goes to the server. */
@@ -196,6 +198,9 @@ export async function startRelay(target: number): Promise<Relay> {
     stall() {
       isStalled = true;
       for (const socket of sockets) socket.pause();
+    },
+    admitNew() {
+      isStalled = false;
     },
     resume() {
       isStalled = false;

@@ -1,0 +1,171 @@
+import { HealthCheckResponse } from "@quorate/proto";
+import { Metadata } from "@quorate/transport";
+import { describe, expect, it } from "vitest";
+import { createMetricsHandler } from "../../src/http/http-handler.js";
+import { viewMember } from "../../src/http/show-member.js";
+import { buildPorts } from "../http/fake-member.js";
+import { clusters } from "../support/clusters.js";
+import { newConnection } from "../support/fake-call.js";
+import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { pathOf } from "../support/method-codec.js";
+
+const mustStart = clusters();
+const go = (...more: [string, string][]) => ({ metadata: goMetadata(...more), connection: newConnection() });
+const noLeader = { code: 14, message: "etcdserver: no leader" };
+
+async function started() {
+  const parts = await faulty(await mustStart());
+  const [at] = parts.followers;
+  const cutOff = (forMs: number) => {
+    parts.cluster.network.partition([[at]]);
+    return parts.cluster.advance(forMs);
+  };
+  const open = (method: string, options = {}) => parts.harness.stream(at, pathOf(method), undefined, options);
+  return { ...parts, at, cutOff, open };
+}
+
+describe("a member that is cut off", () => {
+  it("refuses a Go client what needs a quorum, without any effect, and serves the rest", async () => {
+    const { harness, cluster, at, cutOff, causeAt } = await started();
+    await cutOff(700);
+    const read = { key: "a", serializable: true };
+    for (const method of ["KV/Put", "KV/Range", "KV/DeleteRange"])
+      expect(harness.begin(at, method, { key: "a" }, go()).status).toMatchObject(refusal);
+    for (const method of ["Lease/LeaseGrant", "Auth/Authenticate", "Cluster/MemberRemove"])
+      expect(harness.begin(at, method, {}, go()).status).toMatchObject(refusal);
+    await harness.must(at, "KV/Range", read, go());
+    await harness.must(at, "KV/Txn", { success: [{ request: { kind: "requestRange", value: read } }] }, go());
+    for (const method of ["Maintenance/Status", "Cluster/MemberList"]) await harness.must(at, method, {}, go());
+    cluster.network.heal();
+    await cluster.until(() => causeAt(at) === "none", 500);
+    expect(await harness.must(at, "KV/Range", { key: "a" }, go())).toMatchObject({ count: 0n });
+  });
+
+  it("refuses a read that was waiting, but not a write that has left", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    await cutOff(0);
+    const [read, put] = ["KV/Range", "KV/Put"].map((method) => harness.begin(at, method, { key: "a" }, go()));
+    await cluster.advance(3000);
+    expect([read?.status, put?.isOver]).toMatchObject([refusal, false]);
+    cluster.network.heal();
+    await cluster.advance(500);
+    expect(put?.status?.code).toBe(0);
+    expect(await harness.must(at, "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 1n }] });
+  });
+
+  it.each([60_000, undefined])("lets a client with one endpoint wait, with the deadline %s", async (deadlineMs) => {
+    const { cluster, at, cutOff, pinnedTo } = await started();
+    await cutOff(700);
+    const send = pinnedTo(at);
+    const sent = [await send("KV/Put", { key: "a" }, deadlineMs), await send("KV/Range", { key: "a" }, deadlineMs)];
+    expect(sent.map(({ attempts }) => attempts <= 6 && attempts > 1)).toEqual([true, false]);
+    await cluster.advance(5000);
+    cluster.network.heal();
+    await cluster.advance(1000);
+    expect(sent.map(({ call }) => call.status?.code)).toEqual([0, 0]);
+  });
+
+  it("does not mistake a client that polls one key for one without another endpoint", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    await cutOff(700);
+    const client = go();
+    for (let ms = 0; ms < 3000; ms += 10) {
+      expect(harness.begin(at, "KV/Range", { key: "a" }, { ...client, deadlineMs: ms }).status).toMatchObject(refusal);
+      await cluster.advance(10);
+    }
+  });
+
+  it("refuses other clients only in a long outage, and not their immediate retries", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    const put = (options = {}) => harness.begin(at, "KV/Put", { key: "a" }, options).status?.message;
+    const stating = (value: string) => ({ metadata: new Metadata([["quorate-failover", value]]) });
+    await cutOff(5000);
+    expect([put(), put(stating("true"))]).toEqual([undefined, refusal.message]);
+    await cluster.advance(3000);
+    expect([put(stating("false")), put(), put()]).toEqual([undefined, refusal.message, undefined]);
+    expect(put(go(["hasleader", "true"]))).toBe(noLeader.message);
+  });
+
+  it("moves the streams that their clients open again", async () => {
+    const { cluster, cutOff, open } = await started();
+    const keepAlive = open("Lease/LeaseKeepAlive", go());
+    const watches = [go(), go(["hasleader", "true"]), {}].map((options) => open("Watch/Watch", options));
+    await cutOff(2300);
+    expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
+    await cluster.advance(1000);
+    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, noLeader.message, undefined]);
+    const client = go();
+    const again = Array.from({ length: 9 }, () => open("Watch/Watch", client));
+    await cluster.advance(5000);
+    expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
+  });
+
+  it.each(["token", "compaction"])("moves a watch that a %s puts at risk only if it has a way out", async (risk) => {
+    const { harness, cluster, at, cutOff, open } = await started();
+    const client = risk === "token" ? go(["token", "expired.1"]) : go();
+    const watch = open("Watch/Watch", client);
+    await harness.must(at, "KV/Put", { key: "a" });
+    if (risk === "compaction") await harness.must(at, "KV/Compact", { revision: 2n });
+    await cutOff(5000);
+    expect(watch.isOver).toBe(false);
+    harness.begin(at, "KV/Range", { key: "a" }, client);
+    await cluster.advance(2500);
+    expect(watch.status).toMatchObject(refusal);
+  });
+
+  it("is not ready, but alive", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    const view = viewMember(harness.member(at), { server: "", storage: "" }, { clock: cluster.clock, probed() {} });
+    const pages = createMetricsHandler(buildPorts(view));
+    const probe = async (target: string) =>
+      (await pages(new Request(`http://localhost${target}`), { method: "GET", target } as never)).status;
+    const health = harness.stream(at, "/grpc.health.v1.Health/Watch", new Uint8Array(0));
+    await cutOff(700);
+    expect([await probe("/livez"), await probe("/readyz")]).toEqual([200, 503]);
+    cluster.network.heal();
+    await cluster.advance(500);
+    expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1, 2, 1]);
+  });
+});
+
+describe("a member with healthy links", () => {
+  it("refuses nobody during an election, and applies each write once", async () => {
+    const { harness, cluster, leader, followers, load } = await started();
+    const puts = [harness.begin(followers[0], "KV/Put", { key: "a" })];
+    await cluster.advance(2.5); // It is in the followers' logs, and the next ones are not.
+    cluster.crash(leader, "power");
+    puts.push(...followers.map((id) => harness.begin(id, "KV/Put", { key: "a" }, go())));
+    const read = harness.begin(followers[1], "KV/Range", { key: "a" });
+    expect(await load(1300)).toEqual([]);
+    expect([...puts, read].map(({ status }) => status?.code)).toEqual([0, 0, 0, 0]);
+    expect(await harness.must(followers[0], "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 3n }] });
+  });
+
+  it("sends clients away while its disk is stalled, unless all are", async () => {
+    const { cluster, at, load, causeAt } = await started();
+    for (const id of cluster.running) cluster.machine(id).syncMs = { min: 3000, max: 3000 };
+    expect(await load(2500)).toEqual([]);
+    for (const id of cluster.running) if (id !== at) cluster.machine(id).syncMs = { min: 0, max: 0 };
+    expect([await load(2500), causeAt(at)]).toEqual([[at], "disk-stalled"]);
+  });
+
+  it("sends clients away while its disk is full, and tells one that returns", async () => {
+    const full = new Set<bigint>();
+    const ports = ({ member }: { member: bigint }) => ({ hasRoom: () => !full.has(member) });
+    const { followers, load, pinnedTo } = await faulty(await mustStart({ ports }));
+    full.add(followers[0]);
+    expect(await load(300)).toEqual([followers[0]]);
+    const { call, attempts } = await pinnedTo(followers[0])("KV/Put", { key: "a" });
+    expect([call.status?.message, attempts > 1]).toEqual(["etcdserver: mvcc: database space exceeded", true]);
+  });
+
+  it("sends clients away until it has caught up", async () => {
+    const { cluster, at, around, cutOff, load, causeAt } = await started();
+    await cutOff(0);
+    await load(3000, 20_000);
+    cluster.network.heal();
+    around(at, { bytesPerSecond: 1_000_000 });
+    await cluster.until(() => causeAt(at) === "catching-up", 1000);
+    await cluster.until(() => causeAt(at) === "none", 10_000);
+  });
+});

@@ -1,0 +1,127 @@
+import { describe, expect, it } from "vitest";
+import { asEtcd, clusters } from "../support/clusters.js";
+import { faulty } from "../support/faulty-cluster.js";
+
+const mustStart = clusters();
+const cut = { isCut: true };
+
+describe("the leadership moves", () => {
+  it.each([3, 5])("to a member that reaches all when one link is cut: %i members", async (members) => {
+    const { harness, leader, followers, between, load, elections } = await faulty(await mustStart({ members }));
+    between(leader, followers[0], cut);
+    const put = harness.begin(followers[0], "KV/Put", { key: "a" });
+    await load(2000);
+    expect(followers.slice(1)).toContain(harness.leader);
+    expect(put.status?.code).toBe(0);
+    expect([await load(10_000), elections()]).toEqual([[], 1]);
+  });
+
+  it.each([
+    ["lose packets", { lossChance: 0.15 }, 5000],
+    ["add 200 ms", { delayMs: 200 }, 2500],
+    ["add 700 ms", { delayMs: 700 }, 3500],
+    ["drop large packets", { frameBytesMax: 1400 }, 1400],
+    ["pass heartbeats but no entries", { frameBytesMax: 1400, hasUrgentLane: true }, 2700],
+    ["are cut", cut, 1300],
+  ])("once, from a leader whose links %s", async (_, fault, withinMs) => {
+    const { harness, leader, followers, around, load, elections } = await faulty(await mustStart());
+    around(leader, fault);
+    await load(withinMs);
+    expect(followers).toContain(harness.leader);
+    expect([await load(10_000), elections()]).toEqual([[leader], 1]);
+  });
+
+  it("from a leader that is heard but hears nothing", async () => {
+    const { harness, cluster, leader, followers, load, elections } = await faulty(await mustStart());
+    for (const id of followers) cluster.network.impair(id, leader, cut);
+    await load(1800);
+    expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
+  });
+
+  it("at a shutdown to a member that reaches the others", async () => {
+    const { harness, cluster, leader, followers, between, load } = await faulty(await mustStart({ members: 5 }));
+    between(followers[0], followers[1], cut);
+    await load(3000);
+    await cluster.finished(harness.member(leader).handOver());
+    expect(followers.slice(2)).toContain(harness.leader);
+  });
+
+  it("ever more rarely when a fault follows it", async () => {
+    const { harness, leader, followers, around, between, load, elections } = await faulty(await mustStart());
+    for (let round = 0; round < 20; round++) {
+      around(followers[0], {});
+      between(harness.leader ?? leader, followers[0], cut);
+      await load(6000, 8);
+    }
+    expect(elections()).toBeGreaterThan(1);
+    expect(elections()).toBeLessThan(10);
+  });
+});
+
+describe("the leadership stays", () => {
+  it.each([
+    ["are cut", cut],
+    ["lose packets", { lossChance: 0.15 }],
+    ["add 200 ms", { delayMs: 200 }],
+    ["drop large packets", { frameBytesMax: 1400 }],
+    ["flap", { ...cut, flap: { faultyMs: 1500, healthyMs: 1000 } }],
+  ])("when a follower's links %s", async (_, fault) => {
+    const { followers, around, load, elections } = await faulty(await mustStart());
+    around(followers[0], fault);
+    expect([await load(15_000), elections()]).toEqual([[followers[0]], 0]);
+  });
+
+  it.each([{ lossChance: 0.02 }, { lossChance: 0.1 }, { delayMs: 200 }])("when all links have %o", async (fault) => {
+    const { cluster, around, load, elections } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, fault);
+    await load(30_000, 8);
+    expect(elections()).toBe(0);
+  });
+
+  it("at a site that has always been distant", async () => {
+    const { harness, cluster, leader, around, load } = await faulty(await mustStart());
+    const ids = cluster.running;
+    for (const id of ids) cluster.crash(id, "process");
+    around(leader, { delayMs: 120 });
+    await harness.start(...ids);
+    await harness.must(await harness.led(), "Maintenance/MoveLeader", { targetID: leader });
+    await load(1000);
+    expect([await load(10_000), harness.leader]).toEqual([[], leader]);
+  });
+
+  it("where move-leader has put it, until clients fail", async () => {
+    const { harness, leader, followers, around, between, load } = await faulty(await mustStart());
+    around(followers[0], { delayMs: 150 });
+    await load(3000);
+    await harness.must(leader, "Maintenance/MoveLeader", { targetID: followers[0] });
+    await load(10_000);
+    expect(harness.leader).toBe(followers[0]);
+    between(followers[0], leader, cut);
+    between(followers[0], followers[1], cut);
+    await load(2000);
+    expect(harness.leader).not.toBe(followers[0]);
+  });
+
+  it("while large values fill the links", async () => {
+    const { cluster, around, load, elections } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, { bytesPerSecond: 2_000_000 });
+    expect([await load(3000, 250_000), elections()]).toEqual([[], 0]);
+  });
+
+  it("with a leader whose process pauses again and again", async () => {
+    const { cluster, leader, load, elections } = await faulty(await mustStart());
+    for (let round = 0; round < 10; round++) {
+      cluster.pause(leader);
+      expect(await load(600)).toEqual([]);
+      cluster.wake(leader);
+      expect(await load(300)).toEqual([]);
+    }
+    expect(elections()).toBe(0);
+  });
+
+  it("without fault masking, which also refuses nobody", async () => {
+    const { leader, followers, between, load, elections } = await faulty(await mustStart(asEtcd));
+    between(leader, followers[0], cut);
+    expect([await load(8000), elections()]).toEqual([[], 0]);
+  });
+});

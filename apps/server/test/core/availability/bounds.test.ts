@@ -1,0 +1,59 @@
+import type { MemberId } from "@quorate/common";
+import { expect, it } from "vitest";
+import { ApplyLag } from "../../../src/core/availability/apply-lag.js";
+import { LinkMeter } from "../../../src/core/availability/link-meter.js";
+import { decodeReport, encodeReport } from "../../../src/core/availability/link-report.js";
+import { RefusedConnection } from "../../../src/front/failover/refused-connection.js";
+
+function link() {
+  const meter = new LinkMeter({ heartbeatMs: 100, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 });
+  return (ticks: number, roundTripMs: number | undefined, isBusy = false) => {
+    for (let tick = 0; tick < ticks; tick++) {
+      meter.ticked({ isLeader: false });
+      const { number } = meter.sending(0, { wantsReply: true });
+      if (roundTripMs !== undefined)
+        meter.received({ number, acknowledged: number, heldMs: 0 }, roundTripMs, { isBusy });
+    }
+    return meter.grade;
+  };
+}
+
+it("grades a link again after more lost reports than it remembers", () => {
+  const run = link();
+  expect([run(5, 2), run(1000, undefined), run(1, 2), run(50, 2), run(5, 300)]).toEqual([
+    "good",
+    "cut",
+    "unsteady",
+    "good",
+    "slow",
+  ]);
+});
+
+it("excuses the delay of a busy member, and takes a lasting one for distance", () => {
+  const run = link();
+  expect([run(5, 2), run(50, 300, true), run(36_000, 300), run(37_000, 300)]).toEqual(["good", "good", "slow", "good"]);
+});
+
+it("reports a lag of any length until the last entry is applied", () => {
+  const lag = new ApplyLag();
+  for (let tick = 1; tick <= 3000; tick++) expect(lag.measure(100 * tick, 0, tick)).toBe(100 * tick);
+  expect(lag.measure(300_000, 2999, undefined)).toBeGreaterThan(0);
+  expect(lag.measure(300_000, 3000, undefined)).toBe(0);
+});
+
+it("accepts the requests that it could not recognize when they return", () => {
+  const connection = new RefusedConnection();
+  const refused = Array.from({ length: 20_000 }, (_, content) => connection.refusesRequest(content, 5000, 0));
+  expect(refused.indexOf(false)).toBe(16_384);
+  expect(connection.refusesRequest(-1, 7000, 2000)).toBe(true);
+});
+
+it("decodes a report, and none that is cut short", () => {
+  const links = new Map([[(2n ** 64n - 1n) as MemberId, "slow" as const]]);
+  const standing = { isHealthy: true, isFit: false, isResting: true, appliedIndex: 2 ** 40, resignedTerm: 7, links };
+  const echo = { number: 9, acknowledged: 8, heldMs: 1.5 };
+  const report = { echo, standing, wantsReply: true, isBusy: false, paddingBytes: 0 };
+  const bytes = encodeReport(report);
+  expect(decodeReport(bytes)).toEqual(report);
+  for (let end = 0; end < bytes.length; end++) expect(decodeReport(bytes.subarray(0, end))).toBeUndefined();
+});

@@ -13,11 +13,12 @@ import {
 } from "./client-error.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
+import { hedgedRead, type Sent } from "./hedged-read.js";
 import { type Effect, type Rpc, rpcs, type StreamRpc } from "./rpc.js";
 import { isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import { isAuthOff, type TokenSource } from "./token-source.js";
-import { endCall, noteEndpoint, startCall } from "./tracing.js";
+import { endCall, noteEndpoint, startAttempt, startCall } from "./tracing.js";
 import type { UnaryOutcome } from "./transport.js";
 
 /** Settings of all calls of a client. */
@@ -48,6 +49,9 @@ type Attempts = {
   readonly span: Span;
   /** Set as soon as one attempt may have been carried out. */
   mayHaveRun: boolean;
+  /** How many were sent, and why the next one is: "first", or the code of the last error. */
+  count: number;
+  reason: string;
 };
 
 const apiVersion = "3.7";
@@ -155,6 +159,8 @@ export class Caller {
       headers,
       span,
       mayHaveRun: false,
+      count: 0,
+      reason: "first",
     };
     try {
       const encode = () => checked("client/bad-value", () => rpc.request.encode(request));
@@ -213,21 +219,22 @@ export class Caller {
     const { endpoints, tokens } = this.ports;
     let renewals = 0;
     let overtaken = 0;
-    let unknowing = 0;
+    const unknowing: Connection[] = [];
     let refusals = 0;
     let last: Connection | undefined;
     for (let attempt = 1; ; attempt += 1) {
       if (withToken && !tokens.isReady) await this.waitForToken(attempts);
+      if (endpoints.mustConnect(attempts.options.endpoint)) await this.connect(attempts);
       const token = withToken ? tokens.current : undefined;
-      const connection = endpoints.pick(attempts.options.endpoint, last);
+      const picked = endpoints.pick(attempts.options.endpoint, last, unknowing);
+      const { connection, outcome } = await this.#sendMonitored(attempts, message, picked, token);
       last = connection;
-      noteEndpoint(attempts.span, connection.endpoint, attempt);
-      const outcome = await this.#send(attempts, message, connection, token);
       if (outcome.kind === "answer") {
         endpoints.succeeded(connection);
         return outcome.message;
       }
       const error = this.#errorOf(attempts, outcome, connection);
+      attempts.reason = error.code;
       if (attempts.options.onUncertain !== undefined) message = encode();
       const isOvertaken = error.code === "etcd/auth-revision-old";
       if (withToken && this.mayAuthenticateAgain(error, isOvertaken ? overtaken : renewals, attempts.options)) {
@@ -236,14 +243,33 @@ export class Caller {
         else await this.#backOff(attempts, { attempt: ++overtaken, backoff: oldRevisionBackoff }, error);
         continue;
       }
-      if (mayPass(error, true)) endpoints.failed(connection, error.message);
+      endpoints.failed(connection, error);
       const others = attempts.options.endpoint === undefined ? endpoints.size : 1;
-      if (error.code === "etcd/unimplemented") unknowing += 1;
-      if (mayKnowElsewhere(error, unknowing, others) && !attempts.mayHaveRun) continue;
+      if (error.code === "etcd/unimplemented") unknowing.push(connection);
+      if (mayKnowElsewhere(error, unknowing.length, others) && !attempts.mayHaveRun) continue;
       if (this.waitsForService(error, refusals, attempts.deadlineMs) && this.#mayRepeat(attempts, error)) {
         await this.#backOff(attempts, { attempt: ++refusals, backoff: notServingBackoff }, error);
       } else await this.#waitOrThrow(attempts, attempt - overtaken - refusals, error);
     }
+  }
+
+  /** Waits for a first connection. @throws ClientError when the call ends before that. */
+  async connect(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
+    const { clock, endpoints } = this.ports;
+    const { path: method, options, mayHaveRun } = attempts;
+    await endpoints.connect(attempts.deadlineMs - clock.nowMs(), options.signal);
+    if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun });
+    if (options.signal?.aborted === true) throw abortedError(options.signal, { method }, mayHaveRun);
+    if (endpoints.policy.isReady || attempts.deadlineMs - clock.nowMs() > ownDeadlineMs) return;
+    const reasons = endpoints.states().map(({ url, lastError }) => lastError ?? `${url} is silent`);
+    const message = `the deadline has passed: no connection: ${reasons.join("; ")}`;
+    throw new ClientError({
+      code: "client/deadline",
+      message,
+      status: StatusCode.DeadlineExceeded,
+      mayHaveRun,
+      method,
+    });
   }
 
   /** The fetch goes on for others when this call's signal or deadline ends the wait. */
@@ -275,19 +301,48 @@ export class Caller {
     });
   }
 
-  #send(
+  async #sendMonitored(
     attempts: Attempts,
     message: Uint8Array,
     connection: Connection,
     token: string | undefined,
-  ): Promise<UnaryOutcome> {
+  ): Promise<Sent> {
+    const { endpoints } = this.ports;
     const { options } = attempts;
-    const leftMs = attempts.deadlineMs - this.ports.clock.nowMs();
-    return connection.transport.unary(attempts.path, message, {
-      metadata: this.metadata(options, attempts.headers, token),
-      timeoutMs: boundedMs(leftMs),
-      signal: options.signal,
-    });
+    const request = { message, metadata: this.metadata(options, attempts.headers, token) };
+    const hasChoice = options.endpoint === undefined && endpoints.size > 1;
+    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1) {
+      return hedgedRead(endpoints, connection, options.signal, (target, signal) => {
+        if (target !== connection) attempts.reason = "endpoint-avoided";
+        return this.#send(attempts, request, target, signal);
+      });
+    }
+    const monitor = hasChoice ? endpoints.policy.monitor(connection, "call") : undefined;
+    try {
+      return { connection, outcome: await this.#send(attempts, request, connection, options.signal) };
+    } finally {
+      monitor?.cancel();
+    }
+  }
+
+  async #send(
+    attempts: Attempts,
+    { message, metadata }: Readonly<{ message: Uint8Array; metadata: ReadonlyMap<string, string> }>,
+    { endpoint, transport }: Connection,
+    signal: AbortSignal | undefined,
+  ): Promise<UnaryOutcome> {
+    noteEndpoint(attempts.span, endpoint, ++attempts.count);
+    const span = startAttempt(this.ports.tracer, attempts.span, endpoint, attempts.reason);
+    const timeoutMs = boundedMs(attempts.deadlineMs - this.ports.clock.nowMs());
+    const outcome = await transport.unary(attempts.path, message, { metadata, timeoutMs, signal });
+    if (outcome.kind === "failed") {
+      span?.setAttribute(
+        "error.type",
+        errorOfFailure(outcome.failure, { method: attempts.path, endpoint: endpoint.url }).code,
+      );
+    }
+    span?.end();
+    return outcome;
   }
 
   #errorOf(attempts: Attempts, outcome: UnaryOutcome & { kind: "failed" }, connection: Connection): ClientError {

@@ -97,7 +97,7 @@ export class Client implements AsyncDisposable {
     const clock = ports.clock ?? systemClock;
     this.#tls = options.tls;
     const open = ports.transport ?? ((endpoint: Endpoint) => createGrpcTransport(endpoint, transportOptions(options)));
-    this.#endpoints = new EndpointSet(this.#parse(options.endpoints), { open, clock });
+    this.#endpoints = new EndpointSet(this.#parse(options.endpoints), { open, clock, token: () => tokens.current });
     const tokens = new TokenSource(
       options.credentials,
       authenticateBy(() => this.#caller),

@@ -1,12 +1,15 @@
+import { EndpointPolicy } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
-import type { Clock } from "./clock.js";
+import { type Clock, pause } from "./clock.js";
 import { type Endpoint, withoutLogin } from "./endpoint.js";
+import { faultOf, probeEndpoint } from "./endpoint-probe.js";
+import { detached } from "./tracing.js";
 import type { Transport } from "./transport.js";
 
 /** How an endpoint has done lately. */
 export type EndpointState = {
   readonly url: string;
-  /** False after a failure of the connection or of the member, until a call succeeds. */
+  /** False after a failure of the connection or of the member, until it serves again. */
   readonly isHealthy: boolean;
   /** Failures since the last success. */
   readonly failures: number;
@@ -16,24 +19,21 @@ export type EndpointState = {
 /** An endpoint in use. */
 export type Connection = { readonly endpoint: Endpoint; readonly transport: Transport };
 
-type Slot = { connection: Connection; failures: number; avoidUntilMs: number; lastError: string | undefined };
+type Ports = Readonly<{ open: (endpoint: Endpoint) => Transport; clock: Clock; token: () => string | undefined }>;
 
-const avoidFirstMs = 100;
-const avoidMaxMs = 10_000;
-
-/**
- * The endpoints of a client, each with its own connection. Calls take turns over those that work; one that failed is left out for
- * a while that doubles with each failure, and asked all the same when no other is left.
- */
+/** The endpoints of a client, each with its own connection, and the policy that chooses among them. */
 export class EndpointSet {
-  readonly #open: (endpoint: Endpoint) => Transport;
-  readonly #clock: Clock;
-  #slots: Slot[] = [];
-  #turn = 0;
+  readonly policy: EndpointPolicy<Connection>;
+  readonly #ports: Ports;
+  #connections: Connection[] = [];
 
-  constructor(endpoints: readonly Endpoint[], ports: { open: (endpoint: Endpoint) => Transport; clock: Clock }) {
-    this.#open = ports.open;
-    this.#clock = ports.clock;
+  constructor(endpoints: readonly Endpoint[], ports: Ports) {
+    const { clock, token } = ports;
+    this.#ports = ports;
+    this.policy = new EndpointPolicy({
+      clock: { monotonicMs: () => clock.nowMs(), after: (delayMs, run) => clock.after(delayMs, run) },
+      probe: (connection, kind, signal) => detached(() => probeEndpoint(connection, kind, { signal, token: token() })),
+    });
     this.replace(endpoints);
   }
 
@@ -42,87 +42,73 @@ export class EndpointSet {
     if (endpoints.length === 0) {
       throw new ClientError({ code: "client/bad-option", message: "a client needs at least one endpoint" });
     }
-    const before = new Map(this.#slots.map((slot) => [slot.connection.endpoint.url, slot]));
+    const before = new Map(this.#connections.map((one) => [one.endpoint.url, one]));
     const unique = [...new Map(endpoints.map((one) => [one.url, one])).values()];
-    this.#slots = unique.map((endpoint) => {
+    this.#connections = unique.map((endpoint) => {
       const kept = before.get(endpoint.url);
       before.delete(endpoint.url);
-      return kept ?? this.#newSlot(endpoint);
+      return kept ?? { endpoint, transport: this.#ports.open(endpoint) };
     });
-    for (const slot of before.values()) slot.connection.transport.close();
+    this.policy.replace(this.#connections);
+    for (const { transport } of before.values()) transport.close();
+  }
+
+  /** Whether a call with this `endpoint` option has to `connect` before it picks. */
+  mustConnect(url: string | undefined): boolean {
+    return url === undefined && !this.policy.isReady;
+  }
+
+  /** Waits until an endpoint is connected or all have failed, at most until the timeout or the signal. */
+  async connect(timeoutMs = Number.POSITIVE_INFINITY, signal?: AbortSignal): Promise<void> {
+    const ready = new AbortController();
+    const waiting = this.policy.whenReady(() => ready.abort());
+    await pause(this.#ports.clock, timeoutMs, signal, ready.signal);
+    waiting.cancel();
   }
 
   /**
    * The next endpoint to ask.
    * @param url asks this one and no other.
-   * @param not has just failed. The search starts behind it, so that retries reach every endpoint.
+   * @param not has just failed.
+   * @param excluded do not know the method.
    * @throws ClientError "client/bad-endpoint" for a URL that is not among the client's.
    */
-  pick(url?: string, not?: Connection): Connection {
-    if (url !== undefined) {
-      const shown = withoutLogin(url);
-      const slot = this.#slots.find((one) => one.connection.endpoint.url === shown);
-      if (slot !== undefined) return slot.connection;
-      const message = `"${shown}" is not among the client's endpoints`;
-      throw new ClientError({ code: "client/bad-endpoint", message });
-    }
-    const nowMs = this.#clock.nowMs();
-    const first = not === undefined ? this.#turn : this.#slots.findIndex((slot) => slot.connection === not) + 1;
-    let best: Slot | undefined;
-    for (let step = 0; step < this.#slots.length; step += 1) {
-      const slot = this.#slots[(first + step) % this.#slots.length] as Slot;
-      if (slot.avoidUntilMs <= nowMs && slot.connection !== not) {
-        this.#turn = (first + step + 1) % this.#slots.length;
-        return slot.connection;
-      }
-      if (best === undefined || slot.avoidUntilMs < best.avoidUntilMs) best = slot;
-    }
-    return (best as Slot).connection;
+  pick(url?: string, not?: Connection, excluded?: readonly Connection[]): Connection {
+    if (url === undefined) return this.policy.pick(not, excluded);
+    const shown = withoutLogin(url);
+    const connection = this.#connections.find(({ endpoint }) => endpoint.url === shown);
+    if (connection !== undefined) return connection;
+    throw new ClientError({ code: "client/bad-endpoint", message: `"${shown}" is not among the client's endpoints` });
   }
 
   succeeded(connection: Connection): void {
-    const slot = this.#slotOf(connection);
-    if (slot === undefined || slot.failures === 0) return;
-    slot.failures = 0;
-    slot.avoidUntilMs = 0;
-    slot.lastError = undefined;
+    this.policy.succeeded(connection);
   }
 
-  failed(connection: Connection, why: string): void {
-    const slot = this.#slotOf(connection);
-    if (slot === undefined) return;
-    slot.failures += 1;
-    slot.lastError = why;
-    slot.avoidUntilMs = this.#clock.nowMs() + Math.min(avoidMaxMs, avoidFirstMs * 2 ** Math.min(slot.failures - 1, 20));
+  /** Takes any error, and tells the policy what it says about the endpoint. */
+  failed(connection: Connection, error: ClientError): void {
+    const fault = faultOf(error);
+    if (fault !== undefined) this.policy.failed(connection, fault);
+    else if (error.code === "client/deadline") this.policy.suspect(connection);
   }
 
   get size(): number {
-    return this.#slots.length;
+    return this.#connections.length;
   }
 
   states(): EndpointState[] {
-    return this.#slots.map(({ connection, failures, lastError }) => ({
-      url: connection.endpoint.url,
-      isHealthy: failures === 0,
-      failures,
-      lastError,
-    }));
+    return this.#connections.map((connection) => {
+      const { failures, lastError } = this.policy.failuresOf(connection);
+      return { url: connection.endpoint.url, isHealthy: failures === 0, failures, lastError };
+    });
   }
 
   urls(): string[] {
-    return this.#slots.map((slot) => slot.connection.endpoint.url);
+    return this.#connections.map(({ endpoint }) => endpoint.url);
   }
 
   close(): void {
-    for (const slot of this.#slots) slot.connection.transport.close();
-  }
-
-  #newSlot(endpoint: Endpoint): Slot {
-    const connection = { endpoint, transport: this.#open(endpoint) };
-    return { connection, failures: 0, avoidUntilMs: 0, lastError: undefined };
-  }
-
-  #slotOf(connection: Connection): Slot | undefined {
-    return this.#slots.find((slot) => slot.connection === connection);
+    this.policy.close();
+    for (const { transport } of this.#connections) transport.close();
   }
 }

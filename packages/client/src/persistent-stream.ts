@@ -19,6 +19,11 @@ export interface PersistentStreamHooks {
 
 /** A stream on which nothing has come for so long after it was opened is given up. */
 const firstAnswerMs = 10_000;
+/**
+ * A stream that left a silent endpoint stays on the next for this long, doubled each time. On a slow link its own backlog can
+ * delay the probes, and it must get the time to receive that.
+ */
+const stayBackoff = { firstMs: 4_000, maxMs: 60_000 };
 /** The default limit of OpenTelemetry's SDK. */
 const linksMax = 128;
 
@@ -47,10 +52,16 @@ export class PersistentStream {
   #live: Live | undefined;
   /** The connection of the stream that broke last. The next stream avoids it. */
   #failed: Connection | undefined;
+  /** The endpoints that did not know the method, since a stream last worked. */
+  #unknowing: Connection[] = [];
   /** Callbacks of streams before this one count no longer. */
   #generation = 0;
   #failures = 0;
   #renewals = 0;
+  #moves = 0;
+  /** Why the next stream is opened. */
+  #reason = "first";
+  #monitor: { cancel(): void } | undefined;
   #timer: { cancel(): void } | undefined;
 
   constructor(caller: Caller, path: string, options: StreamOptions, hooks: PersistentStreamHooks) {
@@ -107,6 +118,8 @@ export class PersistentStream {
     this.#timer?.cancel();
     this.#state = "idle";
     this.#failures = 0;
+    this.#reason = "first";
+    this.#unknowing = [];
     this.#endLive(undefined);
   }
 
@@ -115,6 +128,7 @@ export class PersistentStream {
     if (this.#live === undefined || (this.#failures === 0 && this.#timer === undefined)) return;
     this.#failures = 0;
     this.#renewals = 0;
+    this.#unknowing = [];
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#caller.ports.endpoints.succeeded(this.#live.connection);
@@ -131,12 +145,14 @@ export class PersistentStream {
     const { clock, endpoints, tokens, tracer } = this.#caller.ports;
     try {
       if (!tokens.isReady) await tokens.fetch();
+      if (endpoints.mustConnect(this.#options.endpoint)) await endpoints.connect();
       if (generation !== this.#generation) return;
       this.#caller.checkActive(undefined);
-      const connection = endpoints.pick(this.#options.endpoint, this.#failed);
+      const connection = endpoints.pick(this.#options.endpoint, this.#failed, this.#unknowing);
       this.#failed = undefined;
       const { span, headers } = startCall(tracer, this.#path, [...this.#links.values()].slice(-linksMax));
       noteEndpoint(span, connection.endpoint, this.#failures + 1);
+      span.setAttribute("client.attempt.reason", this.#reason);
       const token = tokens.current;
       const metadata = this.#caller.metadata(this.#options, headers, token);
       const stream = connection.transport.bidi(
@@ -150,6 +166,7 @@ export class PersistentStream {
         },
       );
       this.#live = { stream, connection, span, token };
+      if (this.#options.endpoint === undefined) this.#leaveWhenDown(connection);
     } catch (error) {
       // No token, or no such endpoint: the same fate as a stream that could not be opened.
       if (!(error instanceof ClientError)) throw error;
@@ -157,8 +174,22 @@ export class PersistentStream {
       return;
     }
     this.#state = "open";
-    this.#timer = clock.after(firstAnswerMs, () => this.#broken(generation, this.#silence()));
+    this.#timer = clock.after(firstAnswerMs, () =>
+      this.#broken(generation, this.#unavailable(`no response within ${firstAnswerMs} ms`)),
+    );
     this.#hooks.onOpen();
+  }
+
+  #leaveWhenDown(connection: Connection): void {
+    const { clock, endpoints } = this.#caller.ports;
+    const openedMs = clock.nowMs();
+    this.#monitor = endpoints.policy.monitor(connection, "stream", ({ reason, responds }, isDown) => {
+      const ageMs = clock.nowMs() - openedMs;
+      const mustStay = !responds && this.#moves > 0 && ageMs < backoffMs(stayBackoff, this.#moves, 0);
+      if (!isDown || mustStay) return;
+      this.#moves = responds || ageMs > 2 * stayBackoff.maxMs ? 0 : this.#moves + 1;
+      this.restart(this.#unavailable(reason));
+    });
   }
 
   #broken(generation: number, error: ClientError): void {
@@ -168,7 +199,9 @@ export class PersistentStream {
     this.#timer?.cancel();
     const live = this.#live;
     this.#failed = live?.connection;
-    if (live !== undefined && mayPass(error, true)) endpoints.failed(live.connection, error.message);
+    this.#reason = error.code;
+    if (live !== undefined) endpoints.failed(live.connection, error);
+    if (live !== undefined && error.code === "etcd/unimplemented") this.#unknowing.push(live.connection);
     this.#endLive(error);
     const size = this.#options.endpoint === undefined ? endpoints.size : 1;
     let isFinal =
@@ -195,6 +228,7 @@ export class PersistentStream {
   #endLive(error: ClientError | undefined): void {
     const live = this.#live;
     this.#live = undefined;
+    this.#monitor?.cancel();
     this.#timer = undefined;
     if (live === undefined) return;
     endCall(live.span, error);
@@ -208,8 +242,7 @@ export class PersistentStream {
     return new ClientError({ ...place, code: "etcd/unavailable", message, status: StatusCode.Unavailable });
   }
 
-  #silence(): ClientError {
-    const message = `no response within ${firstAnswerMs} ms`;
+  #unavailable(message: string): ClientError {
     return new ClientError({
       code: "etcd/unavailable",
       message,

@@ -12,6 +12,8 @@ import {
 } from "./client-error.js";
 import { checkCallOptions } from "./checks.js";
 import { backoffMs, boundedMs, checkedMs } from "./clock.js";
+import type { Connection } from "./endpoint-set.js";
+import { StatusCode } from "./status-code.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
@@ -37,19 +39,32 @@ export async function* readStream(
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   let renewals = 0;
   let refusals = 0;
+  let reason = "first";
+  let connection: Connection | undefined;
+  const unknowing: Connection[] = [];
+  const call = { path: request.path, options, deadlineMs, mayHaveRun: false };
   for (let attempt = 1; ; attempt += 1) {
     caller.checkActive(options.signal, request.path);
-    if (!tokens.isReady) await caller.waitForToken({ path: request.path, options, deadlineMs, mayHaveRun: false });
+    if (!tokens.isReady) await caller.waitForToken(call);
+    if (endpoints.mustConnect(options.endpoint)) await caller.connect(call);
+    connection = endpoints.pick(options.endpoint, connection, unknowing);
     const timeoutMs = deadlineMs - clock.nowMs();
     let isBegun = false;
     try {
-      for await (const message of openOnce(caller, request, { ...options, timeoutMs }, attempt)) {
+      for await (const message of openOnce(
+        caller,
+        request,
+        { ...options, timeoutMs },
+        { connection, attempt, reason },
+      )) {
         isBegun = true;
         yield message;
       }
       return;
     } catch (error) {
       if (isBegun || !(error instanceof ClientError)) throw error;
+      reason = error.code;
+      if (reason === "etcd/unimplemented") unknowing.push(connection);
       if (caller.mayAuthenticateAgain(error, renewals, options)) {
         renewals += 1;
         continue;
@@ -76,13 +91,15 @@ function openOnce(
   caller: Caller,
   request: StreamRequest,
   options: StreamOptions,
-  attempt: number,
+  { connection, attempt, reason }: Readonly<{ connection: Connection; attempt: number; reason: string }>,
 ): AsyncQueue<Uint8Array> {
   const { endpoints, tokens, tracer } = caller.ports;
   const token = tokens.current;
-  const connection = endpoints.pick(options.endpoint);
   const { span, headers } = startCall(tracer, request.path);
   noteEndpoint(span, connection.endpoint, attempt);
+  span.setAttribute("client.attempt.reason", reason);
+  let monitor: { cancel(): void } | undefined;
+  let abandoned: CallFailure | undefined;
   let isPaused = false;
   let stream: ReadStream | undefined;
   const queue = new AsyncQueue<Uint8Array>({
@@ -95,16 +112,18 @@ function openOnce(
   });
   const handlers = {
     onMessage(message: Uint8Array) {
+      monitor?.cancel();
       queue.push(message);
       if (isPaused || queue.length < keptMessagesMax) return;
       isPaused = true;
       stream?.pause();
     },
     onEnd(failure: CallFailure | undefined) {
+      monitor?.cancel();
       const place = { method: request.path, endpoint: connection.endpoint.url };
-      const error = streamError(caller, failure, options, place);
+      const error = streamError(caller, abandoned ?? failure, options, place);
       if (error === undefined) endpoints.succeeded(connection);
-      else if (mayPass(error, true)) endpoints.failed(connection, error.message);
+      else endpoints.failed(connection, error);
       if (error !== undefined && isTokenRefusal(error)) tokens.refused(token);
       endCall(span, queue.isOver ? undefined : error);
       queue.finish(error);
@@ -115,6 +134,13 @@ function openOnce(
     timeoutMs: boundedMs(options.timeoutMs),
     signal: options.signal,
   };
+  if (options.endpoint === undefined) {
+    monitor = endpoints.policy.monitor(connection, "call", (fault, isDown) => {
+      if (!isDown) return;
+      abandoned = { status: StatusCode.Unavailable, message: fault.reason, wasSent: true };
+      stream?.cancel();
+    });
+  }
   if (request.kind === "server") {
     stream = connection.transport.serverStream(request.path, request.message, settings, handlers);
   } else {

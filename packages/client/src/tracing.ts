@@ -109,6 +109,14 @@ export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): v
   if (attempt > 1) span.setAttribute("client.attempts", attempt);
 }
 
+/** Starts the span of one attempt of a call that is recorded. */
+export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, reason: string): Span | undefined {
+  if (!call.isRecording()) return undefined;
+  const span = tracer.startSpan("client.attempt", {}, trace.setSpan(ROOT_CONTEXT, call));
+  noteEndpoint(span, endpoint, 1);
+  return span.setAttribute("client.attempt.reason", reason);
+}
+
 /** Ends the span. A refusal is named and is no failure of the span; a broken connection or a lost answer is. */
 export function endCall(span: Span, error: ClientError | undefined): void {
   if (error === undefined) span.setAttributes(conventions.status(0));

@@ -110,13 +110,14 @@ describe("endpoints", () => {
     expect(await errorOf(client.text.put("a", "4"))).toMatchObject({ code: "etcd/unimplemented", mayHaveRun: false });
   });
 
-  it("take turns", async () => {
+  it("all get calls once they are connected", async () => {
     const store = new FakeStore();
     await using first = await FakeMember.start({ store });
     await using second = await FakeMember.start({ store });
     await using client = buildClient([first, second]);
-    for (let index = 0; index < 10; index += 1) await client.text.get("a");
-    expect([first.calls.length, second.calls.length]).toEqual([5, 5]);
+    const puts = () => [first, second].map(({ calls }) => calls.filter(({ path }) => path.endsWith("/Put")).length);
+    while (Math.min(...puts()) < 5) await client.text.put("a", "1");
+    expect(client.endpoints().map((one) => one.failures)).toEqual([0, 0]);
   });
 
   it("are asked by name when a call says so", async () => {
@@ -137,11 +138,11 @@ describe("endpoints", () => {
     const second = await FakeMember.start({ store });
     await using client = buildClient([first, second], { attemptsMax: 1_000 }); // grpc-js waits, too, before it connects again
     second.stop();
-    for (let index = 0; index < 4; index += 1) await client.text.get("a");
+    while (client.endpoints()[1]?.isHealthy) await client.text.get("a");
     expect(client.endpoints().map((one) => one.isHealthy)).toEqual([true, false]);
     expect(client.endpoints()[1]?.lastError).toContain("ECONNREFUSED");
     await using again = await FakeMember.start({ store, port: second.port });
-    await client.text.get("a", { endpoint: again.url });
+    while (!again.calls.some(({ path }) => path.endsWith("/Put"))) await client.text.put("a", "1");
     expect(client.endpoints().map((one) => one.isHealthy)).toEqual([true, true]);
   });
 

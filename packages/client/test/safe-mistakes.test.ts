@@ -147,6 +147,7 @@ it("close ends a kept stream that waits to reconnect", async () => {
   await simulated(async (client, simulation) => {
     const hooks = { onOpen() {}, onMessage() {}, onBroken: (_: unknown, isFinal: boolean) => finals.push(isFinal) };
     client.keepStream("/etcdserverpb.Watch/Watch", {}, hooks).start();
+    await simulation.sleep(20);
     simulation.restart();
     await simulation.sleep(1);
   });

@@ -49,7 +49,7 @@ describe("a call's span", () => {
     exporter.reset();
     const outer = tracer.startSpan("work");
     await context.with(trace.setSpan(context.active(), outer), () => client.text.put("a", "1"));
-    const [span] = exporter.getFinishedSpans();
+    const [, span] = exporter.getFinishedSpans();
     expect(span).toMatchObject({
       name: "etcdserverpb.KV/Put",
       kind: 2,
@@ -80,7 +80,7 @@ describe("a call's span", () => {
       throw new Refusal(14, "etcdserver: request timed out");
     });
     await errorOf(client.text.put("a", "1"));
-    const [refused, lost] = exporter.getFinishedSpans();
+    const [, refused, , lost] = exporter.getFinishedSpans();
     expect(refused?.attributes).toMatchObject({ "error.type": "etcd/future-revision", "rpc.grpc.status_code": 11 });
     expect(refused?.status.code).toBe(SpanStatusCode.UNSET);
     expect(lost?.attributes).toMatchObject({ "error.type": "etcd/timeout" });
@@ -96,7 +96,16 @@ describe("a call's span", () => {
       throw new Refusal(14, "etcdserver: leader changed");
     });
     await client.text.get("a");
-    expect(exporter.getFinishedSpans().map((span) => span.attributes["client.attempts"])).toEqual([2]);
+    const [first, second, call] = exporter.getFinishedSpans();
+    const server = { "server.address": "127.0.0.1", "server.port": member.port };
+    expect(call?.attributes["client.attempts"]).toBe(2);
+    expect(first?.attributes).toEqual({
+      ...server,
+      "client.attempt.reason": "first",
+      "error.type": "etcd/leader-changed",
+    });
+    expect(second?.attributes).toEqual({ ...server, "client.attempt.reason": "etcd/leader-changed" });
+    expect(second?.parentSpanContext?.spanId).toBe(call?.spanContext().spanId);
   });
 });
 
@@ -188,7 +197,7 @@ describe("an application's trace", () => {
       ]);
       const own = exporter.getFinishedSpans().filter((span) => span.spanContext().traceId === first.traceId);
       expect(own.map(({ name }) => name)).toEqual(
-        method === "Watch" ? ["client.watch"] : ["etcdserverpb.Lease/LeaseGrant", "client.hold"],
+        method === "Watch" ? ["client.watch"] : ["client.attempt", "etcdserverpb.Lease/LeaseGrant", "client.hold"],
       );
     },
   );

@@ -8,3 +8,5 @@ export { consoleErrorLogger } from "./console-logger.js";
 export { interruptible } from "./interruptible.js";
 export { normalizedPem } from "./pem.js";
 export { readCredentialText } from "./saved-text.js";
+export { type EndpointFault, EndpointPolicy, type ProbeKind } from "./net/endpoint-policy.js";
+export { firstConnected } from "./net/dial.js";

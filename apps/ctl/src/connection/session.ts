@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type CallOptions, type Client, ClientError, type Credentials, type Rpc } from "@quorate/client";
+import { type CallOptions, type Client, ClientError, type Credentials, type Rpc, StatusCode } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
@@ -130,7 +130,18 @@ export class Session {
       errorText(error) === deadlineText
         ? `rpc error: code = DeadlineExceeded desc = ${error.message}`
         : statusText(error);
-    const fields = { target, peer: error.endpoint ?? "", method: error.method ?? "", attempt: 0, error: why };
+    const outcome =
+      error.mayHaveRun && (isUnanswered(error) || error.status === StatusCode.Unavailable)
+        ? { outcome: "unknown" }
+        : {};
+    const fields = {
+      target,
+      peer: error.endpoint ?? "",
+      method: error.method ?? "",
+      attempt: 0,
+      error: why,
+      ...outcome,
+    };
     const message = "retrying of unary invoker failed";
     this.#world.stderr.write(logLine(this.#world, { level: "warn", logger: "etcd-client", message, fields }));
   }

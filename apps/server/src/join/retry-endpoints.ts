@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/common";
+import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
 import { JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
 
 /** The pause doubles up to the maximum. Jitter keeps members that join at once from colliding again. */
@@ -17,19 +18,52 @@ type Retry = Readonly<{
 }>;
 
 /**
- * Runs an attempt against one endpoint after the other until it succeeds. An outage can last any
+ * Runs an attempt against the endpoints that serve, or all if none does, until it succeeds. An outage can last any
  * time, so only the rate of attempts is limited.
  * @throws JoinRefused; the signal's reason.
  */
 export async function retryEndpoints<Result>(
-  { urls, waiting, givesUp, signal }: Retry,
+  retry: Retry,
+  attempt: (endpoint: JoinEndpoint) => Promise<Result>,
+  ports: JoinPorts,
+): Promise<Result> {
+  const policy = new EndpointPolicy<string>({
+    clock: ports.clock,
+    probe: (url, _, signal) => probe(url, ports, signal),
+  });
+  const close = (): void => policy.close();
+  retry.signal?.throwIfAborted();
+  retry.signal?.addEventListener("abort", close);
+  try {
+    policy.replace([...new Set(retry.urls)]);
+    await new Promise<void>((resolve) => policy.whenReady(resolve));
+    return await retryRounds(retry, policy, attempt, ports);
+  } finally {
+    retry.signal?.removeEventListener("abort", close);
+    close();
+  }
+}
+
+/** Any failure but a delay is left for the attempt to report. */
+async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promise<EndpointFault | undefined> {
+  try {
+    await attemptAt(ports.connect(url), (endpoint) => endpoint.list(), signal);
+  } catch (failure) {
+    if (failure instanceof JoinDelayed) return { reason: failure.message, responds: false };
+  }
+  return undefined;
+}
+
+async function retryRounds<Result>(
+  { waiting, givesUp, signal }: Retry,
+  policy: EndpointPolicy<string>,
   attempt: (endpoint: JoinEndpoint) => Promise<Result>,
   ports: JoinPorts,
 ): Promise<Result> {
   const { clock, random, logger } = ports;
   const logged = new Map<string, { error: string; atMs: number }>();
   for (let limitMs = pauseMs.first; ; limitMs = Math.min(2 * limitMs, pauseMs.max)) {
-    for (const url of urls) {
+    for (const url of policy.preferred()) {
       signal?.throwIfAborted();
       try {
         return await attemptAt(ports.connect(url), attempt, signal);
@@ -37,6 +71,7 @@ export async function retryEndpoints<Result>(
         signal?.throwIfAborted();
         if (givesUp && failure instanceof JoinRefused) throw failure;
         if (!(failure instanceof JoinDelayed || failure instanceof JoinRefused)) throw failure;
+        policy.suspect(url);
         const { message: error, advice } = failure;
         const last = logged.get(url);
         if (last?.error === error && clock.monotonicMs() < last.atMs + repeatMs) continue;

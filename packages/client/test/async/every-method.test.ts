@@ -41,6 +41,7 @@ async function expectNothingLeft({ simulation, client, lease, transfers }: Share
   expect(count).toBeGreaterThanOrEqual(transfers.certain);
   expect(count).toBeLessThanOrEqual(transfers.certain + transfers.possible);
   await simulation.run(lease.release());
+  await simulation.run(simulation.sleep(10)); // One round trip, for a probe in flight.
   expect([simulation.calls.size, simulation.timers.size, lease.claimedKeys.size]).toEqual([0, 0, 0]);
 }
 

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { type Clock, dial, joinHostPort, type Logger, type Random, type Timer, tcpKeepAliveMs } from "@quorate/common";
+import { firstConnected } from "@quorate/common/internal";
 import { listenOn } from "@quorate/transport";
 import { reasonOf } from "../../failure/system-error.js";
 import { type Route, Routes } from "./routes.js";
@@ -14,6 +15,8 @@ export type GatewayOptions = Readonly<{
 
 /** A member that does not take a connection in this time has failed. */
 const connectMs = 5_000;
+/** The next member is tried in parallel after this time. */
+const headStartMs = 300;
 /** Members are not tried more often, whatever is asked for. */
 const retryMsMin = 100;
 /** Beyond, connections are closed at once. */
@@ -59,12 +62,20 @@ export class TcpGateway {
   async #carry(client: Socket): Promise<void> {
     this.#keep(client);
     const tried = new Set<Route>();
-    for (let route = this.#routes.next(tried); route !== undefined; route = this.#routes.next(tried)) {
+    const attempt = async (): Promise<Socket> => {
+      const route = this.#routes.next(tried) as Route;
       tried.add(route);
+      // An attempt that loses the race goes on, to find out whether its member has failed.
       const member = await this.#connect(route);
-      if (client.destroyed) return void member?.destroy();
-      if (member !== undefined) return join(client, member);
-    }
+      if (member === undefined) throw new Error(`no connection to ${addressOf(route)}`);
+      return member;
+    };
+    const gone = new AbortController();
+    client.once("close", () => gone.abort());
+    const attempts = this.#options.routes.map(() => attempt);
+    const member = await firstConnected(attempts, headStartMs, gone.signal).catch(() => undefined);
+    if (member !== undefined && !client.destroyed) return join(client, member);
+    member?.destroy();
     client.destroy();
   }
 

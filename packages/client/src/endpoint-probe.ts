@@ -1,0 +1,36 @@
+import type { EndpointFault, ProbeKind } from "@quorate/common/internal";
+import { type ClientError, errorOfFailure, mayPass } from "./client-error.js";
+import type { Endpoint } from "./endpoint.js";
+import { rpcs } from "./rpc.js";
+import { isNotServing } from "./server-errors.js";
+import { StatusCode } from "./status-code.js";
+import type { Transport } from "./transport.js";
+
+/** Asks whether a member serves, with requests that every release of etcd knows. A refusal of the user counts as service. */
+export async function probeEndpoint(
+  { endpoint, transport }: Readonly<{ endpoint: Endpoint; transport: Transport }>,
+  kind: ProbeKind,
+  { signal, token }: Readonly<{ signal: AbortSignal; token: string | undefined }>,
+): Promise<EndpointFault | undefined> {
+  const metadata = new Map([["hasleader", "true"]]);
+  if (kind === "quorum" && token !== undefined) metadata.set("token", token);
+  const [method, request] =
+    kind === "leader"
+      ? [rpcs.memberList.path, new Uint8Array(0)]
+      : [rpcs.range.path, rpcs.range.request.encode({ key: new TextEncoder().encode("health"), countOnly: true })];
+  const outcome = await transport.unary(method, request, { metadata, signal, timeoutMs: undefined });
+  if (outcome.kind === "answer") return undefined;
+  const error = errorOfFailure(outcome.failure, { method, endpoint: endpoint.url });
+  const isCutShort = error.status === StatusCode.Canceled || error.status === StatusCode.DeadlineExceeded;
+  return isCutShort ? { reason: error.message, responds: false } : faultOf(error);
+}
+
+/** What a failure says against its endpoint. Nothing, if a healthy member would fail in the same way. */
+export function faultOf(error: ClientError): EndpointFault | undefined {
+  const { code, message: reason } = error;
+  const isShared = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);
+  if (isShared || !mayPass(error, true)) return undefined;
+  // A learner will refuse the next call too, so it is no better than a member that may have restarted.
+  const isUseless = ["client/unreachable", "etcd/unavailable", "etcd/learner"].includes(code);
+  return { reason, responds: isNotServing(error) || !isUseless };
+}

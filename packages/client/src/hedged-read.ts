@@ -1,0 +1,41 @@
+import type { Connection, EndpointSet } from "./endpoint-set.js";
+import type { UnaryOutcome } from "./transport.js";
+
+/** The outcome of an attempt, and where it came from. */
+export type Sent = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
+
+/**
+ * Sends a read, and sends it elsewhere too when its endpoint becomes avoided. The first attempt goes on, because a large response
+ * can itself be what delays the probes. Each endpoint gets it at most once. The first response wins, or else the last failure.
+ */
+export function hedgedRead(
+  endpoints: EndpointSet,
+  first: Connection,
+  signal: AbortSignal | undefined,
+  send: (connection: Connection, signal: AbortSignal) => Promise<UnaryOutcome>,
+): Promise<Sent> {
+  const over = new AbortController();
+  const abort = (): void => over.abort();
+  const asked: Connection[] = [];
+  let monitor: { cancel(): void } | undefined;
+  if (signal?.aborted === true) abort();
+  signal?.addEventListener("abort", abort);
+  return new Promise<Sent>((resolve, reject) => {
+    const start = (connection: Connection): void => {
+      asked.push(connection);
+      monitor?.cancel();
+      monitor = endpoints.policy.monitor(connection, "call", () => {
+        const other = endpoints.policy.preferred().find((one) => !asked.includes(one));
+        if (other !== undefined) start(other);
+      });
+      send(connection, over.signal).then((outcome) => {
+        if (outcome.kind === "answer" || connection === asked.at(-1)) resolve({ connection, outcome });
+      }, reject);
+    };
+    start(first);
+  }).finally(() => {
+    monitor?.cancel();
+    signal?.removeEventListener("abort", abort);
+    if (asked.length > 1) abort();
+  });
+}

@@ -1,0 +1,318 @@
+import type { Clock, Timer } from "../clock.js";
+
+/** Why an endpoint does not serve. `responds`: it said so itself, so it is connected. */
+export type EndpointFault = Readonly<{ reason: string; responds: boolean }>;
+
+/** "leader" asks whether a member knows a leader, which is cheap. "quorum" is a linearizable read. */
+export type ProbeKind = "leader" | "quorum";
+
+export type EndpointPolicyPorts<Endpoint> = Readonly<{
+  clock: Pick<Clock, "monotonicMs" | "after">;
+  /** Connects if necessary. Resolves with undefined if the endpoint serves, and never rejects. */
+  probe(endpoint: Endpoint, kind: ProbeKind, signal: AbortSignal): Promise<EndpointFault | undefined>;
+}>;
+
+/** Called, repeatedly, while an endpoint is avoided and another one serves. `isDown`: it is not merely slow. */
+type Listener = (fault: EndpointFault, isDown: boolean) => void;
+
+type Probe = { kind: ProbeKind; startMs: number; over: AbortController; timers: Timer[]; isOutrun: boolean };
+
+/** What is known about one endpoint. */
+class Health<Endpoint> {
+  readonly endpoint: Endpoint;
+  readonly listeners = new Set<Listener>();
+  state: "unknown" | "serving" | "avoided" = "unknown";
+  fault: EndpointFault | undefined;
+  failures = 0;
+  /** How often it was avoided lately, and when last. */
+  relapses = 0;
+  avoidedAtMs = Number.NEGATIVE_INFINITY;
+  probe: Probe | undefined;
+  probedAtMs = Number.NEGATIVE_INFINITY;
+  failedProbes = 0;
+  /** Of successful probes. */
+  latestMs = 0;
+  fastestMs: number | undefined;
+
+  constructor(endpoint: Endpoint) {
+    this.endpoint = endpoint;
+  }
+}
+
+/** The head start of one connection attempt over the next. */
+const staggerMs = 100;
+/** A call or probe is overdue after this time plus two round trips. */
+const patienceMs = 150;
+/** The least time between two probes of an endpoint. It doubles with each relapse while other endpoints serve. */
+const probeGapMs = 250;
+const probeGapMaxMs = 8_000;
+const relapseMemoryMs = 30_000;
+/** Doubles with each failure, so that a slow network cannot fail all probes. */
+const probeTimeoutMs = 2_000;
+const probeTimeoutMaxMs = 8_000;
+/** How often the endpoint of a stream or a long call is probed. */
+const monitorMs = 2_000;
+
+/**
+ * Chooses among the endpoints of one cluster (docs/decisions/0068-endpoint-policy.md). Slowness counts only relative to other
+ * endpoints, and only a probe readmits one. Use starts the probes, so an idle client has no timer. A sole endpoint is never probed.
+ */
+export class EndpointPolicy<Endpoint> {
+  readonly #ports: EndpointPolicyPorts<Endpoint>;
+  readonly #waiting = new Set<() => void>();
+  #all: Health<Endpoint>[] = [];
+  #turn = 0;
+  #stagger: Timer | undefined;
+  #isClosed = false;
+
+  constructor(ports: EndpointPolicyPorts<Endpoint>) {
+    this.#ports = ports;
+  }
+
+  /** Keeps what is known about the endpoints that stay. */
+  replace(endpoints: readonly Endpoint[]): void {
+    for (const one of this.#all) if (!endpoints.includes(one.endpoint)) this.#endProbe(one);
+    this.#all = endpoints.map((endpoint) => this.#of(endpoint) ?? new Health(endpoint));
+    if (this.#waiting.size > 0) this.#connectNext();
+  }
+
+  /** False while no endpoint is connected and some have not failed yet. */
+  get isReady(): boolean {
+    if (!this.#hasChoice || this.#all.some(isServing)) return true;
+    const unknown = this.#all.filter(({ state }) => state === "unknown");
+    if (unknown.length === 0) return true;
+    const hadTheirTurn = this.#stagger === undefined && unknown.every(({ probe }) => probe !== undefined);
+    return hadTheirTurn && this.#all.some(({ fault }) => fault?.responds);
+  }
+
+  /** Connects in parallel, slightly staggered, and calls back once `isReady`. */
+  whenReady(run: () => void): Timer {
+    this.#waiting.add(run);
+    if (this.#stagger === undefined) this.#connectNext();
+    return { cancel: () => void this.#waiting.delete(run) };
+  }
+
+  /** The best endpoints outside `excluded`. Starts the background probes that are due. */
+  preferred(excluded: readonly Endpoint[] = []): Endpoint[] {
+    const isServed = this.#all.some(isServing);
+    for (const one of this.#all) {
+      if (one.state === "unknown") this.#probe(one, "leader");
+      if (one.state !== "avoided") continue;
+      const gapMs = isServed ? Math.min(probeGapMaxMs, probeGapMs * 2 ** one.relapses) : 0;
+      if (this.#since(Math.max(one.avoidedAtMs, one.probedAtMs)) >= gapMs) this.#probe(one, "quorum");
+    }
+    const allowed = this.#all.filter(({ endpoint }) => !excluded.includes(endpoint));
+    const ranks = allowed.map((one) => this.#rank(one));
+    const best = Math.min(...ranks);
+    return allowed.filter((_, index) => ranks[index] === best).map(({ endpoint }) => endpoint);
+  }
+
+  /** The next of the preferred endpoints. @param previous has just failed this call, which goes on behind it. */
+  pick(previous?: Endpoint, excluded?: readonly Endpoint[]): Endpoint {
+    const preferred = this.#all.length > 1 ? this.preferred(excluded) : [];
+    const first = previous === undefined ? this.#turn : this.#all.findIndex((one) => one.endpoint === previous) + 1;
+    for (let index = first; ; index += 1) {
+      const { endpoint } = this.#all[index % this.#all.length] as Health<Endpoint>;
+      if (preferred.length > 0 && !preferred.includes(endpoint)) continue;
+      this.#turn = (index + 1) % this.#all.length;
+      return endpoint;
+    }
+  }
+
+  /** A response readmits only a sole endpoint: a member without a quorum serves some calls too. */
+  succeeded(endpoint: Endpoint): void {
+    const one = this.#of(endpoint);
+    if (one === undefined) return;
+    if (this.#all.length === 1) admit(one);
+    else if (one.fault !== undefined) one.fault = { ...one.fault, responds: true };
+  }
+
+  failed(endpoint: Endpoint, fault: EndpointFault): void {
+    const one = this.#of(endpoint);
+    if (one !== undefined) this.#avoid(one, fault);
+  }
+
+  /** Probes an endpoint after a failure that may have another cause. */
+  suspect(endpoint: Endpoint): void {
+    const one = this.#of(endpoint);
+    if (one !== undefined) this.#check(one, "quorum");
+  }
+
+  /** Probes the endpoint of a call once it is overdue, or that of a stream periodically, until cancelled. */
+  monitor(endpoint: Endpoint, use: "call" | "stream", listener: Listener = () => {}): Timer | undefined {
+    const one = this.#of(endpoint);
+    // A stream may live to see more endpoints.
+    if (one === undefined || (use === "call" && !this.#hasChoice)) return undefined;
+    let timer: Timer;
+    const wait = (delayMs: number): void => {
+      timer = this.#ports.clock.after(delayMs, () => {
+        wait(Math.min(monitorMs, 2 * delayMs));
+        this.#check(one, use === "call" ? "quorum" : "leader");
+      });
+    };
+    wait(use === "call" ? overdueMs(one) : monitorMs);
+    one.listeners.add(listener);
+    return {
+      cancel() {
+        timer.cancel();
+        one.listeners.delete(listener);
+      },
+    };
+  }
+
+  /** The failures since the endpoint last served, and the last reason. */
+  failuresOf(endpoint: Endpoint): Readonly<{ failures: number; lastError: string | undefined }> {
+    const one = this.#of(endpoint);
+    return { failures: one?.failures ?? 0, lastError: one?.fault?.reason };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const one of this.#all) this.#endProbe(one);
+    this.#connectNext();
+  }
+
+  get #hasChoice(): boolean {
+    return this.#all.length > 1 && !this.#isClosed;
+  }
+
+  #rank(one: Health<Endpoint>): number {
+    if (isServing(one)) return this.#probeAgeMs(one) > overdueMs(one) ? 1 : 0;
+    return one.fault?.responds ? 2 : 3;
+  }
+
+  #connectNext(): void {
+    this.#stagger?.cancel();
+    this.#stagger = undefined;
+    if (this.isReady) {
+      for (const run of [...this.#waiting]) if (this.#waiting.delete(run)) run();
+      return;
+    }
+    const next = this.#all.find(({ state, probe }) => state === "unknown" && probe === undefined);
+    if (next === undefined) return;
+    this.#probe(next, "leader");
+    this.#stagger = this.#ports.clock.after(staggerMs, () => this.#connectNext());
+  }
+
+  #check(one: Health<Endpoint>, kind: ProbeKind): void {
+    if (this.#rank(one) === 0) this.#probe(one, kind);
+    else this.#probeAll();
+  }
+
+  #probeAll(): void {
+    for (const one of this.#all) this.#probe(one, "quorum");
+  }
+
+  #probe(one: Health<Endpoint>, kind: ProbeKind): void {
+    if (!this.#hasChoice || one.probe !== undefined || this.#since(one.probedAtMs) < probeGapMs) return;
+    const { clock } = this.#ports;
+    const probe: Probe = {
+      kind,
+      startMs: clock.monotonicMs(),
+      over: new AbortController(),
+      timers: [],
+      isOutrun: false,
+    };
+    one.probe = probe;
+    const end = (fault: EndpointFault | undefined): void => {
+      if (one.probe === probe) this.#probed(one, probe, fault);
+    };
+    const timeoutMs = Math.min(probeTimeoutMaxMs, probeTimeoutMs * 2 ** one.failedProbes);
+    probe.timers.push(
+      clock.after(timeoutMs, () => end({ reason: `no response within ${timeoutMs} ms`, responds: false })),
+    );
+    if (isServing(one)) probe.timers.push(clock.after(overdueMs(one), () => this.#probeAll()));
+    void this.#ports.probe(one.endpoint, kind, probe.over.signal).then(end);
+  }
+
+  #probed(one: Health<Endpoint>, probe: Probe, fault: EndpointFault | undefined): void {
+    this.#endProbe(one);
+    one.probedAtMs = this.#ports.clock.monotonicMs();
+    if (fault === undefined) this.#passed(one, probe);
+    else {
+      const wasServing = isServing(one);
+      one.failedProbes += 1;
+      this.#avoid(one, fault);
+      if (wasServing) this.#probeAll();
+    }
+    if (this.#waiting.size > 0) this.#connectNext();
+    this.#notify();
+  }
+
+  #passed(one: Health<Endpoint>, { kind, startMs }: Probe): void {
+    one.failedProbes = 0;
+    one.latestMs = this.#since(startMs);
+    // A first probe includes the handshake and the name lookup.
+    if (one.state !== "unknown") one.fastestMs = Math.min(one.fastestMs ?? one.latestMs, one.latestMs);
+    const rivals = this.#all.filter((other) => other !== one && isServing(other));
+    if (one.state === "avoided") {
+      const bestMs = Math.min(...rivals.map((other) => Math.max(other.latestMs, this.#probeAgeMs(other))));
+      const isOutdated = startMs < one.avoidedAtMs && rivals.length > 0;
+      if (kind === "leader" || isOutdated || one.latestMs > patienceMs + 2 * bestMs)
+        return this.succeeded(one.endpoint);
+    }
+    admit(one);
+    if (kind === "quorum") for (const other of rivals) if (other.probe !== undefined) this.#outrun(other, other.probe);
+  }
+
+  /** Another endpoint has reached a quorum, so this one has little time left. */
+  #outrun(one: Health<Endpoint>, probe: Probe): void {
+    if (probe.isOutrun) return;
+    probe.isOutrun = true;
+    const giveUp = (): void => {
+      this.#avoid(one, { reason: "it is silent, or much slower than another endpoint", responds: false });
+      this.#notify();
+    };
+    probe.timers.push(this.#ports.clock.after(overdueMs(one), giveUp));
+  }
+
+  #avoid(one: Health<Endpoint>, fault: EndpointFault): void {
+    one.fault = fault;
+    one.failures += 1;
+    if (one.state === "avoided") return;
+    one.state = "avoided";
+    one.relapses = this.#since(one.avoidedAtMs) < relapseMemoryMs ? one.relapses + 1 : 0;
+    one.avoidedAtMs = this.#ports.clock.monotonicMs();
+  }
+
+  #notify(): void {
+    if (!this.#all.some((one) => this.#rank(one) === 0 && this.#since(one.probedAtMs) <= monitorMs)) return;
+    for (const { fault, failedProbes, listeners } of this.#all) {
+      if (fault !== undefined) for (const listener of [...listeners]) listener(fault, failedProbes > 0);
+    }
+  }
+
+  #endProbe(one: Health<Endpoint>): void {
+    const { probe } = one;
+    one.probe = undefined;
+    for (const timer of probe?.timers ?? []) timer.cancel();
+    probe?.over.abort();
+  }
+
+  #probeAgeMs({ probe }: Health<Endpoint>): number {
+    return probe === undefined ? 0 : this.#since(probe.startMs);
+  }
+
+  #since(atMs: number): number {
+    return this.#ports.clock.monotonicMs() - atMs;
+  }
+
+  #of(endpoint: Endpoint): Health<Endpoint> | undefined {
+    return this.#all.find((one) => one.endpoint === endpoint);
+  }
+}
+
+function isServing({ state }: Health<unknown>): boolean {
+  return state === "serving";
+}
+
+/** The round trip counts up to a limit, because the only probe so far may have waited for an election. */
+function overdueMs({ fastestMs = 0 }: Health<unknown>): number {
+  return patienceMs + 2 * Math.min(fastestMs, patienceMs);
+}
+
+function admit(one: Health<unknown>): void {
+  one.state = "serving";
+  one.fault = undefined;
+  one.failures = 0;
+}

@@ -68,3 +68,14 @@ describe("a member's certificate is trusted", () => {
     });
   }
 });
+
+it("reads its files again for a new connection", async () => {
+  await using member = await FakeMember.start({ tls: { cert: file("member.crt"), key: file("member.key") } });
+  const ca = { file: join(directory, "renewed.crt") };
+  writeFileSync(ca.file, file("root.crt"));
+  await using client = createClient({ endpoints: `https://127.0.0.1:${member.port}`, tls: { ca } });
+  await expect(client.text.put("a", "1", { retryWrites: "never" })).rejects.toThrow(/certificate/);
+  writeFileSync(ca.file, file("between.crt"));
+  await client.text.put("a", "1");
+  expect(member.store.revision).toBe(2n);
+}, 20_000);

@@ -1,4 +1,5 @@
 import { ClientError, createClient, type Credentials } from "@quorate/client";
+import { reloading } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";
@@ -26,9 +27,13 @@ export async function openSession(
 ): Promise<Session> {
   const endpoints = await findEndpoints(globals, world);
   const dialMs = globals["dial-timeout"];
-  const tls = readTlsSettings(globals, isGiven, world);
+  const currentTls = reloading(
+    () => readTlsSettings(globals, isGiven, world),
+    () => world.clock.nowMs(),
+  );
   const options: TransportOptions = {
-    tls,
+    tls: currentTls(),
+    currentTls,
     connectTimeoutMs: dialMs > 0 ? dialMs : 20_000,
     pings: {
       everyMs: Math.max(pingEveryMsMin, globals["keepalive-time"]),

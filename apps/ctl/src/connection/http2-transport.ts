@@ -84,14 +84,15 @@ function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel 
   // The client has read the endpoint without knowing of the TLS flags.
   const endpoint = parseEndpoint(url, options.tls !== undefined);
   const { isTls } = endpoint;
-  const how: SocketOptions = { isTls, tls: options.tls };
+  let how: SocketOptions = { isTls, tls: options.tls };
   return createCallChannel(
     {
       scheme: isTls ? "https" : "http",
       authority: authorityOf(placeOf(endpoint)),
       userAgent: `quoratectl/${productVersion}`,
       connect: async (signal) => {
-        const { place, tls, route } = memberTarget(endpoint, options.tls);
+        how = { isTls, tls: options.currentTls?.() ?? options.tls };
+        const { place, tls, route } = memberTarget(endpoint, how.tls);
         return openSocket(place, tls, signal, route);
       },
       connectTimeoutMs: options.connectTimeoutMs,

@@ -12,6 +12,8 @@ export type TlsSettings = {
 export type TransportOptions = {
   /** Used for endpoints with https, and for those without a scheme or with `unix`. */
   readonly tls: TlsSettings | undefined;
+  /** The same, as the files are now. */
+  readonly currentTls?: () => TlsSettings | undefined;
   readonly connectTimeoutMs: number;
   readonly pings: KeepAlivePings;
   readonly requestBytesMax: number;

@@ -1,3 +1,4 @@
+import { exitDespiteLookups } from "@quorate/common/internal";
 import { ExitCode } from "../exit-codes.js";
 import type { Command } from "../frame/command.js";
 import { runCommandLine, unexpectedText } from "../frame/run.js";
@@ -25,5 +26,7 @@ export function runProcess(program: (name: string, argv: readonly string[]) => C
   if (process.env.QUORATE_OUTLIVES_TERMINAL === "true") process.on("SIGHUP", () => {});
   process.on("uncaughtException", end);
   process.on("unhandledRejection", end);
-  void runCommandLine(program(programName, argv), argv, world).then((code) => process.exit(code));
+  void runCommandLine(program(programName, argv), argv, world).then((code) =>
+    exitDespiteLookups(code, import.meta.url),
+  );
 }

@@ -93,11 +93,15 @@ export async function whyElsewhere(
   return `tls: "${address}" does not match any of DNSNames [${hosts.map((host) => JSON.stringify(host)).join(" ")}]`;
 }
 
-/** Both directions are asked at once: a name server that does not respond must not delay what the hosts file knows. */
-async function isHostOf(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
-  const reverse = hasName(address, hosts, names);
-  const forward = hasAddress(hosts, address, names);
-  return (await Promise.race([reverse, forward])) || (await reverse) || forward;
+/** All lookups run at once, and the first match ends the wait: a slow name must not delay one that is known. */
+function isHostOf(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
+  const forward = hosts
+    .filter((host) => !host.startsWith("*."))
+    .map(async (host) => (await names.addressesOf(host).catch(none)).includes(address));
+  return new Promise((resolve, reject) => {
+    const checks = [...forward, hasName(address, hosts, names)].map(async (check) => (await check) && resolve(true));
+    Promise.all(checks).then(() => resolve(false), reject);
+  });
 }
 
 /** As in etcd, a wildcard covers any depth here: `*.etcd.svc` admits `pod.peers.etcd.svc`. */
@@ -106,15 +110,6 @@ async function hasName(address: string, hosts: readonly string[], names: NameSer
   return hosts
     .map((host) => host.toLowerCase())
     .some((host) => own.some((name) => (host.startsWith("*.") ? name.endsWith(host.slice(1)) : name === host)));
-}
-
-async function hasAddress(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
-  for (const host of hosts) {
-    if (host.startsWith("*.")) continue;
-    const found = await names.addressesOf(host).catch(none);
-    if (found.includes(address)) return true;
-  }
-  return false;
 }
 
 /** The result of a lookup that failed. */

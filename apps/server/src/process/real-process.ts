@@ -7,6 +7,7 @@ import type { Wait } from "../http/profiles.js";
 import type { ProcessView } from "../http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry";
 import { lookUpAddresses, lookUpService, RealClock } from "@quorate/common";
+import { exitDespiteLookups } from "@quorate/common/internal";
 import { openJournalSocket } from "../ports/journal-socket.js";
 import { askPeer } from "../start/cluster/ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
@@ -45,7 +46,7 @@ export function realProcess(): ProcessWorld {
       output.write(text);
       output.close();
     },
-    exit: (code) => process.exit(code),
+    exit: (code) => exitDespiteLookups(code, import.meta.url),
     restart: restartProcess,
     end: endAtOnce,
   };

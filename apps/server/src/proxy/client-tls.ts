@@ -1,14 +1,15 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { commonNameOf, readTlsFiles, trustedBySystem } from "@quorate/common";
+import { type Clock, commonNameOf, readTlsFiles, trustedBySystem } from "@quorate/common";
+import { reloading } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
 import { openSslSuite, parseTlsVersion, type TlsVersion, usualSuites } from "../config/tls-settings.js";
 import { ownCertificateFiles } from "../certificates/self-signed.js";
 import { CannotStart, checked } from "./cannot-start.js";
-import type { MemberTls } from "./members/member-transport.js";
+import { currentTls, type MemberTls } from "./members/member-transport.js";
 import type { FlagValues } from "./words/flag-table.js";
 import type { grpcProxyFlags } from "./words/flags.js";
 
@@ -19,28 +20,39 @@ type Flags = FlagValues<typeof grpcProxyFlags>;
  * @throws CannotStart for files that cannot be used, and for a certificate with a common name: members would take everybody who
  * comes through the proxy for that user.
  */
-export function memberTls(flags: Flags): MemberTls | undefined {
+export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
   const { cert, key, cacert } = flags;
   const insecureSkipVerify = flags["insecure-skip-tls-verify"];
   if (cert === "" && key === "" && cacert === "" && !insecureSkipVerify) return undefined;
   if ((cert === "") !== (key === "")) throw new CannotStart("--cert and --key are needed together");
+  const reload = reloading(
+    () => readMemberFiles(flags),
+    () => clock.monotonicMs(),
+  );
+  return { ...reload(), insecureSkipVerify, reload };
+}
+
+function readMemberFiles({ cert, key, cacert }: Flags): MemberTls {
   const files = checked(() =>
     readTlsFiles(loadTlsFiles({ certFile: cert, keyFile: key, trustedCaFile: cacert }, readFileSync)),
   );
   const name = files.cert && commonNameOf(new X509Certificate(files.cert).toLegacyObject());
   if (name) throw new CannotStart(`cert has non empty Common Name (${name}): ${cert}`);
   return {
-    insecureSkipVerify,
     ...(files.ca === undefined ? {} : { ca: files.ca }),
     ...(files.cert === undefined || files.key === undefined ? {} : { cert: files.cert, key: files.key }),
   };
 }
 
 /** The same for the members' pages. Addresses with `https` need it without a word about TLS, too. */
-export function pagesTls({ ca, cert, key, insecureSkipVerify, serverName }: MemberTls = {}): PeerTls {
-  const own = cert === undefined || key === undefined ? {} : { cert, key };
+export function pagesTls(tls: MemberTls = {}): PeerTls {
+  const { insecureSkipVerify, serverName } = tls;
   return {
-    context: () => ({ ca: ca ?? trustedBySystem(), ...own, allowPartialTrustChain: true }),
+    context() {
+      const { ca, cert, key } = currentTls(tls);
+      const own = cert === undefined || key === undefined ? {} : { cert, key };
+      return { ca: ca ?? trustedBySystem(), ...own, allowPartialTrustChain: true };
+    },
     verifiesServer: insecureSkipVerify !== true,
     serverName,
   };

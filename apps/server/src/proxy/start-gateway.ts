@@ -44,8 +44,9 @@ async function refuseRing(routes: readonly Route[], listen: Address, { world }: 
   const own = boundAddress(await resolve(listen.host));
   const isOwn = (address: string): boolean =>
     address === own || (own === "::" && /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address));
-  for (const route of routes.filter(({ port }) => port === listen.port)) {
-    const address = (await resolve(route.host)).find(isOwn);
+  const suspects = routes.filter(({ port }) => port === listen.port);
+  for (const [route, addresses] of suspects.map((one) => [one, resolve(one.host)] as const)) {
+    const address = (await addresses).find(isOwn);
     if (address === undefined) continue;
     const member = `${addressOf(route)}->${addressOf({ host: address, port: route.port })}`;
     throw new CannotStart(

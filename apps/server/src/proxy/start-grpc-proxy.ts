@@ -47,7 +47,7 @@ const graceMs = 2_000;
 /** Starts a proxy for etcd's API. @throws CannotStart */
 export async function startGrpcProxy(flags: Flags, ports: ProgramPorts): Promise<RunningProgram> {
   const [given] = allOf(
-    () => memberTls(flags),
+    () => memberTls(flags, ports.clock),
     () => refuseUnusable(flags),
     () => listenerTls(flags, ""),
     () => readAddress(flags["listen-addr"]),

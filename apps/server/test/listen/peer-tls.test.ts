@@ -210,6 +210,16 @@ describe("TLS between members", () => {
 });
 
 describe("whyElsewhere", () => {
+  it("does not wait for the names before the one that matches", async () => {
+    const never = () => new Promise<string[]>(() => {});
+    const slow: NameService = {
+      namesOf: never,
+      addressesOf: async (name) => (name === "m.test" ? ["10.0.0.1"] : never()),
+    };
+    const { cert } = await issue("m", ["a.test", "b.test", "m.test"]);
+    expect(await whyElsewhere(new X509Certificate(cert), "10.0.0.1", slow)).toBeUndefined();
+  });
+
   const names: NameService = {
     namesOf: async (address) => {
       if (address !== "10.0.0.1") throw new Error("ENOTFOUND");

@@ -43,11 +43,11 @@ function innerTarget(place: SocketPlace): string {
 
 /** Credentials that prepare each socket, open a tunnel on it where it leads to a proxy, and make the TLS handshake. */
 export class DialingCredentials extends ChannelCredentials {
-  readonly #secure: { place: SocketPlace; tls: ClientTls } | undefined;
+  readonly #secure: { place: SocketPlace; tls: () => ClientTls } | undefined;
   readonly #tunnel: { proxy: HttpProxy; server: HostPort } | undefined;
 
   constructor(
-    secure: { place: SocketPlace; tls: ClientTls } | undefined,
+    secure: { place: SocketPlace; tls: () => ClientTls } | undefined,
     tunnel: { proxy: HttpProxy; server: HostPort } | undefined,
   ) {
     super();
@@ -74,7 +74,8 @@ export class DialingCredentials extends ChannelCredentials {
       connect: async (socket) => {
         const plain = await this.#prepare(socket, closed.signal);
         if (this.#secure === undefined) return inner.connect(plain);
-        return { socket: await connectTls(plain, this.#secure, closed.signal), secure: true };
+        const { place, tls } = this.#secure;
+        return { socket: await connectTls(plain, { place, tls: tls() }, closed.signal), secure: true };
       },
       // A subchannel that was destroyed during its backoff still makes its next attempt.
       waitForReady: async () => closed.signal.throwIfAborted(),

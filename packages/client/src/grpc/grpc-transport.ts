@@ -9,6 +9,7 @@ import {
   status as grpcStatus,
 } from "@grpc/grpc-js";
 import { proxyFor, whyClientCertificateFails } from "@quorate/common";
+import { reloading } from "@quorate/common/internal";
 import { systemClock } from "../clock.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
 import type {
@@ -20,7 +21,13 @@ import type {
   Transport,
   UnaryOutcome,
 } from "../transport.js";
-import { channelOptions, channelTls, type KeepAlivePings, type TlsOptions } from "./channel-options.js";
+import {
+  channelOptions,
+  type ChannelTls,
+  channelTls,
+  type KeepAlivePings,
+  type TlsOptions,
+} from "./channel-options.js";
 import { closedOption, DialingCredentials, dialTarget } from "./dialing.js";
 import { SocketSignals } from "./socket-signals.js";
 
@@ -37,6 +44,8 @@ export function createGrpcTransport(
   endpoint: Endpoint,
   options: {
     readonly tls?: TlsOptions | undefined;
+    /** Replaces `tls` for each new connection. */
+    readonly currentTls?: (() => TlsOptions) | undefined;
     readonly pings?: KeepAlivePings | undefined;
     /** How long a call waits for a connection before it fails as unsent. */
     readonly connectTimeoutMs: number;
@@ -45,13 +54,20 @@ export function createGrpcTransport(
   const place = placeOf(endpoint);
   const proxy = proxyFor(place, "https", process.env);
   const tunnel = proxy === undefined || "path" in place ? undefined : { proxy, server: place };
-  const tls = channelTls(endpoint, options.tls);
+  const tls = reloading(() => channelTls(endpoint, options.currentTls?.() ?? options.tls), systemClock.nowMs);
+  let certificate = tls()?.cert;
+  const forHandshake = (): ChannelTls => {
+    const current = tls() as ChannelTls;
+    certificate = current.cert;
+    return current;
+  };
+  const secure = endpoint.isTls ? { place, tls: forHandshake } : undefined;
   const sockets = new SocketSignals();
-  const client = new Client(dialTarget(proxy ?? place), new DialingCredentials(tls && { place, tls }, tunnel), {
+  const client = new Client(dialTarget(proxy ?? place), new DialingCredentials(secure, tunnel), {
     ...channelOptions(endpoint, options.tls, options.pings),
     [closedOption]: sockets,
   });
-  return new GrpcTransport(client, sockets, options.connectTimeoutMs, tls?.cert);
+  return new GrpcTransport(client, sockets, options.connectTimeoutMs, () => certificate);
 }
 
 class GrpcTransport implements Transport {
@@ -59,12 +75,12 @@ class GrpcTransport implements Transport {
   readonly #sockets: SocketSignals;
   readonly #target: string;
   readonly #connectTimeoutMs: number;
-  readonly #certificate: string | undefined;
+  readonly #certificate: () => string | undefined;
   /** Open calls and streams: closing a channel leaves them running. */
   readonly #open = new Set<{ cancel(): void }>();
   #isClosed = false;
 
-  constructor(client: Client, sockets: SocketSignals, connectTimeoutMs: number, certificate: string | undefined) {
+  constructor(client: Client, sockets: SocketSignals, connectTimeoutMs: number, certificate: () => string | undefined) {
     this.#certificate = certificate;
     this.#client = client;
     this.#sockets = sockets;
@@ -211,7 +227,8 @@ class GrpcTransport implements Transport {
   /** A member that refuses the client's certificate may close the connection without a reason. */
   #explained(failure: CallFailure): CallFailure {
     const isUnconnected = failure.status === grpcStatus.UNAVAILABLE && !failure.wasSent;
-    const problem = isUnconnected && this.#certificate && whyClientCertificateFails(this.#certificate, Date.now());
+    const certificate = this.#certificate();
+    const problem = isUnconnected && certificate && whyClientCertificateFails(certificate, Date.now());
     return problem ? { ...failure, message: `${failure.message} (${problem})` } : failure;
   }
 }

@@ -1,12 +1,20 @@
 import process from "node:process";
+import { RealClock } from "../real-clock.js";
 import { canonicalAddress, withoutZone } from "./address.js";
+import { hostsFileLines, lookUpDirectly } from "./direct-lookup.js";
+import { RecentAnswers } from "./recent-answers.js";
 
-/** Lookups in progress. Node runs only two at a time, so retries for a slow name must not queue up before other names. */
-const running = new Map<string, Promise<readonly string[]>>();
+/** Node runs only this many lookups of the system's resolver at a time. A further one would wait for names that it does not need. */
+const systemLookupsMax = 2;
+/** A queue that is this short is waited for. */
+const queuedMs = 100;
+const queued = new Map<string, Promise<readonly string[]>>();
+let systemLookups = 0;
+let answers: RecentAnswers | undefined;
 
 /**
  * All addresses of a host, in the system's order of preference: from the hosts file, DNS or whatever else the system uses.
- * Nothing is cached, so a name may appear late or move. An IP address is its own result.
+ * Each call looks the name up, so it may appear late or move. An IP address is its own result.
  * @throws the resolver's error: ENOTFOUND, EAI_AGAIN, ...
  */
 export function lookUpAddresses(host: string): Promise<readonly string[]> {
@@ -14,8 +22,7 @@ export function lookUpAddresses(host: string): Promise<readonly string[]> {
   if (literal !== undefined) return Promise.resolve([literal]);
   return shared(host, async () => {
     try {
-      const found = await dns().lookup(host, { all: true });
-      return [...new Set(found.map(({ address }) => address))];
+      return [...new Set(await lookUpHost(host))];
     } catch (error) {
       // A minimal container may have no hosts file (RFC 6761 section 6.3).
       if (host === "localhost") return ["127.0.0.1", "::1"];
@@ -36,9 +43,7 @@ export function lookUpNames(address: string): Promise<readonly string[]> {
     const bare = withoutZone(address);
     const results = await Promise.allSettled([
       dns().reverse(bare),
-      dns()
-        .lookupService(bare, 0)
-        .then(({ hostname }) => [hostname]),
+      counted(dns().lookupService(bare, 0)).then(({ hostname }) => [hostname]),
     ]);
     return [...new Set(results.flatMap((result) => (result.status === "fulfilled" ? result.value : [])))];
   });
@@ -47,16 +52,44 @@ export function lookUpNames(address: string): Promise<readonly string[]> {
 /** The names that the text of a hosts file gives an address, from all of its lines. */
 export function namesInHostsFile(text: string, address: string): readonly string[] {
   const wanted = canonicalAddress(withoutZone(address));
-  return text.split("\n").flatMap((line) => {
-    const [first = "", ...names] = line.replace(/#.*/, "").trim().split(/\s+/);
+  return hostsFileLines(text).flatMap(([first = "", ...names]) => {
     return wanted !== undefined && canonicalAddress(withoutZone(first)) === wanted ? names : [];
   });
 }
 
 function shared(key: string, lookUp: () => Promise<readonly string[]>): Promise<readonly string[]> {
-  const result = running.get(key) ?? lookUp().finally(() => running.delete(key));
-  running.set(key, result);
-  return result;
+  answers ??= new RecentAnswers(new RealClock(() => Number(process.hrtime.bigint()) / 1e6));
+  return answers.get(key, lookUp);
+}
+
+/** Whether a thread waits for the system's resolver. */
+export function isSystemLookupRunning(): boolean {
+  return systemLookups > 0;
+}
+
+function counted<Result>(lookup: Promise<Result>): Promise<Result> {
+  systemLookups += 1;
+  return lookup.finally(() => {
+    systemLookups -= 1;
+  });
+}
+
+/** The system's result, or a direct one if that comes first while the system's resolver is occupied. */
+function lookUpHost(host: string): Promise<readonly string[]> {
+  const bySystem = async () => (await counted(dns().lookup(host, { all: true }))).map(({ address }) => address);
+  if (systemLookups < systemLookupsMax) return bySystem();
+  return new Promise((resolve, reject) => {
+    const direct = (): void =>
+      void lookUpDirectly(host).then(
+        (found) => found.length > 0 && resolve(found),
+        () => {},
+      );
+    const timer = setTimeout(direct, queuedMs);
+    // An earlier lookup of this name may still be queued. Sharing it keeps the queue short.
+    const lookup = queued.get(host) ?? bySystem().finally(() => queued.delete(host));
+    queued.set(host, lookup);
+    lookup.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 function dns(): typeof import("node:dns/promises") {

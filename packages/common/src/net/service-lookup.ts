@@ -26,7 +26,7 @@ export async function lookUpService(name: string, environment: Environment = sys
 }
 
 /** @see resolv.conf(5), `search`, `domain` and `ndots`. */
-function searchedNames(name: string, config: string): readonly string[] {
+export function searchedNames(name: string, config: string): readonly string[] {
   if (name.endsWith(".")) return [name];
   const domains = [...config.matchAll(/^(?:search|domain)[ \t]+(.*)$/gm)].at(-1)?.[1]?.split(/\s+/) ?? [];
   const completed = domains.filter((domain) => /^\w/.test(domain)).map((domain) => `${name}.${domain}`);

@@ -12,6 +12,7 @@ import {
   type UnaryOutcome,
 } from "@quorate/client";
 import { authorityOf, clientContext, type Clock, proxyFor, serverNameOf, trustedBySystem } from "@quorate/common";
+import { reloading } from "@quorate/common/internal";
 import {
   type CallChannel,
   type CallChannelOptions,
@@ -28,7 +29,14 @@ export type MemberTls = Readonly<{
   insecureSkipVerify?: boolean;
   /** What the members' certificates have to name instead of the host. */
   serverName?: string;
+  /** What the files hold now. */
+  reload?: () => MemberTls;
 }>;
+
+/** The settings for a new connection. */
+export function currentTls(tls: MemberTls | undefined): MemberTls {
+  return { ...tls, ...tls?.reload?.() };
+}
 
 /** How one member is reached. */
 export type MemberTransportOptions = Readonly<{
@@ -48,13 +56,16 @@ export class MemberTransport implements Transport {
 
   constructor(endpoint: Endpoint, options: MemberTransportOptions, ports: { clock: Clock }) {
     const { pings, connectTimeoutMs, receiveBytesMax: answerBytesMax } = options;
-    this.#streams = createGrpcTransport(endpoint, options);
+    this.#streams = createGrpcTransport(endpoint, { ...options, currentTls: () => currentTls(options.tls) });
     const { isTls } = endpoint;
     const place = placeOf(endpoint);
     const authority = authorityOf(place);
-    const tls = isTls ? secure(serverNameOf(place), options.tls) : undefined;
+    const tls = reloading(
+      () => (isTls ? secure(serverNameOf(place), currentTls(options.tls)) : undefined),
+      () => ports.clock.monotonicMs(),
+    );
     const route = { proxy: proxyFor(place, "https", process.env) };
-    const connect: CallChannelOptions["connect"] = (signal) => openSocket(place, tls, signal, route);
+    const connect: CallChannelOptions["connect"] = (signal) => openSocket(place, tls(), signal, route);
     const scheme = isTls ? "https" : "http";
     this.#channel = createCallChannel({ scheme, authority, connect, connectTimeoutMs, answerBytesMax, pings }, ports);
   }

@@ -1,0 +1,23 @@
+import { existsSync } from "node:fs";
+import process from "node:process";
+import { isSystemLookupRunning } from "../net/name-lookup.js";
+import { ifAvailable, loadSystemCalls } from "./system-calls.js";
+
+const shell = "/bin/sh";
+
+/**
+ * Ends this process without waiting for its other threads. Returns if this system offers no way to.
+ * @param from as for `loadSystemCalls`.
+ */
+export function tryExitAtOnce(code: number, from: string): void {
+  ifAvailable(() => loadSystemCalls(from).call("void _exit(int status)")(code));
+  // Another program in this one's place also ends all threads, and can choose the status.
+  if (process.execve !== undefined && existsSync(shell)) process.execve(shell, ["sh", "-c", `exit ${code}`], {});
+}
+
+/** As `process.exit`, which would wait for a lookup until a dead name server has timed out. */
+export function exitDespiteLookups(code: number, from: string): never {
+  // As the last listener, so that the others run.
+  if (isSystemLookupRunning()) process.once("exit", () => tryExitAtOnce(code, from));
+  process.exit(code);
+}

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -171,4 +171,32 @@ test("the proxy refuses a certificate whose common name shares its part of the s
     `--cacert=${ca}`,
   ]);
   expect(stderr).toContain("cert has non empty Common Name (root)");
+});
+
+test("a running proxy and a running watch connect once their expired certificate is renewed", async () => {
+  const subject = sequence(element(0x31, sequence(oid("2.5.4.10"), element(0x0c, "application"))));
+  const nameless: Variation = { title: "", apply: ({ leaf }) => Object.assign(leaf, { subject }) };
+  const [valid, own] = [writeFiles(nameless), writeFiles(nameless, variation("leaf: expired"))];
+  const { client, flags } = await memberOf(valid);
+  const { member } = await serving(valid, client, flags);
+  const tls = [`--endpoints=${client}`, `--cacert=${valid.ca}`, `--cert=${own.cert}`, `--key=${own.key}`];
+  const start = (program: string, ...words: string[]) => {
+    const running = new ProgramProcess({ program: join(bin, program), words, directory: tmpdir() });
+    running.start();
+    onTestFinished(async () => void (await running.stop("SIGKILL")));
+    return running;
+  };
+  const watch = ["--command-timeout=5m", "watch", "--rev=1", "key"];
+  const direct = start("quoratectl", ...tls, ...watch);
+  await until("the refusal", () => /rejected connection.*expired/.test(member.log));
+  const address = `127.0.0.1:${await findFreePort()}`;
+  const proxy = start("quorate", "grpc-proxy", "start", `--listen-addr=${address}`, ...tls);
+  await until("the proxy", () => proxy.log.includes("started gRPC proxy"));
+  copyFileSync(valid.cert, own.cert);
+  copyFileSync(valid.key, own.key);
+  const proxied = start("quoratectl", `--endpoints=${address}`, ...watch);
+  await until("the events", () => [direct, proxied].every(({ log }) => log.includes("key\nvalue")));
+  expect((await run("quoratectl", [`--endpoints=${address}`, "--command-timeout=60s", "get", "key"])).stdout).toBe(
+    "key\nvalue\n",
+  );
 });

@@ -276,7 +276,8 @@ export class EndpointPolicy<Endpoint> {
   }
 
   #notify(): void {
-    if (!this.#all.some((one) => this.#rank(one) === 0 && this.#since(one.probedAtMs) <= monitorMs)) return;
+    const confirmed = this.#all.filter((one) => isServing(one) && one.probe === undefined);
+    if (!confirmed.some(({ probedAtMs }) => this.#since(probedAtMs) <= monitorMs)) return;
     for (const { fault, failedProbes, listeners } of this.#all) {
       if (fault !== undefined) for (const listener of [...listeners]) listener(fault, failedProbes > 0);
     }

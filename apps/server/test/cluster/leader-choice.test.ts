@@ -20,6 +20,7 @@ describe("the leadership moves", () => {
     ["lose packets", { lossChance: 0.15 }, 5000],
     ["add 200 ms", { delayMs: 200 }, 2500],
     ["add 700 ms", { delayMs: 700 }, 3500],
+    ["carry 3 kB/s", { bytesPerSecond: 3000 }, 4000],
     ["drop large packets", { frameBytesMax: 1400 }, 1400],
     ["pass heartbeats but no entries", { frameBytesMax: 1400, hasUrgentLane: true }, 2700],
     ["are cut", cut, 1300],
@@ -104,8 +105,8 @@ describe("the leadership stays", () => {
 
   it("while large values fill the links", async () => {
     const { cluster, around, load, elections } = await faulty(await mustStart());
-    for (const id of cluster.running) around(id, { bytesPerSecond: 2_000_000 });
-    expect([await load(3000, 250_000), elections()]).toEqual([[], 0]);
+    for (const id of cluster.running) around(id, { bytesPerSecond: 1_250_000 });
+    expect([await load(3000, 180_000), elections()]).toEqual([[], 0]);
   });
 
   it("with a leader whose process pauses again and again", async () => {

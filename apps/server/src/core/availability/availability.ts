@@ -16,7 +16,7 @@ import { Links } from "./links.js";
 import { membersWith, TermOfOffice } from "./term-of-office.js";
 import { type Timing, timingOf } from "./timing.js";
 
-/** Periods for which a member is no successor after it has handed over because of its links. Each time doubles it. */
+/** Periods for which a member is no successor after it has ended a term because of links. Each time doubles it. */
 const restPeriods = { first: 10, max: 640 };
 /** A leader that was elected later than `startMs` after its start leads for `leadsMs` before it leaves a slow disk. */
 const slowDisk = { startMs: 15_000, leadsMs: 600_000 };
@@ -27,7 +27,7 @@ type Parts = Readonly<{
   progress: Progress;
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "resigned">;
+  failover: Pick<Failover, "giveUp">;
   conditions: Pick<MemberConditions, "all">;
 }>;
 
@@ -47,6 +47,7 @@ export class Availability {
   #lagMs = 0;
   #leaderlessMs = 0;
   #unavailableMs = 0;
+  #givingUpMs = 0;
   #office: TermOfOffice | undefined;
   #transferTerm = 0;
   #resignedTerm = 0;
@@ -80,10 +81,10 @@ export class Availability {
 
     const disk = this.#disk();
     const facts = this.#facts(disk, status && this.#office?.ticked(this.#nowMs, status, disk, this.peers));
-    const { service, leaderChange, isHealthy, isFit } = decide(facts);
+    const { service, leaderChange, givesUpLeader, isHealthy, isFit } = decide(facts);
     this.#serve(service);
     if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
-    const wanted = status?.transferee === undefined ? leaderChange : undefined;
+    const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
     if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
     const standing = {
       isHealthy: isHealthy && progress.halt === undefined,
@@ -94,8 +95,12 @@ export class Availability {
       links: new Map(this.peers.map(({ id, grade }) => [id, grade])),
     };
     this.links.publish(standing, leader);
-    for (const { id, standing } of this.peers)
-      if (id === leader && standing?.resignedTerm === raft.term) failover.resigned(id);
+    // A backlog that has just been released looks the same for a moment.
+    this.#givingUpMs = givesUpLeader ? this.#givingUpMs + heartbeatMs : 0;
+    const isGivenUp = this.#givingUpMs > this.#timing.periodMs / 2;
+    const hasResigned = this.peers.some(({ id, standing }) => id === leader && standing?.resignedTerm === raft.term);
+    if (isGivenUp) this.#beginRest();
+    if (leader !== undefined && (isGivenUp || hasResigned)) failover.giveUp(leader);
   }
 
   /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */

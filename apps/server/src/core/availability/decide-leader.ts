@@ -39,6 +39,19 @@ export function decideLeader(facts: Facts, office: Office): LeaderChange | undef
   return forStall(facts, office) ?? forLinks(facts, office) ?? forSlowDisk(facts, office);
 }
 
+/**
+ * Whether a follower should elect another leader although it still hears this one. Old messages that trickle in keep
+ * Raft's election timeout from ever passing, even after the leader has stepped down.
+ */
+export function givesUpLeader(facts: Facts): boolean {
+  const { links, leader, isResting } = facts;
+  if (leader === undefined || isResting || !links.some(({ id, isTooSlow }) => id === leader && isTooSlow)) return false;
+  return isQuorum(
+    facts,
+    ownReach(facts, (grade, { standing }) => isUsable(grade) && standing?.links.get(leader) === "cut"),
+  );
+}
+
 /** Any connected voter is better than an election. */
 function forShutdown(facts: Facts, { current }: Office): LeaderChange | undefined {
   const best = bestOf(

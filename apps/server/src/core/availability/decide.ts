@@ -1,5 +1,5 @@
 import type { Service } from "../contract/service-level.js";
-import { decideLeader, type LeaderChange } from "./decide-leader.js";
+import { decideLeader, givesUpLeader, type LeaderChange } from "./decide-leader.js";
 import { decideService, isFit, isHealthy } from "./decide-service.js";
 import type { Facts } from "./facts.js";
 
@@ -8,6 +8,8 @@ export type Decision = Readonly<{
   service: Service;
   /** Present if this member leads and another one should. */
   leaderChange: LeaderChange | undefined;
+  /** This member follows a leader that a quorum cannot use. */
+  givesUpLeader: boolean;
   /** What the peers are told, for their own decisions. */
   isHealthy: boolean;
   isFit: boolean;
@@ -21,6 +23,7 @@ export function decide(facts: Facts): Decision {
   return {
     service: decideService(facts),
     leaderChange: facts.office && decideLeader(facts, facts.office),
+    givesUpLeader: givesUpLeader(facts),
     isHealthy: isHealthy(facts),
     isFit: isFit(facts),
   };

@@ -10,8 +10,10 @@ const slow = { ticks: 5, periods: 5, recovery: 4 };
 const good = { ticks: 2, periods: 30 };
 /** A delay that has lasted for this many periods, or twice as many, is the link's distance. */
 const baselinePeriods = 3600;
-/** Entries ahead of a report excuse the delay that they would cause at 2 MB/s. */
-const bytesPerMs = 2000;
+/** Entries ahead of a report excuse the delay that they would cause at 1 MB/s. */
+const bytesPerMs = 1000;
+/** A link that is far behind still counts as connected if it carries this much. */
+const trickleBytesPerMs = 100;
 /** Further unacknowledged reports are not timed. */
 const pendingMax = 256;
 
@@ -60,6 +62,11 @@ export class LinkMeter {
   /** Nothing is overdue, or has been late in the last period. */
   get isPrompt(): boolean {
     return !this.isOverdue && !this.#wasLate(1, 1);
+  }
+
+  /** Messages arrive, but too late to be of use. */
+  get isTooSlow(): boolean {
+    return this.#isTooSlow;
   }
 
   get silentMs(): number {
@@ -113,13 +120,13 @@ export class LinkMeter {
   /** The peer has acknowledged entries, so the link works even if reports are queued behind more of them. */
   progressed(): void {
     this.#silentMs = 0;
-    this.#isTooSlow = false;
   }
 
   /** The peer has restarted, which explains its silence. */
   restarted(): void {
     this.#received = { number: 0, atMs: 0 };
     this.#pending.length = 0;
+    this.#isTooSlow = false;
     this.#silentMs = 0;
   }
 
@@ -127,10 +134,10 @@ export class LinkMeter {
     const { periodMs } = this.#timing;
     this.roundTripMs = roundTripMs;
     this.#baseline.current = Math.min(this.#baseline.current, roundTripMs);
-    const queuedMs = (sent.sentBytes + this.receivedBytes - sent.bytesBefore) / bytesPerMs;
-    const excessMs = isBusy ? 0 : roundTripMs - this.baselineMs - queuedMs;
-    this.#isTooSlow = excessMs > periodMs;
-    if (excessMs > lateAfter * periodMs) this.#late();
+    const queuedBytes = sent.sentBytes + this.receivedBytes - sent.bytesBefore;
+    const excessMs = isBusy ? 0 : roundTripMs - this.baselineMs;
+    this.#isTooSlow = excessMs - queuedBytes / trickleBytesPerMs > periodMs;
+    if (excessMs - queuedBytes / bytesPerMs > lateAfter * periodMs) this.#late();
   }
 
   #late(): void {

@@ -71,6 +71,7 @@ export class Links implements LinkObserver {
         id,
         grade: isMeasured ? meter.grade : unmeasured,
         isPrompt: !isMeasured || meter.isPrompt,
+        isTooSlow: isMeasured && meter.isTooSlow,
         roundTripMs: meter.roundTripMs,
         baselineMs: meter.baselineMs,
         isRefusing,

@@ -29,6 +29,7 @@ type Attempt = {
   timer: Timer | undefined;
   /** A member with a lower ID and an up-to-date log has started a pre-vote since this one did. */
   isYielding: boolean;
+  ignoredTerm?: number;
 };
 
 /**
@@ -69,9 +70,12 @@ export class Failover {
     this.#replace(peer);
   }
 
-  /** The leader has reported that it no longer leads. */
-  resigned(leader: MemberId): void {
-    if (this.#isMasking) this.#replace(leader);
+  /** The leader has stepped down or cannot be used. Its messages are dropped during the attempt, as the network may do. */
+  giveUp(leader: MemberId): void {
+    this.#parts.inbox.stepNow();
+    if (!this.#isMasking || this.#parts.raft.leader !== leader) return;
+    this.#replace(leader);
+    if (this.#attempt !== undefined) this.#attempt.ignoredTerm = this.#parts.raft.term;
   }
 
   /** Called before Raft gets its tick. A stalled member is left to Raft, which lets the others go first. */
@@ -93,7 +97,6 @@ export class Failover {
     this.#heard.leader = undefined;
     inbox.stepNow({ kind: "forget-leader" });
     this.stop();
-    if (raft.leader !== undefined) return;
     const voters = raft.confState.voters.filter((id) => id !== peer);
     if (!voters.includes(raft.id)) return;
     const rank = voters.filter((id) => id < raft.id).length;
@@ -139,6 +142,7 @@ export class Failover {
     if (this.#clock.monotonicMs() >= attempt.untilMs) return false;
     const { message, from } = input;
     const { raft, log } = this.#parts;
+    if (message.kind === "append" || message.kind === "heartbeat") return message.term === attempt.ignoredTerm;
     if (message.kind === "pre-vote" && from < raft.id && message.term > raft.term) {
       const { lastIndex } = log;
       const termsAhead = message.last.term - (log.term(lastIndex) ?? 0);

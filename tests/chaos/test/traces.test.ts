@@ -16,7 +16,7 @@ async function traced(member: ChaosMember, call: (client: Client) => Promise<unk
     { tracer: provider.getTracer("test") },
   );
   await call(client);
-  const [span] = exporter.getFinishedSpans();
+  const span = exporter.getFinishedSpans().find(({ name }) => name !== "client.attempt");
   if (span === undefined) throw new Error("the client made no span");
   return span.spanContext();
 }

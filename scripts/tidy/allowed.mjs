@@ -121,6 +121,7 @@ export const floors = {
       "features/migration",
       "features/usage",
     ],
+    "start/handshake",
     "front/concurrency",
     "front",
     "front/failover",

@@ -48,6 +48,7 @@ import { DaemonHost } from "./process/start-host.js";
 import { watchForEtcd } from "./start/cluster/watch-for-etcd.js";
 import type { PeerRepair } from "./start/peer-repair.js";
 import { failureOfStart } from "./start/explain-refusal.js";
+import { firstContactMs } from "./start/first-contact.js";
 import { runStart } from "./start/run.js";
 import type { RepairEnd } from "./start/host.js";
 
@@ -189,6 +190,7 @@ class ServingMember implements RunningMember {
       .catch(this.#context.crash);
     // A learner would refuse most requests, so a joining member serves once it votes.
     member.joined
+      .then(() => this.#awaitFirstContact(member))
       .then(
         () => this.#serve(member, "ready"),
         (error: Error) => this.#refuseToServe(error),
@@ -294,6 +296,18 @@ class ServingMember implements RunningMember {
     if (this.#isEnding) return;
     await this.close();
     this.#tellEnded(failureOfStart(error, this.#context.config));
+  }
+
+  async #awaitFirstContact({ state }: Member): Promise<void> {
+    const { config, logger } = this.#context;
+    const isNewAndAlone = this.#prepared?.isInitialised === false && state.membership.known().length === 1;
+    const waitMs = isNewAndAlone && !this.#isEnding ? firstContactMs(config.bootstrap) : 0;
+    if (waitMs === 0) return;
+    logger.info("waiting for calls from an existing cluster before serving a new one", { wait: `${waitMs / 1000}s` });
+    this.#quorumTimer?.cancel();
+    await new Promise<void>((resolve) => {
+      this.#quorumTimer = this.#ports.clock.after(waitMs, resolve);
+    });
   }
 
   /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */

@@ -67,6 +67,13 @@ export interface OriginJudge {
   claim(): string;
   /** @param claim undefined: the caller's release states none. @returns why the caller is refused, or undefined to admit it. */
   refusal(from: MemberId, claim: string | undefined): string | undefined;
+  /**
+   * Learns of a call that is refused because it is for another cluster or member, or comes from a removed one.
+   * @returns why its origin is refused, if the caller is to be told that instead.
+   */
+  mismatch?(
+    call: Readonly<{ from: MemberId; to: MemberId; isSameCluster: boolean; claim: string | undefined }>,
+  ): string | undefined;
 }
 
 /** Who gets what arrives from other members. */

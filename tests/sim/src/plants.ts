@@ -20,10 +20,17 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "votes and acknowledgements leave before the log is on disk",
   },
   "vote-with-new-log": {
-    file: "/apps/server/dist/features/maintenance/origin-claim.js",
+    file: "/apps/server/dist/start/handshake/claim.js",
     from: "its.isFresh === true",
     to: "false",
     why: "a member that was wiped or restored again votes under its old ID",
+    needsVolumeFaults: true,
+  },
+  "serve-second-store": {
+    file: "/apps/server/dist/start/handshake/verdict.js",
+    from: "isStranger && isSecondStore(own, call)",
+    to: "false",
+    why: "the emptied first member of a grown cluster keeps serving an empty store",
     needsVolumeFaults: true,
   },
   "share-per-connection": {

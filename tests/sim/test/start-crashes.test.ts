@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { hasFile, segmentsOf } from "../src/starts/disk-faults.js";
-import { Episodes, faults, runEpisodes } from "../src/starts/episodes.js";
+import { Episodes, faults } from "../src/starts/episodes.js";
 import type { Host } from "../src/starts/hosts.js";
+import { runEpisodes } from "../src/starts/random-episodes.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const seeds = Number(process.env.SEEDS ?? 4);

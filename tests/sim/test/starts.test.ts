@@ -42,7 +42,7 @@ describe(`a member (SEED=${seed})`, () => {
     { isRestored: true, startsFirst: true },
     { isRestored: true, startsFirst: false },
   ])("does not vote with a new log, and rejoins (%o)", async ({ isRestored, startsFirst }) => {
-    await using episodes = await Episodes.begin({ seed, isRestored });
+    await using episodes = await Episodes.begin({ seed, beginning: isRestored ? "restored" : "together" });
     await episodes.loseDecidingLog(three(episodes.hosts)[1], { startsFirst });
     expect(three(episodes.hosts)[1].id).not.toBe(2n);
   });

@@ -1,3 +1,4 @@
+import type { OriginJudge } from "@quorate/common";
 import type { Features } from "../core/contract/feature.js";
 import type { Kernel } from "../core/kernel.js";
 import type { MemberBackup } from "./backup/backup-port.js";
@@ -9,7 +10,7 @@ import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
-import type { PeerHistory } from "./maintenance/origin-claim.js";
+import type { PeerHistory } from "../start/handshake/claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { Period } from "./usage/load-period.js";
@@ -18,6 +19,8 @@ import type { Period } from "./usage/load-period.js";
 export type FeatureAccess = Readonly<{
   /** What this member tells a peer that doubts its own log. */
   history(): PeerHistory;
+  /** Judges a call that the peer port has refused. */
+  refusedCall: NonNullable<OriginJudge["mismatch"]>;
   /** Compares the data of this member with that of the others. */
   corruptionCheck: CorruptionCheck;
   /** Keeps the log safe for etcd members. */
@@ -58,6 +61,7 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
     features: { all: Object.values(opened), origins, logGuard: migration, changes },
     access: {
       history: () => origins.history(),
+      refusedCall: origins.mismatch,
       corruptionCheck,
       migration,
       traces,

@@ -1,3 +1,4 @@
+import type { MemberId } from "@quorate/common";
 import type { HttpHandler } from "@quorate/transport";
 import { errorText, methodNotAllowed, notFound } from "./answers.js";
 import { etcdRefusal } from "./etcd-refusal.js";
@@ -47,6 +48,7 @@ export function createPeerHandler(ports: PeerPorts, member: () => Member | undef
       const caller = request.headers.get("x-server-from");
       if (caller === null || !path.startsWith("/raft")) return notFound();
       etcd?.refused(caller);
+      reportEtcdCall(request.headers, member());
       return errorText(404, `${etcdRefusal}\n`);
     }
     if (info.method !== "GET") return methodNotAllowed();
@@ -62,6 +64,16 @@ export function createPeerHandler(ports: PeerPorts, member: () => Member | undef
     const headers = { "content-type": "application/json", "x-etcd-cluster-id": running.cluster.toString(16) };
     return new Response(`[${members.join(",")}]\n`, { headers });
   };
+}
+
+/** A member that has lost its data during a migration no longer knows of it, and only etcd members may call. */
+function reportEtcdCall(headers: Headers, member: Member | undefined): void {
+  const [from, to] = ["x-server-from", "x-raft-to"]
+    .map((name) => headers.get(name) ?? "")
+    .map((text) => (/^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined));
+  if (member === undefined || from === undefined || to === undefined) return;
+  const isSameCluster = headers.get("x-etcd-cluster-id") === member.cluster.toString(16);
+  member.core.refusedCall({ from, to, isSameCluster, claim: undefined });
 }
 
 function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {

@@ -1,5 +1,5 @@
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
-import type { LogMark, MemberRecord } from "@quorate/datadir";
+import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
 import type { Mvcc } from "@quorate/mvcc";
 import {
   decodeConfChange,
@@ -45,7 +45,7 @@ export type Forced = Readonly<{ recovered: Recovered; expelled: readonly MemberI
 export async function forceNewCluster(
   remains: Remains,
   survivor: Survivor,
-  ports: Pick<MemberPorts, "logger" | "confirmForce">,
+  ports: Pick<MemberPorts, "logger" | "confirmForce"> & Readonly<{ files: MemberFiles }>,
 ): Promise<Forced> {
   const { wal, mvcc, recovered, mark } = remains;
   const { member, cluster } = survivor;
@@ -62,6 +62,7 @@ export async function forceNewCluster(
   if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
   const others = members.filter(({ id }) => id !== member);
   if ((await ports.confirmForce?.({ cluster, others })) === false) return { recovered, expelled: [] };
+  await ports.files.ensure("recovered", "");
 
   const last = kept.at(-1) ?? mark ?? mvcc.applied;
   const forcedTerm = Math.max(last.term, term) as Term;

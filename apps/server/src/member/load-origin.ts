@@ -40,10 +40,13 @@ export async function loadOrigin(
   const settle = async (found: DataOrigin | undefined): Promise<OriginRecord> => {
     await files.ensure("origin", encodeOrigin(found));
     await files.ensure("logOrigin", encodeOrigin(found)).catch(warn);
-    return { found, save, logLost: (reason) => fatal(new RecoverError({ code: "recover/log-lost", reason })) };
+    return { found, save, abandon: (code, reason) => fatal(new RecoverError({ code, reason })) };
   };
   // A new log belongs to no generation yet.
-  if (log.entries.length === 0 && (mark?.term ?? 0) <= 1) await files.ensure("generation", undefined);
+  if (log.entries.length === 0 && (mark?.term ?? 0) <= 1) {
+    await files.ensure("generation", undefined);
+    await files.ensure("recovered", undefined);
+  }
   const hasDatabase = existsSync(database);
   // A record without log and database is left over from deleted data.
   if (log.state === undefined && mark === undefined && !hasDatabase) return settle(undefined);
@@ -52,6 +55,8 @@ export async function loadOrigin(
   const isUntouched = mark?.term === 1 && log.entries.length === 0 && hasDatabase;
   const isRecorded = found?.snapshot !== undefined && found.unverified === undefined;
   const snapshot = isUntouched && !isRecorded ? restoredFingerprint(database, mark) : undefined;
+  // An empty snapshot has no fingerprint.
+  if (isUntouched && (snapshot ?? found) === undefined) await files.ensure("recovered", "").catch(warn);
   return settle(snapshot === undefined ? found : { snapshot, restoredIndex: mark?.index });
 }
 

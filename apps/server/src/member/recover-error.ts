@@ -12,6 +12,8 @@ export type RecoverFault =
   | { code: "recover/log-behind-database"; applied: number; lastKept: number }
   /** The cluster knows more of this member than its log does. */
   | { code: "recover/log-lost"; reason: string }
+  /** The member is the only voter by its own log, but belongs to a larger cluster. */
+  | { code: "recover/second-store"; reason: string }
   /** The entry that the database applied last has another term in the log. */
   | { code: "recover/log-of-other-database"; applied: number; appliedTerm: number; logTerm: number }
   /** The database is damaged, and the log does not begin early enough to build it again. */

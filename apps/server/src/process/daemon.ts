@@ -203,7 +203,9 @@ function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logg
   // Lost data is no defect of the program: a stack would only hide the advice. The status is etcd's.
   if (
     error instanceof CodedError &&
-    ["raft/log-lost", "recover/log-lost", "migration/stopped", "migration/over-quota"].includes(error.fault.code)
+    ["raft/log-lost", "recover/log-lost", "recover/second-store", "migration/stopped", "migration/over-quota"].includes(
+      error.fault.code,
+    )
   ) {
     return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
   }

@@ -4,7 +4,7 @@ import { decodeMark, type MemberRecord } from "@quorate/datadir";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReading, readLog } from "@quorate/wal";
-import { claimOf, isConflict, type OriginClaim, type PeerHistory } from "../features/maintenance/origin-claim.js";
+import { claimOf, isConflict, type OriginClaim, type PeerHistory } from "./handshake/claim.js";
 import { pause } from "../join/retry-endpoints.js";
 import { findOrigin, restoredFingerprint } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";

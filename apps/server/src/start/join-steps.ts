@@ -51,7 +51,8 @@ export class JoinSteps {
   /** Takes the error that ends a running member. If its log is lost, no later start may vote with it. */
   fatal(error: Error): void {
     const code = error instanceof CodedError ? error.fault.code : undefined;
-    if (code === "raft/log-lost" || code === "recover/log-lost") this.#abandonLog(error);
+    if (code === "raft/log-lost" || code === "recover/log-lost" || code === "recover/second-store")
+      this.#abandonLog(error);
     else this.#ports.fatal(error);
   }
 

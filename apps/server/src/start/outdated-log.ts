@@ -3,6 +3,7 @@ import type { MemberFiles } from "@quorate/datadir";
 
 export type OutdatedLog = Readonly<{
   reason: string;
+  isSecondStore?: boolean;
   /** The entry that a leader knew this member to have acknowledged, if that was the evidence. */
   acknowledged: number | undefined;
   /** Wall-clock time. Absent up to version 0.3.0. */
@@ -20,7 +21,8 @@ export function readOutdated(files: MemberFiles): OutdatedLog | undefined {
   const acknowledged = Number(/^raft\/log-lost acknowledged=(\d+)/.exec(message)?.[1]) || undefined;
   const reason =
     acknowledged === undefined
-      ? message.replace("recover/log-lost reason=", "")
+      ? message.replace(/^recover\/[\w-]+ reason=/, "")
       : `a leader has seen this member acknowledge entry ${acknowledged}, which its log lacks`;
-  return { reason, acknowledged, foundAtMs: Date.parse(time) || undefined };
+  const isSecondStore = message.startsWith("recover/second-store");
+  return { reason, isSecondStore, acknowledged, foundAtMs: Date.parse(time) || undefined };
 }

@@ -19,7 +19,7 @@ import { restoreAdvice } from "../features/integrity/damage-response.js";
 import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import { whyNot } from "../features/integrity/repair-protocol.js";
 import { readGeneration } from "../features/maintenance/generation.js";
-import { claimOf, decodeClaim, encodeClaim, isConflict } from "../features/maintenance/origin-claim.js";
+import { claimOf, decodeClaim, encodeClaim, isConflict } from "./handshake/claim.js";
 import { buildVersion } from "../ports/build-version.js";
 import { findOrigin } from "../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";

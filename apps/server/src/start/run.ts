@@ -218,11 +218,11 @@ class Start {
         return cause ?? new Error(`the member does not start: ${reason}`);
       case "migration-stopped":
         return loadMigration(ports.files, ports); // It throws the reason.
-      case "log-outdated":
-        return new RecoverError({
-          code: "recover/log-lost",
-          reason: readOutdated(ports.files)?.reason || reason,
-        });
+      case "log-outdated": {
+        const outdated = readOutdated(ports.files);
+        const code = outdated?.isSecondStore === true ? "recover/second-store" : "recover/log-lost";
+        return new RecoverError({ code, reason: outdated?.reason || reason });
+      }
       case "database-without-log": {
         const applied = inspectDatabase(path).applied.index; // It throws for a file that is no usable database.
         return new RecoverError({ code: "recover/log-behind-database", applied, lastKept: 0 });

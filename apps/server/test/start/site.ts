@@ -35,6 +35,8 @@ export class Host {
   process: MemberProcess | undefined;
   /** The program of the next start. Default: Quorate. */
   binary: string | undefined;
+  /** The bootstrap flags of every start. Default: an --initial-cluster of all hosts. */
+  firstFlags: string[] | undefined;
 
   constructor(all: readonly Host[], clientPort: number, peerPort: number) {
     this.all = all;
@@ -52,9 +54,14 @@ export class Host {
     return `--join=${this.all.map(({ clientUrl }) => clientUrl)}`;
   }
 
-  get #identity(): string[] {
+  #identity(flags?: string[]): string[] {
     const cluster = `--initial-cluster=${this.all.map(({ name, peerUrl }) => `${name}=${peerUrl}`)}`;
-    return [`--name=${this.name}`, `--data-dir=${this.data}`, `--initial-advertise-peer-urls=${this.peerUrl}`, cluster];
+    return [
+      `--name=${this.name}`,
+      `--data-dir=${this.data}`,
+      `--initial-advertise-peer-urls=${this.peerUrl}`,
+      ...(flags ?? [cluster]),
+    ];
   }
 
   async start(...flags: string[]): Promise<MemberProcess> {
@@ -64,7 +71,7 @@ export class Host {
       binary: this.binary,
       clientPort,
       peerPort,
-      flags: [...this.#identity, ...flags],
+      flags: [...this.#identity(this.firstFlags), ...flags],
     });
     process.explain(/^/); // These tests assert what their faults lead to.
     onTestFinished(() => process.dispose());
@@ -116,7 +123,7 @@ export class Host {
   }
 
   async restoreInPlace(snapshot: string, ...flags: string[]): Promise<void> {
-    await runTool("quorateutl", "snapshot", "restore", snapshot, ...this.#identity, ...flags);
+    await runTool("quorateutl", "snapshot", "restore", snapshot, ...this.#identity(), ...flags);
   }
 
   /** Repeats the command while the cluster refuses it, as it does for some seconds after a change. */

@@ -44,6 +44,8 @@ export const stateFiles = {
   logOrigin: { place: "log", name: "owner.origin", describes: "member" },
   /** Tells apart clusters that were bootstrapped with the same settings. */
   generation: { place: "log", name: "owner.generation", describes: "member" },
+  /** The cluster was forced from this member, or restored from an empty snapshot, so old members may still call. */
+  recovered: { place: "log", name: "owner.recovered", describes: "member" },
   /** The data format in which the log rebuilds the database. */
   format: { place: "log", name: "owner.format", describes: "member" },
 } as const satisfies Record<string, StateFileRow>;

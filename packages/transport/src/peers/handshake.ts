@@ -88,10 +88,15 @@ export function admit(
   };
   const from = parseId(given.from);
   const refusal = from === undefined ? "malformed" : refusalOf(given, from, identity, isRemoved);
-  const isPeer = from !== undefined && refusal === undefined;
-  const conflict = isPeer ? origins?.refusal(from, metadata.get(name.origin)) : undefined;
-  if (isPeer && conflict === undefined) return { kind: "admitted", from };
-  const why = refusal ?? "origin";
+  const [to, claim] = [parseId(given.to), metadata.get(name.origin)];
+  let conflict: string | undefined;
+  if (from !== undefined && refusal === undefined) {
+    conflict = origins?.refusal(from, claim);
+    if (conflict === undefined) return { kind: "admitted", from };
+  } else if (from !== undefined && to !== undefined && refusal !== "malformed" && refusal !== "version") {
+    conflict = origins?.mismatch?.({ from, to, isSameCluster: refusal !== "cluster", claim });
+  }
+  const why = conflict === undefined && refusal !== undefined ? refusal : "origin";
   return {
     kind: "refused",
     refusal: why,

@@ -15,6 +15,7 @@ import {
   type PeerStatus,
   type Random,
   type SnapshotSource,
+  type Timer,
 } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { GrpcServices } from "../grpc/registry.js";
@@ -86,6 +87,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   private readonly options: PeerNetworkOptions;
   private readonly service: PeerService;
   private readonly links = new Map<MemberId, PeerLink>();
+  private readonly redials = new Map<MemberId, Timer>();
   private readonly senders = new Set<SnapshotSender>();
   private readonly turnEnd = new TurnEnd();
   private current: PeerReceiver | undefined;
@@ -230,6 +232,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.cancelSnapshots(undefined);
     for (const link of this.links.values()) link.close();
     this.links.clear();
+    for (const timer of this.redials.values()) timer.cancel();
     this.service.stop();
     return Promise.resolve();
   }
@@ -256,6 +259,14 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   disconnected(member: MemberId): void {
     if (this.links.get(member)?.isRefusing !== true || this.service.hasStreamFrom(member)) return;
     this.receiver()?.connectionRefused?.(member);
+    // Its host is up, so attempts are cheap. If it returns without its data, only a call can tell it so.
+    this.redials.get(member)?.cancel();
+    const redial = (): void => {
+      this.redials.delete(member);
+      const link = this.links.get(member);
+      if (link?.isRefusing === true) link.wake();
+    };
+    this.redials.set(member, this.clock.after(this.limits.reconnectMinMs, redial));
   }
 
   isRemoved(member: MemberId): boolean {

@@ -23,6 +23,13 @@ describe("a refused connection", () => {
     expect(new Set(refusals)).toEqual(new Set([b.id]));
   });
 
+  it("is tried again without a growing pause", async () => {
+    const { b, relay, refusals } = await startPair({ limits: { reconnectMinMs: 2, reconnectMaxMs: 3_600_000 } });
+    await Promise.all([relay.close(), b.stop()]);
+    await until(() => refusals.length >= 40);
+    expect(new Set(refusals)).toEqual(new Set([b.id]));
+  });
+
   it("is reported when a proxy accepts connections for a peer that is gone", async () => {
     const { b, refusals } = await startPair();
     await b.stop();

@@ -1,11 +1,10 @@
 import { MemberRemoveRequest, PutRequest, RangeRequest, RangeResponse, RepairRequest } from "@quorate/proto";
-import { type SimulatedMachine, SimulatedRandom } from "@quorate/testkit";
+import type { SimulatedMachine } from "@quorate/testkit";
 import { SimFailure } from "../sim-failure.js";
-import { Trace } from "../trace.js";
+import { beginCluster, type ClusterOptions } from "./beginnings.js";
 import { copyFiles, diskFaults, preciousValue } from "./disk-faults.js";
 import { GoClient } from "./go-client.js";
-import { stateDirectory } from "./host-disk.js";
-import { type Host, Hosts, type HostsOptions } from "./hosts.js";
+import type { Host, Hosts } from "./hosts.js";
 
 const laterFaults = ["lost-database-writes", "lost-writes", "unmounted-volume", "requested-repair"] as const;
 
@@ -13,7 +12,13 @@ export type Fault = keyof typeof diskFaults | (typeof laterFaults)[number];
 export const faults: readonly Fault[] = [...(Object.keys(diskFaults) as Fault[]), ...laterFaults];
 
 /** After these the member needs a new ID, and perhaps a snapshot. All others only need a database. */
-const logFaults: readonly Fault[] = ["empty-disk", "missing-log", "corrupt-log", "lost-writes", "unmounted-volume"];
+export const logFaults: readonly Fault[] = [
+  "empty-disk",
+  "missing-log",
+  "corrupt-log",
+  "lost-writes",
+  "unmounted-volume",
+];
 const precious = Buffer.from("precious");
 /** More than a database here, but less than the reserve that a copy must leave. */
 const nearlyFullBytes = 1_048_576;
@@ -37,8 +42,8 @@ export class Episodes implements AsyncDisposable {
     this.client = new GoClient(hosts);
   }
 
-  static async begin(options: HostsOptions): Promise<Episodes> {
-    const episodes = new Episodes(await Hosts.found(options));
+  static async begin(options: ClusterOptions): Promise<Episodes> {
+    const episodes = new Episodes(await beginCluster(options));
     await episodes.put(precious, Buffer.from(preciousValue));
     for (let at = 0; at < 30; at++) await episodes.put(Buffer.from(`key-${at}`), Buffer.from(`${at ** 7}`.repeat(30)));
     return episodes;
@@ -199,34 +204,4 @@ export class Episodes implements AsyncDisposable {
     if ("message" in end) return end.message;
     throw new SimFailure("a healthy member serves", `${path} at ${host.machine}: ${JSON.stringify(end)}`);
   }
-}
-
-/** Runs episodes that the seed draws. @returns the steps that the starts have taken. @throws SimFailure. */
-export async function runEpisodes(seed: number, count: number, trace = new Trace()): Promise<readonly unknown[]> {
-  const random = new SimulatedRandom(seed);
-  const cluster = {
-    members: random.chance(0.25) ? 5 : 3,
-    isLogWhole: random.chance(0.3),
-    isRestored: random.chance(0.5),
-  };
-  await using episodes = await Episodes.begin({ seed, trace, ...cluster });
-  const { all, world, lines } = episodes.hosts;
-  for (let done = 0; done < count; done++) {
-    const [host, fault] = [random.pick(all), random.pick(faults)];
-    // A fresh log knows only the initial members.
-    if (all.every(({ id, machine }) => id === machine) && random.chance(0.4)) {
-      world.note(`${host.machine} loses a log that decides an election`);
-      await episodes.loseDecidingLog(host, { startsFirst: random.chance(0.5) });
-      continue;
-    }
-    world.note(`${host.machine} gets the fault ${fault}`);
-    const powerLossAt = random.chance(0.6) ? random.integer(1, 50) : undefined;
-    const mayBeFull = !logFaults.includes(fault) && fault !== "requested-repair" && random.chance(0.4);
-    const nearlyFull = mayBeFull ? random.pick(all.filter((other) => other !== host)) : undefined;
-    await episodes.run({ host, fault, powerLossAt, nearlyFull });
-    if (world.cluster.machine(host.machine).disk.exists(`${stateDirectory}/db.suspect`)) {
-      throw new SimFailure("a repair ends", `${host.machine} still suspects its database after ${fault}`);
-    }
-  }
-  return lines.flatMap(({ fields }) => fields.step ?? []);
 }

@@ -72,7 +72,7 @@ export class GoClient {
   }
 
   async #call(method: string, request: Uint8Array, { isRepeatable }: { isRepeatable: boolean }): Promise<CallEnd> {
-    const { all } = this.#hosts;
+    const all = this.#hosts.all.filter(({ ownTruth }) => ownTruth === undefined);
     for (let attempt = 1; ; attempt++) {
       const host = all[this.#turn++ % all.length] as Host;
       const end = await this.#hosts.call(host, `/etcdserverpb.KV/${method}`, request, timeoutMs);

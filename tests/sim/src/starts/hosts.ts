@@ -8,6 +8,7 @@ import { SimFailure } from "../sim-failure.js";
 import { guarded, type MemberWitness, RestartForRepair, SimMember } from "../sim-member.js";
 import { type CallEnd, SimWorld } from "../sim-world.js";
 import { Trace } from "../trace.js";
+import type { Truth } from "../truth.js";
 import { Handshakes } from "./handshakes.js";
 import { HostDisk, stateDirectory } from "./host-disk.js";
 import { type Restore, restoresFor } from "./restored-volume.js";
@@ -28,6 +29,8 @@ export type Host = {
   restore?: Restore | undefined;
   /** Its log is lost, so it may end instead of voting. */
   mayRefuse?: boolean;
+  /** Present while it runs a store of its own, which the client of the cluster does not use. */
+  ownTruth?: Truth | undefined;
   history?: () => Awaited<ReturnType<Histories["ask"]>> | undefined;
   peerUrl: string;
   /** Whom it finds at its own peer URL. */
@@ -54,7 +57,7 @@ export type HostsOptions = Readonly<{
 const restartMs = 200;
 
 const isRefusal = (host: Host, error: unknown): boolean =>
-  host.mayRefuse === true && /log-lost|has seen this ID run/.test(String(error));
+  host.mayRefuse === true && /log-lost|second-store|has seen this ID run/.test(String(error));
 
 /** A cluster whose members start as the daemon does with `--join`, under a supervisor. */
 export class Hosts implements AsyncDisposable {
@@ -191,6 +194,7 @@ export class Hosts implements AsyncDisposable {
     }
     const witness: MemberWitness = {
       ...given,
+      truth: host.ownTruth ?? given.truth,
       removed: () => this.fail(new SimFailure("a host rejoins", `${host.machine} has ended as a removed member`)),
       turnedAway: (id) => {
         const removed = this.all.find((other) => other.id === id);

@@ -1,6 +1,6 @@
 import type { RunResult } from "../run-plan.js";
 import { Trace } from "../trace.js";
-import { runEpisodes } from "./episodes.js";
+import { runEpisodes } from "./random-episodes.js";
 
 /** The rule of a failure in this part of a run. It has no steps that could be shrunk. */
 export const volumeRule = "volume faults";

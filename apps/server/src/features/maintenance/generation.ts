@@ -2,7 +2,7 @@ import type { Logger, LogIndex } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { MemoryLog } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
-import { generationOf } from "./origin-claim.js";
+import { generationOf } from "../../start/handshake/claim.js";
 
 type Parts = Readonly<{ state: MemberState; log: MemoryLog; files: MemberFiles }>;
 

@@ -15,18 +15,17 @@ import {
   describeClaim,
   encodeClaim,
   generationOf,
-  hasLostLog,
-  isConflict,
   type OriginClaim,
   type PeerHistory,
-  predates,
-} from "./origin-claim.js";
+} from "../../start/handshake/claim.js";
+import { type Call, judgeCall } from "../../start/handshake/verdict.js";
+import { isSoleVoter } from "./sole-voter.js";
 
 /** The origin of this member's data as the start found it, and how it is stored. */
 export type OriginRecord = Readonly<{
   found: DataOrigin | undefined;
   /** Ends the member, which must not vote. */
-  logLost(reason: string): void;
+  abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
   /** With `isBlocking` the record is on disk when the call returns. */
   save(origin: DataOrigin, options: { isBlocking: boolean }): Promise<void>;
 }>;
@@ -58,14 +57,21 @@ const secondClusterAdvice =
   "written since. Stop all members, and start one of the right side once with --force-new-cluster. Then move the data " +
   "directories of all others away, and start them with --join.";
 
+const otherBranchAdvice =
+  "If it is left over from before a restore or --force-new-cluster, stop it, and move its data directory away before " +
+  "you add it again. If its side has the right data, stop this cluster instead.";
+
+/** Keeps a claim below 2 KiB. */
+const knownMax = 64;
+
 const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id }) => id.toString(16));
 
 /**
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
  * their ids and logs match. There are two checks.
  *
- * 1. Members state the origin of their data in the peer handshake. Those whose origins conflict
- *    exchange no messages.
+ * 1. Members state the origin of their data in the peer handshake. `start/handshake/verdict.ts`
+ *    decides what follows.
  * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
  *    its data with each peer once. It serves when a quorum has the same data, and raises the
  *    CORRUPT alarm for a peer that differs.
@@ -88,6 +94,7 @@ export class OriginCheck implements OriginJudge {
   readonly #unalarmed = new Set<MemberId>();
   readonly #bootstrap: Generation;
   readonly #opened: Readonly<{ index: number; commit: number; atMs: number }>;
+  readonly #past: Readonly<{ isRecovered: boolean; isFromEtcd: boolean }>;
   #origin: DataOrigin | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -98,6 +105,10 @@ export class OriginCheck implements OriginJudge {
     this.#ports = ports;
     this.#bootstrap = new Generation(parts, ports.logger);
     this.#opened = { index: parts.log.lastIndex, commit: parts.raft.status().commit, atMs: ports.clock.monotonicMs() };
+    this.#past = {
+      isRecovered: parts.files.has("recovered"),
+      isFromEtcd: parts.files.has("migration") || claimOf(parts.origin.found).kind === "imported",
+    };
     // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
     this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
   }
@@ -112,7 +123,7 @@ export class OriginCheck implements OriginJudge {
       cluster: state.cluster.toString(16),
       claim: this.#own(),
       members: idsOf(state.membership.list()),
-      removed: [...state.mvcc.bucket("members_removed").keys()],
+      removed: this.#removed(),
       lastIndex: log.lastIndex,
       openedIndex: this.#opened.index,
       uptimeMs: this.#ports.clock.monotonicMs() - this.#opened.atMs,
@@ -121,7 +132,7 @@ export class OriginCheck implements OriginJudge {
 
   refusal(from: MemberId, text: string | undefined): string | undefined {
     const [own, theirs] = [this.#own(), decodeClaim(text)];
-    const objection = theirs && this.#objection(from, own, theirs);
+    const objection = this.#objection(own, { from, to: this.#parts.state.member, isSameCluster: true, claim: theirs });
     if (objection !== undefined) return objection;
     const isKnown = theirs?.started?.includes(this.#parts.state.member.toString(16)) === true;
     const hasRun = own.started?.includes(this.#parts.state.member.toString(16)) === true;
@@ -136,6 +147,9 @@ export class OriginCheck implements OriginJudge {
     }
     return undefined;
   }
+
+  readonly mismatch: NonNullable<OriginJudge["mismatch"]> = (call) =>
+    this.#objection(this.#own(), { ...call, claim: decodeClaim(call.claim) });
 
   /**
    * Resolves when this member's data may be served, and rejects when it never may.
@@ -156,27 +170,45 @@ export class OriginCheck implements OriginJudge {
     this.#timer?.cancel();
   }
 
-  /** Both sides judge alike, because messages travel in both directions of a connection that either has opened. */
-  #objection(from: MemberId, own: OriginClaim, theirs: OriginClaim): string | undefined {
-    const { member } = this.#parts.state;
-    const predating = [predates(member, own, from, theirs), predates(from, theirs, member, own)];
-    if (isConflict(own, theirs) || predating.includes("yes")) {
-      const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
-      const how = isSecond
-        ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
-        : describeClaim(theirs);
-      const [other, advice] = [
-        `member ${this.#nameOf(from)} ${how}`,
-        isSecond ? secondClusterAdvice : differentDataAdvice,
-      ];
-      this.#differs(from, other, advice);
-      return `${this.#explain([other])}. ${advice}`;
+  /** Carries out the verdict. @returns why the caller's origin is refused. */
+  #objection(own: OriginClaim, call: Call): string | undefined {
+    const { state, log, origin } = this.#parts;
+    const members = idsOf(state.membership.known());
+    // A forced start has expelled members before it applies their removal.
+    const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
+    const callee = { ...this.#past, id: state.member, claim: own, members, removed };
+    const caller = `member ${this.#nameOf(call.from as MemberId)}`;
+    switch (judgeCall({ ...callee, isSoleVoter: isSoleVoter(state, log) }, call)) {
+      case "admit":
+      case "refuse-ids":
+        return undefined;
+      case "refuse-data": {
+        const theirs = call.claim as OriginClaim;
+        const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
+        const how = isSecond
+          ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
+          : describeClaim(theirs);
+        const advice = isSecond ? secondClusterAdvice : differentDataAdvice;
+        this.#differs(call.from as MemberId, `${caller} ${how}`, advice);
+        return `${this.#explain([`${caller} ${how}`])}. ${advice}`;
+      }
+      case "refuse-branch":
+        return `${caller} has this cluster's ID, but was never added to it. ${otherBranchAdvice}`;
+      case "refuse-for-now":
+        return "the origins are compared once both members have applied their logs";
+      case "refuse-lost-log":
+        return `${caller} has run before, but its log is new`;
+      case "stop-lost-log":
+        origin.abandon("recover/log-lost", `${caller} has seen this member run, but its log is new`);
+        return `${this.#name} has lost its log`;
+      case "stop-second-store":
+        origin.abandon("recover/second-store", `${caller} counts on this member, whose log has no record of it`);
+        return `${this.#name} has lost its log`;
     }
-    if (predating.includes("unknown")) return "the origins are compared once both members have applied their logs";
-    if (hasLostLog(from, theirs, own)) return `member ${this.#nameOf(from)} has run before, but its log is new`;
-    if (!hasLostLog(member, own, theirs)) return undefined;
-    this.#parts.origin.logLost(`member ${this.#nameOf(from)} has seen this member run, but its log is new`);
-    return `${this.#name} has lost its log`;
+  }
+
+  #removed(): string[] {
+    return [...this.#parts.state.mvcc.bucket("members_removed").keys()];
   }
 
   #own(): OriginClaim {
@@ -191,7 +223,9 @@ export class OriginCheck implements OriginJudge {
     const unstarted = applied.index >= this.#opened.commit ? listed.filter((id) => !started.includes(id)) : undefined;
     const isEmpty = this.#origin === undefined && applied.index === 0 && log.at(1 as LogIndex) === undefined;
     const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();
-    return { ...(isEmpty ? { kind: "empty" } : claimOf(this.#origin, generation)), isFresh, started, unstarted };
+    const ever = [...idsOf(members), ...this.#removed()];
+    const known = ever.length <= knownMax ? ever : undefined;
+    return { ...(isEmpty ? { kind: "empty" } : claimOf(this.#origin, generation)), isFresh, started, unstarted, known };
   }
 
   /** A joining member gets its data from the members that call it, and with it their origin. */

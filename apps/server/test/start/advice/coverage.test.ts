@@ -25,6 +25,7 @@ const rows = [
 /** Parts of the sentences that have no row, by the reason. */
 const withoutRow: Readonly<Record<string, readonly string[]>> = {
   "identity.test.ts or real-remedies.ts follows it": ["when a quorum is reachable", "To join the cluster again"],
+  "beginnings.test.ts follows it": ["If the new cluster is intended"],
   "it reports progress, or warns a member that goes on": [
     "Recovering from snapshot",
     "Converting etcd's",
@@ -78,6 +79,7 @@ it("has a row for each fault that has an explanation", () => {
   const codes = lines.flatMap((line) => /^ {2}"(\w+\/[\w-]+)": \(/.exec(line)?.[1] ?? []);
   // Their advice is that of another fault, or is listed above.
   expect(codes.filter((code) => !rows.some(({ error }) => error === code))).toEqual([
+    "recover/second-store",
     "wal/newer-version",
     "wal/removed",
     "wal/lock-aborted",

@@ -18,6 +18,8 @@ export type OriginClaim = Readonly<{
   started?: readonly string[] | undefined;
   /** The members that it lists and has not seen run. Absent while it replays its log. */
   unstarted?: readonly string[] | undefined;
+  /** Its current and removed members. Absent up to version 0.4.0, and if there are too many for a header. */
+  known?: readonly string[] | undefined;
   /** Its log has no entry of a leader. Absent up to version 0.3.0. */
   isFresh?: boolean | undefined;
 }>;
@@ -77,6 +79,7 @@ export function decodeClaim(text: string | undefined): OriginClaim | undefined {
     isFresh: typeof read.isFresh === "boolean" ? read.isFresh : undefined,
     started: idsOf(read.started),
     unstarted: idsOf(read.unstarted),
+    known: idsOf(read.known),
   };
   if (read.kind !== "restored") return { kind: read.kind, ...flags };
   const { digest, revision } = read.snapshot ?? {};

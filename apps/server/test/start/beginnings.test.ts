@@ -1,0 +1,212 @@
+// The identity of real members, by how their cluster came to be. Each member keeps the flags that it first had.
+import { join } from "node:path";
+import { until } from "@quorate/tests-harness";
+import { describe, expect, it } from "vitest";
+import { scratchDirectory } from "../process/scratch.js";
+import { follow } from "./advice/follow.js";
+import {
+  etcdBinary,
+  expectHealthy,
+  type Host,
+  type Hosts,
+  hasEtcd,
+  launchHosts,
+  prepareHosts,
+  restoreAll,
+  startAll,
+  stopAll,
+} from "./site.js";
+
+const quick = "--strict-reconfig-check=false";
+const clusterOf = (hosts: readonly Host[]) =>
+  `--initial-cluster=${hosts.map(({ name, peerUrl }) => `${name}=${peerUrl}`)}`;
+
+async function launchFirst(binary?: string): Promise<Hosts> {
+  const hosts = await prepareHosts(3);
+  for (const host of hosts) host.binary = binary;
+  hosts[0].firstFlags = [quick, clusterOf([hosts[0]])];
+  await startAll([hosts[0]]);
+  await hosts[0].put("red");
+  return hosts;
+}
+
+/** As kubeadm does. */
+async function grow(hosts: Hosts, size = 3): Promise<Hosts> {
+  for (const [at, host] of hosts.slice(1, size).entries()) {
+    host.remove();
+    await hosts[0].ctl("member", "add", host.name, `--peer-urls=${host.peerUrl}`);
+    host.firstFlags = [quick, clusterOf(hosts.slice(0, at + 2)), "--initial-cluster-state=existing"];
+    await startAll([host]);
+  }
+  return hosts;
+}
+
+const grown = async (binary?: string) => grow(await launchFirst(binary));
+
+async function swap(host: Host): Promise<void> {
+  host.binary = undefined;
+  host.firstFlags?.push("--migrate-from-etcd");
+  await startAll([host]);
+}
+
+const beginnings: Record<string, () => Promise<Hosts>> = {
+  grown,
+  async joined() {
+    const hosts = await launchFirst();
+    for (const host of hosts.slice(1)) host.firstFlags = [quick, host.joinFlag];
+    await startAll(hosts.slice(1));
+    return hosts;
+  },
+  async restored() {
+    const hosts = await grown();
+    await restoreAll(hosts);
+    return hosts;
+  },
+  async forced() {
+    const hosts = await grown();
+    await stopAll(hosts);
+    await startAll([hosts[0]], "--force-new-cluster");
+    return grow(hosts);
+  },
+  async "grown, with the first member replaced"() {
+    const hosts = await grown();
+    await hosts[0].stop();
+    hosts[0].remove();
+    await startAll([hosts[0]], hosts[0].joinFlag);
+    return hosts;
+  },
+  async "migrating from etcd"() {
+    const hosts = await grown(etcdBinary);
+    await swap(hosts[0]);
+    return hosts;
+  },
+  async "migrated from etcd"() {
+    const hosts = await grown(etcdBinary);
+    for (const host of hosts) await swap(host);
+    await hosts[0].ctl("migration", "finish");
+    return hosts;
+  },
+};
+
+describe("an emptied first member", () => {
+  it.for(Object.entries(beginnings))(
+    "stops and keeps its writes in a cluster that is %s",
+    async ([name, begin], { skip }) => {
+      skip(name.includes("etcd") && !hasEtcd(), "needs etcd");
+      const hosts = await begin();
+      const [first, ...others] = hosts;
+      await stopAll(hosts);
+      const mount = first.copy();
+      first.remove();
+      await startAll([first]);
+      await first.put("of the second store");
+      await startAll([first]);
+      await startAll(others);
+      const { error, advice } = await first.failure();
+      expect(error).toMatch(/^recover\/second-store .* has run as a cluster of its own/);
+      expect(await first.refusal()).toMatchObject({ error, advice });
+
+      expect(advice).toContain("If the new cluster is intended, start this member once with --force-new-cluster");
+      await startAll([first], "--force-new-cluster");
+      await expectHealthy([first], "of the second store");
+      await first.stop();
+      mount();
+      await first.start();
+      await expectHealthy(hosts);
+    },
+  );
+
+  it("never opens its client port beside a running majority, if other machines can call it", async () => {
+    const hosts = await prepareHosts(3);
+    const [first] = hosts;
+    // The member does not take this spelling for a loopback address.
+    Object.assign(first, { peerUrl: first.peerUrl.replace("127.0.0.1", "[::ffff:7f00:1]") });
+    first.firstFlags = [quick, clusterOf([first])];
+    await startAll([first]);
+    expect(first.process?.log).toContain("waiting for calls from an existing cluster");
+    await first.put("red");
+    await grow(hosts);
+    await first.stop();
+    first.remove();
+    const { advice } = await first.refusal();
+    expect(first.process?.log).not.toContain("serving client traffic");
+    (first.all as Host[]).reverse(); // The operator uses the first host of this list.
+    await follow(advice, "have a quorum", first);
+    await expectHealthy(hosts.toReversed());
+  });
+
+  it.each(["bootstrapped together", "discovered"])("never serves in a cluster that is %s", async (name) => {
+    const hosts = await prepareHosts(3);
+    const [first, ...others] = hosts;
+    if (name === "discovered") {
+      const [registry] = await launchHosts(1);
+      await registry.ctl("put", "/_etcd/registry/token/_config/size", "3");
+      const flags = ["--initial-cluster=", "--discovery-token=token", `--discovery-endpoints=${registry.clientUrl}`];
+      for (const host of hosts) host.firstFlags = flags;
+    }
+    await startAll(hosts);
+    await first.put("red");
+    await expectHealthy(hosts);
+    await stopAll(hosts);
+    first.remove();
+    await first.start();
+    await startAll(others);
+    expect((await first.failure()).error).toMatch(/recover\/log-lost|already been bootstrapped/);
+    expect(first.process?.log).not.toContain("ready to serve client requests");
+  });
+});
+
+describe("members that are left over", () => {
+  const untilRefused = ({ process }: Host) => until("a refusal", () => process?.log.includes("was never added to it"));
+
+  it("do not stop a cluster that was forced from a copy that never knew them, even after it has grown", async () => {
+    const hosts = await launchFirst();
+    const [first, second, third] = hosts;
+    await first.stop();
+    const rollBack = first.copy();
+    await startAll([first]);
+    await grow(hosts);
+    await first.stop();
+    await second.put("left over");
+    rollBack();
+    expect((await first.refusal()).error).toContain("recover/second-store");
+    await startAll([first], "--force-new-cluster");
+    await untilRefused(first);
+    await second.stop();
+    await grow(hosts, 2);
+    await startAll([first]);
+    await third.start();
+    await untilRefused(first);
+    await expectHealthy([first, second]);
+  });
+
+  it.each(["keys", "no keys"])("do not stop a member that was restored alone from a snapshot with %s", async (kind) => {
+    const [first] = await grown();
+    const [empty] = await prepareHosts(1);
+    if (kind === "no keys") await startAll([empty]);
+    const snapshot = join(scratchDirectory(), "snapshot");
+    await (kind === "keys" ? first : empty).ctl("snapshot", "save", snapshot);
+    await first.stop();
+    await first.restore(snapshot, clusterOf([first]));
+    for (const colour of ["restored", "restarted"]) {
+      await startAll([first]);
+      await untilRefused(first);
+      await first.put(colour);
+      await expectHealthy([first], colour);
+    }
+  });
+
+  it("do not tell a restored member that it was removed", async () => {
+    const [first, second, third] = await launchHosts(3, undefined, quick);
+    const snapshot = join(scratchDirectory(), "snapshot");
+    await third.ctl("snapshot", "save", snapshot);
+    await first.stop();
+    await third.ctl("member", "remove", await third.idOf(first));
+    await second.stop();
+    for (const host of [first, second]) await host.restore(snapshot);
+    await startAll([first, second]);
+    await first.process?.waitForLog("ignored by remote peer because its data differs");
+    await first.put("restored");
+    expect(await second.ctl("get", "colour")).toContain("restored");
+  });
+});

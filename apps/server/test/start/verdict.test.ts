@@ -1,0 +1,115 @@
+// Invariants of the handshake, over all pairs of states in a few histories.
+import { expect, it } from "vitest";
+import { decodeClaim, encodeClaim, type OriginClaim } from "../../src/start/handshake/claim.js";
+import { type Call, type Callee, judgeCall } from "../../src/start/handshake/verdict.js";
+
+type Beginning = Partial<OriginClaim> & Partial<Pick<Callee, "isRecovered" | "isFromEtcd">>;
+const snapshot = { digest: "d", revision: 7 };
+const beginnings: Record<string, Beginning> = {
+  bootstrapped: { generation: "a" },
+  "bootstrapped before generations": {},
+  restored: { kind: "restored", snapshot, generation: "a" },
+  forced: { generation: "a", isRecovered: true },
+  migrated: { isFromEtcd: true },
+  imported: { kind: "imported", isFromEtcd: true },
+};
+
+/** Each member at each step of a history. A step lists the members, one digit each. */
+function statesOf({ isRecovered = false, isFromEtcd = false, ...origin }: Beginning, ...steps: string[]): Callee[] {
+  return steps.flatMap((step, at) => {
+    const [members, known] = [[...step], [...new Set(steps.slice(0, at + 1).join(""))]];
+    const removed = known.filter((id) => !members.includes(id));
+    const claim = { kind: "log", isFresh: false, started: members, unstarted: [], known, ...origin } as const;
+    // A sole voter has the next addition in its log.
+    const isSoleVoter = members.length === 1 && at === steps.length - 1;
+    return members.map((id) => ({ id: BigInt(id), claim, members, removed, isSoleVoter, isRecovered, isFromEtcd }));
+  });
+}
+
+/** The verdicts on all calls, of this release and of 0.4.0. */
+function verdicts(callees: Callee[], callers: Callee[], changes: Partial<Call> = {}, hasOld = true): string[] {
+  const all = callees.flatMap((own) =>
+    callers
+      .filter(({ id }) => id !== own.id)
+      .flatMap(({ id: from, claim }) =>
+        [claim, ...(hasOld ? [{ ...claim, known: undefined }] : [])].map((stated) =>
+          judgeCall(own, {
+            from,
+            to: own.id,
+            isSameCluster: true,
+            claim: decodeClaim(encodeClaim(stated)),
+            ...changes,
+          }),
+        ),
+      ),
+  );
+  return [...new Set(all)].sort();
+}
+
+const growth = ["1", "12", "123", "13", "134", "14", "145"];
+const everyone = Object.values(beginnings).flatMap((beginning) => statesOf(beginning, ...growth));
+const emptied = [{ generation: "b" }, { isFresh: true, started: [] }].flatMap((one) => statesOf(one, "1"));
+
+it.each(Object.entries(beginnings))(
+  "admits all current members of a %s cluster, however far one lags",
+  (_, beginning) => {
+    const states = statesOf(beginning, ...growth, "45", "5");
+    for (const own of states.slice(0, -1)) {
+      expect(
+        verdicts(
+          [own],
+          states.filter(({ id }) => !own.removed.includes(`${id}`)),
+        ),
+      ).toEqual(["admit"]);
+    }
+    expect(verdicts(states.slice(-1), states)).toEqual(["refuse-ids"]);
+  },
+);
+
+it("stops an emptied first member at any call of its cluster", () => {
+  for (const changes of [{}, { to: 9n }, { claim: undefined }]) {
+    expect(verdicts(emptied, everyone, changes)).toEqual(["stop-second-store"]);
+  }
+});
+
+it("stops a first member that was rolled back to when it was alone", () => {
+  for (const beginning of [beginnings.bootstrapped, beginnings.restored] as Beginning[]) {
+    expect(verdicts(statesOf(beginning, "1"), statesOf(beginning, ...growth))).toEqual(["stop-second-store"]);
+  }
+});
+
+it("is never stopped by another cluster, or by a member that has never run", () => {
+  expect(verdicts([...emptied, ...everyone], everyone, { isSameCluster: false, to: 9n })).toEqual(["refuse-ids"]);
+  expect(verdicts(emptied, statesOf({}, "123"), { isSameCluster: false })).toEqual(["refuse-ids"]);
+  expect(verdicts(emptied, statesOf({ isFresh: true, started: [] }, "12"))).toEqual(["refuse-branch"]);
+});
+
+it("neither admits leftovers to a recovered cluster, nor lets them stop it", () => {
+  const restores = [{ generation: "b" }, { isFresh: true }].map(
+    (one) => ({ ...one, kind: "restored", snapshot }) as const,
+  );
+  for (const beginning of [
+    ...restores,
+    { generation: "a", isRecovered: true },
+    { isRecovered: true, isFromEtcd: true },
+  ]) {
+    expect(verdicts(statesOf(beginning, "1"), everyone)).toEqual(["refuse-branch"]);
+    expect(
+      verdicts(
+        statesOf(beginning, "178"),
+        everyone.filter(({ id }) => id !== 1n),
+        {},
+        false,
+      ),
+    ).toEqual(["refuse-branch"]);
+  }
+});
+
+it("recognizes a cluster that an earlier release has forced by its removals", () => {
+  expect(verdicts(statesOf({}, "12", "1").slice(-1), statesOf({}, "123"))).toEqual(["refuse-branch", "refuse-ids"]);
+});
+
+it("keeps a new log from voting, whichever side calls", () => {
+  const [fresh, running] = [statesOf({ isFresh: true, started: [] }, "123"), statesOf({ generation: "a" }, "123")];
+  expect([verdicts(fresh, running), verdicts(running, fresh)]).toEqual([["stop-lost-log"], ["refuse-lost-log"]]);
+});

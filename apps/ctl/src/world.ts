@@ -82,6 +82,12 @@ export interface World {
   ): Promise<HttpPage | undefined>;
   /** The certificates that the server at a URL presents. They are not verified. @throws Error if the handshake fails. */
   fetchCertificates(url: string, tls: TlsSettings | undefined, timeoutMs: number): Promise<readonly X509Certificate[]>;
+  /** Sends bytes on a new connection. @returns the first bytes of the response. Both are in ISO 8859-1. */
+  exchangeBytes?(
+    url: string,
+    tls: TlsSettings | undefined,
+    request: Readonly<{ protocol: "h2" | "http/1.1"; text: string; timeoutMs: number }>,
+  ): Promise<string>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
   /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */

@@ -17,6 +17,7 @@ import type { Readiness } from "./front/health-service.js";
 import { etcdRefusalLog } from "./http/etcd-refusal.js";
 import { viewMember } from "./http/show-member.js";
 import { checkPeerName } from "./listen/check-certificates.js";
+import { checkGeneratedCertificate } from "./listen/generated-peer-certificate.js";
 import { peerTlsOf } from "./listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
 import type { Member } from "./member/member.js";
@@ -43,7 +44,7 @@ import type { LoadWatch } from "./process/load-tuning.js";
 import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile, followLoad, guardMemory } from "./process/member-memory.js";
 import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
-import type { Prepared } from "./start/prepare-start.js";
+import { hasLog, type Prepared } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
 import { watchForEtcd } from "./start/cluster/watch-for-etcd.js";
 import type { PeerRepair } from "./start/peer-repair.js";
@@ -149,7 +150,7 @@ class ServingMember implements RunningMember {
       config.backup &&
       (await import("./features/backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
-    const failure = checkBlockFile(config);
+    const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;
     this.#cpuLimit = watchCpuLimit(this.#ports.clock);
     const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
@@ -198,6 +199,17 @@ class ServingMember implements RunningMember {
       .catch(this.#context.crash);
     this.#awaitQuorum(member);
     return undefined;
+  }
+
+  /** A member that its peers could not call is refused before it converts etcd's files or joins a cluster. */
+  async #checkNewPeer(): Promise<StartFailure | undefined> {
+    const { config } = this.#context;
+    const { isNewCluster, join, forcesNewCluster } = config.bootstrap;
+    if (forcesNewCluster) return undefined;
+    const isJoining = (!isNewCluster || join !== undefined) && !hasLog(this.#directories.log);
+    if (config.migrateFromEtcd && (isJoining || this.#host.etcd.find() === "member"))
+      return this.#listeners.checkMigration();
+    return isJoining ? checkGeneratedCertificate(config) : undefined;
   }
 
   /** A port in use is reported at once, whereas a directory in use is waited for. */
@@ -352,7 +364,8 @@ class ServingMember implements RunningMember {
     const { config } = this.#context;
     const peerUrls = membership.get(id)?.peerURLs ?? config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     const hasPeers = membership.known().some((one) => one.id !== id);
-    return checkPeerName(config, { peerUrls, hasPeers }, this.#context);
+    const failure = hasPeers ? checkGeneratedCertificate(config) : undefined;
+    return failure ?? checkPeerName(config, { peerUrls, hasPeers }, this.#context);
   }
 
   /** The settings do not move a member: the others go on dialing the URLs in the member list. */

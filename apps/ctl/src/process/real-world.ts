@@ -10,6 +10,7 @@ import { runProgram } from "./child.js";
 import { continueOffline } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
+import { exchangeBytes } from "./exchange-bytes.js";
 import { fetchCertificates } from "./fetch-certificates.js";
 import { fetchPage } from "./fetch-page.js";
 import { standardInput } from "./standard-input.js";
@@ -56,6 +57,7 @@ export function realWorld(programName: string): World {
     openTransport: (endpoint: Endpoint, options: TransportOptions): Transport => openHttp2Transport(endpoint, options),
     fetchPage,
     fetchCertificates,
+    exchangeBytes,
     runProgram,
     runOffline: async (argv) => continueOffline(programName, argv),
     onInterrupt(run) {

@@ -90,7 +90,7 @@ function whyLegacyName(settings: TlsSettings | undefined, urls: readonly string[
 }
 
 /** The settings' own checks have reported files that are needed and cannot be read. */
-function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
+export function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
   try {
     return name ? certificatesIn(readTlsFiles({ authorities: { name, bytes: readFileSync(name) } }).ca ?? "") : [];
   } catch {

@@ -1,4 +1,4 @@
-import type { Clock, MemberId, Random } from "@quorate/common";
+import { type Clock, type MemberId, type Random, silentMeter } from "@quorate/common";
 import { createMeter } from "@quorate/telemetry";
 import {
   type GrpcPeerNetwork,
@@ -89,6 +89,13 @@ export class MemberListeners {
   async open(): Promise<void> {
     const failure = (await this.#makeCertificates()) ?? (await this.#listen());
     if (failure !== undefined) throw new FailedStart(failure);
+  }
+
+  /** Tests the peer port of a member that is about to take part in a migration. Call it before `open`. */
+  async checkMigration(): Promise<StartFailure | undefined> {
+    const { config, logger } = this.#context;
+    const { checkMigration } = await import("../start/check-migration.js");
+    return (await this.#makeCertificates()) ?? checkMigration(config, { ...this.#ports, logger, meter: silentMeter });
   }
 
   /** Lends the ports to a repair, and opens them again afterwards. @throws FailedStart. */

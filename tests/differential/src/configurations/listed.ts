@@ -53,7 +53,7 @@ export const rules: readonly Rule[] = [
     when: ({ peerTls }) => peerTls === "auto-with-cert-auth",
     name: /^(cluster|peer port: certificate)/,
     etcd: /^(forms|end: HTTP 200)/,
-    quorate: /^(the members refuse each other|end: closed)$/,
+    quorate: /^(the settings are refused|end: closed)$/,
   },
   {
     listedAs: "`--grpc-keepalive-min-time=0`",

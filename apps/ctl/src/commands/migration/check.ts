@@ -5,6 +5,7 @@ import { harmless } from "../../output/terminal-text.js";
 import { certificateFindings } from "./certificate-findings.js";
 import { clusterFindings, findAuthentication } from "./cluster-findings.js";
 import type { Finding } from "./finding.js";
+import { peerFindings } from "./peer-findings.js";
 import { releaseFindings } from "./release-findings.js";
 import { clusterVersionOf, connectWithoutArguments, surveyCluster } from "./survey.js";
 
@@ -12,7 +13,7 @@ export const migrationCheck = defineCommand({
   name: "check",
   short: "Checks whether Quorate can safely join an etcd cluster",
   long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, hashes, v2 keys, alarms, quota,
-authentication, certificates, and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
+authentication, certificates, peer URLs, and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
 
 One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.`,
   async run(context) {
@@ -25,6 +26,7 @@ One endpoint is enough if the members' advertised client URLs are reachable. Wit
       ...ofReleases.filter(({ check }) => check === "versions"),
       ...(await clusterFindings(survey, authentication)),
       ...(await certificateFindings(survey)),
+      ...(await peerFindings(survey)),
       ...ofReleases.filter(({ check }) => check !== "versions"),
     ];
     const isSafe = findings.every(({ result }) => result !== "unsafe");

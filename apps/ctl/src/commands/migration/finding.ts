@@ -9,6 +9,7 @@ export type Finding = Readonly<{
     | "quota"
     | "authentication"
     | "certificates"
+    | "peers"
     | "behaviour";
   result: "ok" | "note" | "warning" | "unsafe";
   message: string;

@@ -25,6 +25,8 @@ export type Survey = Readonly<{
   fetch(member: Reached, path: string, timeoutMs?: number): Promise<HttpPage | undefined>;
   /** The certificates that are presented at a URL. @throws Error if the handshake fails. */
   certificatesAt(url: string): Promise<readonly X509Certificate[]>;
+  /** The first bytes with which a URL responds to these; empty without a response. */
+  exchange(url: string, protocol: "h2" | "http/1.1", text: string): Promise<string>;
 }>;
 
 /** Connects for a command that has no arguments. */
@@ -63,7 +65,9 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
   const fetch: Survey["fetch"] = ({ endpoint }, path, limitMs) => world.fetchPage(endpoint, tls, path, limitMs);
   const page: Survey["page"] = async (member, path) => (await fetch(member, path))?.body;
   const certificatesAt: Survey["certificatesAt"] = (url) => world.fetchCertificates(url, tls, timeoutMs);
-  return { session, timeoutMs, reached, unreached, page, fetch, certificatesAt };
+  const exchange: Survey["exchange"] = async (url, protocol, text) =>
+    (await world.exchangeBytes?.(url, tls, { protocol, text, timeoutMs }).catch(() => "")) ?? "";
+  return { session, timeoutMs, reached, unreached, page, fetch, certificatesAt, exchange };
 }
 
 /** Whether this is how etcd responds to a request of Quorate's own. */

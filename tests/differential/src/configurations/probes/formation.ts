@@ -8,6 +8,7 @@ import type { Subject } from "../subject.js";
 
 /** So many certificate errors in the members' logs mean that they refuse each other. */
 const refusalsMin = 2;
+const refusedSettings = "--peer-auto-tls cannot be combined";
 
 /** The last probe of each program. If many clusters start at once, their handshakes time out and are repeated without end. */
 const queues = new Map<string | undefined, Promise<void>>();
@@ -36,6 +37,9 @@ async function formCluster(subject: Subject, program: MemberOptions): Promise<vo
 
   const outcome = async (): Promise<string | undefined> => {
     const log = cluster.members.map((member) => member.log).join("");
+    const ended = cluster.members.filter((member) => !member.isRunning && member.log.includes(refusedSettings));
+    for (const member of ended) member.explain(new RegExp(`${refusedSettings}|exited by itself: status 1$`));
+    if (log.includes(refusedSettings)) return ended.length === 2 ? "the settings are refused" : undefined;
     const refusals = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
     if (refusals.length >= refusalsMin) return "the members refuse each other";
     if (!log.includes("published local member")) return undefined;

@@ -1,0 +1,68 @@
+import type { Finding } from "./finding.js";
+import { nameOf, type Reached, type Survey } from "./survey.js";
+
+/** Go's server has a response of its own to this request, which no proxy forwards. */
+const withoutHost = "GET /version HTTP/1.1\r\n\r\n";
+const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+const settingsFrame = "\x04";
+const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file|cert-allowed-cn))(?:$|=(?!(?:false|f|0|)$))/i;
+
+const finding = (result: Finding["result"], message: string): Finding => ({ check: "peers", result, message });
+
+/** Whether Quorate members could reach each other at the peer URLs, with etcd's settings. */
+export async function peerFindings(survey: Survey): Promise<Finding[]> {
+  if (survey.reached.length + survey.unreached.length < 2) return [];
+  const checks = survey.reached.flatMap((one) => [
+    ...one.member.peerURLs.map((url) => pathFinding(survey, one, url)),
+    generatedCertificateFinding(survey, one),
+  ]);
+  const findings = (await Promise.all(checks)).filter((one) => one !== undefined);
+  return findings.length > 0 ? findings : [finding("ok", "No HTTP proxy was found in front of the members.")];
+}
+
+async function pathFinding(survey: Survey, one: Reached, url: string): Promise<Finding | undefined> {
+  const [http1, http2] = await Promise.all([
+    survey.exchange(url, "http/1.1", withoutHost),
+    survey.exchange(url, "h2", http2Preface),
+  ]);
+  const place = `The peer URL ${url} of ${nameOf(one)}`;
+  const hasHttp2 = http2[3] === settingsFrame;
+  if (one.runs === "quorate" && hasHttp2) return undefined;
+  if (!http1.startsWith("HTTP/")) {
+    return finding(
+      "note",
+      `${place} does not respond to this client. The member tests it before it converts its data.`,
+    );
+  }
+  // Depending on its release, etcd accepts the preface, closes the connection, or responds with 400.
+  const isEtcd = http1.includes("missing required Host header") && !/^HTTP\/1\.\d (?!400)/.test(http2);
+  if (one.runs === "etcd" && isEtcd) return undefined;
+  return finding(
+    hasHttp2 ? "warning" : "unsafe",
+    `${place} leads through an HTTP proxy, and Quorate members need HTTP/2 streams from end to end. Make the proxy forward TCP, or use direct peer URLs.`,
+  );
+}
+
+async function generatedCertificateFinding(survey: Survey, one: Reached): Promise<Finding | undefined> {
+  const { peerURLs } = one.member;
+  const [url] = peerURLs;
+  if (one.runs !== "etcd" || url === undefined || !peerURLs.every((each) => /^(?:https|unixs):/i.test(each)))
+    return undefined;
+  // The check of the certificates reports a failure.
+  const [certificate] = await survey.certificatesAt(url).catch(() => []);
+  if (certificate?.subject !== "O=etcd" || certificate.issuer !== "O=etcd") return undefined;
+  const line = /^"cmdline": (.*)$/m.exec((await survey.page(one, "/debug/vars")) ?? "")?.[1] ?? "";
+  const words = [...line.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, word = ""]) => word);
+  const flags = words.flatMap((word) => verifyingFlag.exec(word)?.[1] ?? []).map((name) => `--${name}`);
+  const uses = `${nameOf(one)} uses --peer-auto-tls`;
+  if (flags.length > 0) {
+    return finding(
+      "unsafe",
+      `${uses}, so etcd ignores ${flags.join(" and ")}. Quorate refuses that combination. Keep only --peer-auto-tls, or issue peer certificates.`,
+    );
+  }
+  return finding(
+    words.some((word) => word.includes("-peer-auto-tls")) ? "note" : "warning",
+    `${uses}. Quorate refuses to start if its environment or configuration file also sets --peer-client-cert-auth, --peer-trusted-ca-file or --peer-cert-allowed-cn.`,
+  );
+}

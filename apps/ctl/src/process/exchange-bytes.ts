@@ -1,0 +1,24 @@
+import { addAbortSignal } from "node:stream";
+import { parseEndpoint } from "@quorate/client";
+import { openSocket } from "@quorate/transport";
+import { memberTarget } from "../connection/member-target.js";
+import type { World } from "../world.js";
+
+/** Only the form of the response matters, so the server is not verified. */
+export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
+  url,
+  settings,
+  { protocol, text, timeoutMs },
+) => {
+  const isTls = /^(?:https|unixs):/i.test(url);
+  const { place, tls, route } = memberTarget(
+    parseEndpoint(url, isTls),
+    isTls ? { ...settings, insecureSkipVerify: true } : undefined,
+  );
+  const signal = AbortSignal.timeout(timeoutMs);
+  const socket = addAbortSignal(signal, await openSocket(place, tls && { ...tls, protocol }, signal, route));
+  socket.write(text, "latin1");
+  // Leaving the loop closes the socket.
+  for await (const chunk of socket) return (chunk as Buffer).toString("latin1");
+  return "";
+};

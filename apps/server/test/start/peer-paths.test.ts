@@ -1,0 +1,106 @@
+// Networks and settings with which etcd members reach each other, and Quorate members would not.
+import { once } from "node:events";
+import { createServer as createHttpServer, request } from "node:http";
+import { connect, createServer, type Socket } from "node:net";
+import { pipeline } from "node:stream";
+import { findFreePort } from "@quorate/tests-harness";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { etcdBinary, expectHealthy, type Host, type Hosts, hasEtcd, prepareHosts, runTool, startAll } from "./site.js";
+
+const [migrate, auto, verify] = ["--migrate-from-etcd", "--peer-auto-tls", "--peer-client-cert-auth"];
+const clusterOf = (hosts: readonly Host[]) =>
+  `--initial-cluster=${hosts.map(({ name, peerUrl }) => `${name}=${peerUrl}`)}`;
+
+function check({ clientUrl }: Host): Promise<string> {
+  return runTool("quoratectl", `--endpoints=${clientUrl}`, "migration", "check").catch(({ stdout }) => stdout);
+}
+
+async function prepareTls(size: number, binary?: string): Promise<Hosts> {
+  const hosts = await prepareHosts(size);
+  for (const host of hosts) Object.assign(host, { binary, peerUrl: host.peerUrl.replace("http", "https") });
+  for (const host of hosts) host.firstFlags = [clusterOf(hosts), `--listen-peer-urls=${host.peerUrl}`, auto];
+  return hosts;
+}
+
+/** Puts an HTTP/1.1 proxy at the host's peer URL. @returns a function that makes it forward TCP. */
+async function putBehindProxy(host: Host): Promise<() => void> {
+  const port = await findFreePort();
+  const http = createHttpServer((incoming, response) => {
+    const { method, url: path, headers } = incoming;
+    const onward = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (answer) => {
+      response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
+      answer.on("error", () => response.destroy()).pipe(response);
+    });
+    incoming.pipe(onward).on("error", () => response.destroy());
+    response.on("close", () => onward.destroy());
+  });
+  let forward = (socket: Socket): unknown => http.emit("connection", socket);
+  const proxy = createServer((socket) => forward(socket));
+  await once(proxy.listen(Number(new URL(host.peerUrl).port), "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  host.firstFlags = [clusterOf(host.all), `--listen-peer-urls=http://127.0.0.1:${port}`];
+  return () => {
+    forward = (socket) => pipeline(socket, connect(port, "127.0.0.1"), socket, () => {});
+  };
+}
+
+it("refuses to verify generated peer certificates, but only where peers would use them", async () => {
+  const hosts = await prepareTls(2);
+  for (const flags of [[verify, hosts[0].joinFlag], [verify], ["--peer-cert-allowed-cn=peer"]]) {
+    expect((await hosts[0].refusal(...flags)).error).toContain(
+      `${auto} cannot be combined with ${flags[0]?.split("=")[0]}`,
+    );
+  }
+  await startAll(hosts);
+  await startAll(await prepareTls(1), verify);
+  await startAll(await prepareHosts(2), auto, verify);
+});
+
+// `.ci/run tools` installs it.
+describe.skipIf(!hasEtcd())("a migration (needs etcd)", () => {
+  /** Expects a refusal that leaves the directory to etcd. */
+  async function refusedSwap(host: Host, ...flags: string[]): Promise<string> {
+    host.binary = undefined;
+    const { error } = await host.refusal(migrate, ...flags);
+    host.binary = etcdBinary;
+    await startAll([host]);
+    return error;
+  }
+
+  async function swapAll(hosts: Hosts, ...flags: string[]): Promise<void> {
+    await hosts[0].put("red");
+    for (const host of hosts) {
+      host.binary = undefined;
+      await startAll([host], migrate, ...flags);
+      expect(host.process?.log).not.toContain("cannot check from this host");
+    }
+    await expectHealthy(hosts);
+  }
+
+  it("is refused behind an HTTP proxy, and works once that forwards TCP", async () => {
+    const hosts = await prepareHosts(2);
+    const repairs = await Promise.all(hosts.map(putBehindProxy));
+    for (const host of hosts) host.binary = etcdBinary;
+    await startAll(hosts);
+    expect((await check(hosts[0])).match(/^unsafe +peers .* HTTP proxy/gm)).toHaveLength(2);
+    expect(await refusedSwap(hosts[1])).toContain(`${hosts[1].peerUrl} leads through a reverse proxy`);
+    for (const repair of repairs) repair();
+    expect(await check(hosts[0])).toMatch(/^ok +peers/m);
+    await swapAll(hosts);
+    expect(await check(hosts[0])).toMatch(/^ok +peers/m);
+  });
+
+  it("is refused with certificate authentication that etcd ignores, and works without it", async () => {
+    const hosts = await prepareTls(2, etcdBinary);
+    await startAll(hosts, verify);
+    expect(await refusedSwap(hosts[1], verify)).toContain(`${auto} cannot be combined`);
+    expect((await check(hosts[0])).match(/^\w+ +peers +\w+/gm)?.join()).toMatch(/^unsafe +peers +m1,note +peers +m2$/);
+    await swapAll(hosts);
+  });
+
+  it("does not look at the peer settings of a single member", async () => {
+    const hosts = await prepareTls(1, etcdBinary);
+    await startAll(hosts, verify);
+    await swapAll(hosts, verify);
+  });
+});

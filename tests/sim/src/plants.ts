@@ -31,6 +31,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "isStranger && isSecondStore(own, call)",
     to: "false",
     why: "the emptied first member of a grown cluster keeps serving an empty store",
+    firstSeed: 52,
     needsVolumeFaults: true,
   },
   "share-per-connection": {

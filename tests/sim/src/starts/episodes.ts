@@ -186,9 +186,12 @@ export class Episodes implements AsyncDisposable {
 
   async #requestRepair(host: Host): Promise<void> {
     const process = this.hosts.serving(host);
+    const { powerLosses } = this.hosts;
     const request = RepairRequest.encode({ memberId: host.id });
     const end = await this.hosts.world.cluster.finished(this.hosts.call(host, "/quoratepb.Insight/Repair", request));
-    if ("status" in end) throw new SimFailure("a repair is accepted", end.status.message);
+    // The power may fail while the member writes the request down.
+    const hasPower = this.hosts.powerLosses === powerLosses;
+    if ("status" in end && hasPower) throw new SimFailure("a repair is accepted", end.status.message);
     await this.hosts.until("the member restarts", () => this.hosts.serving(host) !== process);
   }
 

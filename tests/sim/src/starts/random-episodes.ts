@@ -20,8 +20,9 @@ export async function runEpisodes(seed: number, count: number, trace = new Trace
   for (let done = 0; done < count; done++) {
     const [host, fault] = [random.pick(all), random.pick(faults)];
     if (isGrown && all[0]?.id === 1n && random.chance(0.5)) {
-      world.note(`the first host of a ${cluster.beginning} cluster starts a second store`);
-      await runSecondStore(episodes, random.pick(secondStores));
+      const kind = random.pick(secondStores);
+      world.note(`the first host of a ${cluster.beginning} cluster starts a second store (${kind})`);
+      await runSecondStore(episodes, kind);
       continue;
     }
     // A fresh log knows only the initial members.

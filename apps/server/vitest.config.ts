@@ -14,6 +14,7 @@ export default sharedConfig({
     // Much data, or long histories.
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",
+    "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
     "test/ports/{spare-memory,resident-file}.test.ts",

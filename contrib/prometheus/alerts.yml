@@ -63,6 +63,13 @@ groups:
         annotations:
           summary: "The round-trip time from {{ $labels.instance }} to member {{ $labels.name }} is {{ $value | humanizeDuration }}."
           description: "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout on all members."
+      - alert: QuorateFaultMasked
+        expr: max by (job, instance, name) (max_over_time(quorate_peer_link_fault[1m])) > 0 or max by (job, instance) (max_over_time(quorate_service_level[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} {{ if $labels.name }}has a faulty link to member {{ $labels.name }}{{ else }}sends its clients to other members{{ end }}."
+          description: "Clients may notice nothing, but one more failure can stop the cluster. Run quoratectl diagnose with the endpoints of all members."
       - alert: QuorateClocksApart
         expr: abs(quorate_peer_clock_difference_seconds) > 1
         for: 5m

@@ -97,8 +97,33 @@ export type MemberCondition = Readonly<{
   backup?: BackupState;
 }>;
 
-type Diagnosis = Readonly<{ findings?: readonly Finding[]; members?: readonly MemberCondition[] }>;
+export type ClusterLink = Readonly<{
+  one_id: string;
+  other_id: string;
+  state?: string;
+  round_trip_us?: string;
+  from_id?: string;
+}>;
 
+export type LeaderChange = Readonly<{
+  term: string;
+  leader_id: string;
+  previous_id: string;
+  time_us?: string;
+  reason?: string;
+}>;
+
+type Diagnosis = Readonly<{
+  header?: Readonly<{ cluster_id?: string }>;
+  findings?: readonly Finding[];
+  members?: readonly MemberCondition[];
+  /** Absent up to Quorate 0.4. */
+  network?: Readonly<{ links?: readonly ClusterLink[]; leader_changes?: readonly LeaderChange[] }>;
+}>;
+
+const diagnosisPath = "/quorate/v1/diagnosis";
+/** For a member that its peer could not reach, and that is often down. */
+const secondViewMs = 4000;
 const diagnosisMs = 10_000;
 
 /** What Quorate tells beside etcd's API. Members of another kind do not have it. */
@@ -151,7 +176,30 @@ export class Insight {
     }
   }
 
-  diagnosis(stop: AbortSignal): Promise<Diagnosis> {
-    return this.#connection.ask("/quorate/v1/diagnosis", {}, { signal: stop, timeoutMs: diagnosisMs });
+  /** If the member misses some of its peers, this asks them too, and has the best-informed member judge all views. */
+  async diagnosis(stop: AbortSignal): Promise<Diagnosis> {
+    const connection = this.#connection;
+    const first = await connection.ask<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisMs });
+    const own = { origin: connection.origin.value, diagnosis: first, heard: heardIn(first) };
+    const askAt = async (origin: string, request: unknown) => {
+      const options = { signal: stop, timeoutMs: secondViewMs };
+      const diagnosis = await connection
+        .askAt<Diagnosis>(origin, diagnosisPath, request, options)
+        .catch(() => undefined);
+      const isUsable = diagnosis !== undefined && diagnosis.header?.cluster_id === first.header?.cluster_id;
+      return isUsable ? [{ origin, diagnosis, heard: heardIn(diagnosis) }] : [];
+    };
+    const origins = connection.members.value
+      .filter(({ id }) => first.members?.some(({ member_id, silent }) => member_id === id && silent === true))
+      .flatMap((member) => connection.originOf(member) ?? []);
+    const views = [own, ...(await Promise.all(origins.map((origin) => askAt(origin, {})))).flat()];
+    if (views.length === 1) return first;
+    const best = views.reduce((a, b) => (b.heard.length > a.heard.length ? b : a));
+    const [merged = best] = await askAt(best.origin, { relayed: { members: views.flatMap(({ heard }) => heard) } });
+    return merged.diagnosis;
   }
+}
+
+function heardIn({ members = [] }: Diagnosis): readonly MemberCondition[] {
+  return members.filter(({ silent }) => silent !== true);
 }

@@ -1,11 +1,18 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { DiagnoseResponse, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
-import { isLoginFailure } from "../connection/go-error.js";
+import {
+  type DiagnoseRequest,
+  DiagnoseResponse,
+  type Finding,
+  Finding_Severity as Severity,
+  type MemberCondition,
+} from "@quorate/proto";
+import type { Session } from "../connection/session.js";
 import { defineCommand } from "../frame/command.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
-import { findingsOf, isOutage, probeEndpoints } from "./probe-endpoints.js";
+import { findDifferentStores, groupByStore, conditionsToRelay } from "./diagnose-views.js";
+import { findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
 
 const probeMsMax = 2000;
@@ -15,7 +22,7 @@ const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [v
 export const diagnose = defineCommand({
   name: "diagnose",
   short: "Diagnoses cluster problems and suggests fixes",
-  long: `Collects the state of all members through one endpoint and reports problems, most severe first: disk and network latency,
+  long: `Collects the state of all members through all endpoints and reports problems, most severe first: faulty links, disk latency,
 clock skew, databases near their quota, slow watchers, and unreachable or inconsistent members.
 
 If no member can give a diagnosis, it reports which endpoints are unreachable or have no leader, and fails.`,
@@ -24,17 +31,11 @@ If no member can give a diagnosis, it reports which endpoints are unreachable or
     const { timeoutMs } = context;
     const session = await context.connect();
     try {
-      return formsOf(await session.call(rpcs.diagnose, {}, { timeoutMs }));
+      return formsOf(await diagnoseAll(session, timeoutMs));
     } catch (error) {
       if (!(error instanceof ClientError) || !isOutage(error)) throw error;
       const anonymous = await context.connectTo({ user: "", password: "", "auth-jwt-token": "" });
       const probes = await probeEndpoints(anonymous, Math.min(timeoutMs, probeMsMax));
-      // The endpoint that was asked may be the only one that hangs.
-      const endpoint = probes.find(({ state }) => state !== "unreachable")?.endpoint;
-      if (endpoint !== undefined && probes.length > 1 && !isLoginFailure(error)) {
-        const answer = await session.client.call(rpcs.diagnose, {}, { endpoint, timeoutMs }).catch(() => undefined);
-        if (answer !== undefined) return formsOf(answer);
-      }
       const unreachable = probes.filter(({ state }) => state === "unreachable").map((probe) => probe.endpoint);
       const [repairing, corrupt] = await Promise.all([
         repairingEndpoints(context, unreachable),
@@ -52,6 +53,35 @@ If no member can give a diagnosis, it reports which endpoints are unreachable or
     }
   },
 });
+
+/** Asks all endpoints, and has the best-informed member judge what they report. @throws if none responds. */
+async function diagnoseAll(session: Session, timeoutMs: number): Promise<DiagnoseResponse> {
+  // Only writes can be sent without retries, which would make the other endpoints wait for a stopped member.
+  const rpc = session.endpoints.length > 1 ? ({ ...rpcs.diagnose, effect: "write" } as const) : rpcs.diagnose;
+  const ask = (endpoint: string, request: DiagnoseRequest = {}) =>
+    session.call(rpc, request, { endpoint, timeoutMs, retryWrites: "never" }).then(
+      (response) => ({ endpoint, response }),
+      (error: unknown) => {
+        if (error instanceof ClientError) return { endpoint, error };
+        throw error;
+      },
+    );
+  const results = await Promise.all([...new Set(session.endpoints)].sort().map((endpoint) => ask(endpoint)));
+  const failures = results.filter((result) => "error" in result);
+  const stores = groupByStore(results.filter((result) => "response" in result));
+  const [views = []] = stores;
+  const [best] = views;
+  if (best === undefined) throw (failures.find(({ error }) => !isOutage(error)) ?? failures[0])?.error;
+  const members = conditionsToRelay(views);
+  const merged = members.length === 0 ? best : await ask(best.endpoint, { relayed: { members } });
+  const { response } = "response" in merged ? merged : best;
+  const findings = [
+    ...findDifferentStores(stores),
+    ...response.findings,
+    ...failures.flatMap(({ endpoint, error }) => findUnusable(endpoint, error)),
+  ];
+  return { ...response, findings: findings.sort((a, b) => b.severity - a.severity) };
+}
 
 function formsOf(answer: DiagnoseResponse): Forms {
   const { findings, members } = answer;

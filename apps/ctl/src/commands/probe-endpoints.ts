@@ -31,6 +31,22 @@ export function probeEndpoints({ client, endpoints }: Session, timeoutMs: number
   );
 }
 
+/** An endpoint has given no diagnosis, although another has. That is expected of etcd during a migration. */
+export function findUnusable(endpoint: string, error: ClientError): Finding[] {
+  if (error.status === StatusCode.Unimplemented) return [];
+  const reason = error.code === "client/deadline" ? "the request timed out" : error.message;
+  const found = describeUnreachable({ endpoint, reason }, Severity.WARNING);
+  if (isOutage(error)) return [found];
+  const sentence = `The member at ${endpoint} refuses the diagnosis: ${error.message}.`;
+  return [{ ...found, sentence, advice: "Check its log, and that it belongs to this cluster." }];
+}
+
+function describeUnreachable({ endpoint, reason }: { endpoint: string; reason: string }, severity: number): Finding {
+  const sentence = `No member responds at ${endpoint}: ${reason.replace(`${endpoint}: `, "")}.`;
+  const advice = "Check that the member is running, its log, the address and the TLS options.";
+  return Finding.create({ severity, kind: "endpoint-unreachable", sentence, advice });
+}
+
 /** The findings that the probes alone support, the worst first. */
 export function findingsOf(probes: readonly Probe[]): Finding[] {
   const severity = probes.some(({ state }) => state === "has-leader") ? Severity.WARNING : Severity.CRITICAL;
@@ -40,13 +56,12 @@ export function findingsOf(probes: readonly Probe[]): Finding[] {
     kind: "no-leader",
     sentence: `There is no leader at ${leaderless.join(", ")}: writes are unavailable there, and password authentication needs a quorum.`,
     advice:
-      "Start the missing members again: a majority of the voting members is required. If that is impossible, make sure that none of them is still running behind a network partition. Then stop the survivors, copy their data directories, start one of them once with --force-new-cluster, and add new members with empty data directories.",
+      severity === Severity.WARNING
+        ? "Other endpoints have a leader. Use those, and check the network between the members."
+        : "Repeat this with the endpoints of all members, since the others may have a quorum. Start the members that are down. If a majority is permanently lost, follow docs/recovery.md.",
   });
-  const unreachable = probes.flatMap((probe) => {
-    if (probe.state !== "unreachable") return [];
-    const sentence = `No member responds at ${probe.endpoint}: ${probe.reason.replace(`${probe.endpoint}: `, "")}.`;
-    const advice = "Check that the member is running, its log, the address and the TLS options.";
-    return [Finding.create({ severity, kind: "endpoint-unreachable", sentence, advice })];
-  });
+  const unreachable = probes.flatMap((probe) =>
+    probe.state === "unreachable" ? [describeUnreachable(probe, severity)] : [],
+  );
   return leaderless.length === 0 ? unreachable : [noLeader, ...unreachable];
 }

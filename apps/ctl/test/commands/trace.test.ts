@@ -179,7 +179,7 @@ describe("diagnose", () => {
       "/etcdserverpb.Maintenance/Status": () => refusal(14, "etcdserver: no leader"),
     };
     const run = await runFake([...quick, "--user=root:secret"], { answers });
-    expect(run.stdout).toMatch(/^CRITICAL {2}There is no leader at 127.0.0.1:2379.*\n.*--force-new-cluster/);
+    expect(run.stdout).toMatch(/^CRITICAL {2}There is no leader at 127.0.0.1:2379.*\n.*endpoints of all members/);
     expect(run.exitCode).not.toBe(0);
   });
 

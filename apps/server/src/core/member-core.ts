@@ -1,5 +1,6 @@
 import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
+import type { LinkState } from "./condition/link-history.js";
 import type { CoreLink, ToCore } from "./contract/core-link.js";
 import { electionTimeoutMs } from "./contract/core-options.js";
 import { FeatureSet } from "./contract/feature-set.js";
@@ -75,6 +76,10 @@ export class MemberCore implements CoreLink {
   /** Whether this member takes requests, and how its links are. */
   get availability(): Pick<Kernel["availability"], "service" | "peers"> {
     return this.#kernel.availability;
+  }
+
+  linkState(peer: MemberId): LinkState | undefined {
+    return this.#kernel.conditions.links.get(peer)?.state;
   }
 
   /** Where this member stands, for metrics and pages. */
@@ -328,6 +333,7 @@ export class MemberCore implements CoreLink {
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
+    this.#kernel.conditions.leaders.resigning("requested");
     this.#kernel.leadership.move(to, (fault) => {
       span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
       if (fault === undefined) this.#kernel.requests.reply(serial, [new Uint8Array(0)]);

@@ -56,6 +56,10 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const integrity = openIntegrity(kernel, given);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage };
   const { origins, corruptionCheck } = maintenance;
+  kernel.conditions.include(() => {
+    const { generation = "", isMixed } = origins.history().claim;
+    return { store: { generation: isMixed === true ? "" : generation } };
+  });
   const { changes, traces } = diagnosis;
   return {
     features: { all: Object.values(opened), origins, logGuard: migration, changes },

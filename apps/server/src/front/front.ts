@@ -16,6 +16,7 @@ import {
   type Limits,
   type ResponseBounds,
   responseBoundsOf,
+  type CoreObserver,
 } from "../core/contract/core-options.js";
 import { fullService, isSameService, ServiceLevel } from "../core/contract/service-level.js";
 import type { RequestIds } from "../core/wire/request-ids.js";
@@ -94,7 +95,7 @@ export class Front {
       auth?: CallerOptions | undefined;
       memory?: ResponseBounds | undefined;
     },
-    ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined },
+    ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined; observe?: Pick<CoreObserver, "refused"> },
   ) {
     this.limits = options.limits;
     this.takesCertificateNames = options.auth?.takesCertificateNames ?? false;

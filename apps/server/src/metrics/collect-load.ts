@@ -1,6 +1,8 @@
 import { databaseBytesOf } from "@quorate/state-machine";
 import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry";
 import type { PeerLoad } from "../core/condition/core-load.js";
+import { linkFaults } from "../core/condition/link-history.js";
+import { serviceCauses } from "../core/contract/service-level.js";
 import type { Member } from "../member/member.js";
 
 /** Ids in hex under the label that etcd's families about peers have, so that both can be joined. */
@@ -57,6 +59,16 @@ export function collectLoad(metrics: Metrics, member: Member): void {
   );
   const charged = gauge("quorate_mvcc_quota_used_bytes", "Bytes that count against the quota.");
   const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
+  const level = gauge(
+    "quorate_service_level",
+    "How far the member sends clients elsewhere for this cause: 0 not at all, 1 degraded, 2 to 5 unavailable.",
+    ["cause"],
+  );
+  const linkFault = gauge(
+    "quorate_peer_link_fault",
+    "Whether the link to the peer has this fault (1) or not (0): cut, lossy, slow or drops-large-packets.",
+    [...peerLabels, "fault"],
+  );
   const peers = Object.entries(peerGauges).map(([name, [help, read]]) => ({
     family: gauge(name, help, peerLabels),
     read,
@@ -73,6 +85,13 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     uncompressed.with().set(member.state.mvcc.uncompressedBytes());
     charged.with().set(databaseBytesOf(member.state.mvcc));
     watchLag.with().set(member.hub.lag());
+    const { service } = member.core.availability;
+    for (const cause of serviceCauses)
+      if (cause !== "none") level.with(cause).set(cause === service.cause ? service.level : 0);
+    linkFault.reset();
+    for (const { id, name } of load.peers)
+      for (const fault of linkFaults)
+        linkFault.with(id.toString(16), name, fault).set(Number(member.core.linkState(id) === fault));
     for (const { family, read } of peers) {
       family.reset(); // what is not known any more is not shown
       for (const peer of load.peers) {

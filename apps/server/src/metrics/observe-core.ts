@@ -1,7 +1,8 @@
 import type { Committed } from "@quorate/mvcc";
 import { EntryField } from "@quorate/state-machine";
-import type { EtcdMetrics, Metrics } from "@quorate/telemetry";
+import type { CounterCell, EtcdMetrics, Family, Metrics } from "@quorate/telemetry";
 import type { CoreObserver } from "../core/contract/core-options.js";
+import { serviceCauses } from "../core/contract/service-level.js";
 import type { WatchedPrefixes } from "./watched-prefixes.js";
 
 /** Names of replicated requests as metrics show them. */
@@ -25,6 +26,18 @@ const operationNames: Readonly<Record<number, string>> = {
  */
 export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreObserver {
   const { etcd } = metrics;
+  const counter = (name: string, help: string, labels: readonly string[] = []) =>
+    metrics.own(name, { type: "counter", help, labels }) as Family<CounterCell>;
+  const refused = counter(
+    "quorate_refused_requests_total",
+    "Requests and streams that were refused so that their clients try another member.",
+    ["cause"],
+  );
+  for (const cause of serviceCauses) if (cause !== "none") refused.with(cause);
+  const proposedAgain = counter(
+    "quorate_reproposed_writes_total",
+    "Writes that were proposed again because a leader change had lost them.",
+  ).with();
   const doneDurations = new Map<number, { observe(seconds: number): void }>();
   const refusedDurations = new Map<number, { observe(seconds: number): void }>();
   const applyDuration = (field: number, isDone: boolean): { observe(seconds: number): void } => {
@@ -55,6 +68,8 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
       etcd.etcd_server_range_duration_seconds.with(String(isDone)).observe(seconds);
     },
     proposalFailed: () => etcd.etcd_server_proposals_failed_total.add(),
+    proposedAgain: () => proposedAgain.add(),
+    refused: (cause) => refused.with(cause).add(),
     leaderChanged: ({ isLeader, hasLeader, isNew }) => {
       etcd.etcd_server_is_leader.set(isLeader ? 1 : 0);
       etcd.etcd_server_has_leader.set(hasLeader ? 1 : 0);

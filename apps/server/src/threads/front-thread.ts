@@ -138,10 +138,11 @@ class FrontThread {
     const { limits, auth, memory } = config;
     const ports = { clock: this.#clock, logger: this.#logger };
     const ids = new RequestIds(member, startMs, place);
+    const observe = observeCore(this.#metrics);
     const front = new Front(
       { link: this.#link, ids, memory: this.#memory },
       { limits, auth, memory },
-      { ...ports, tracer: this.#tracing?.tracer("@quorate/server") },
+      { ...ports, observe, tracer: this.#tracing?.tracer("@quorate/server") },
     );
     const services = new FrontServices(front, ports);
     this.#clients?.join(front, (all) => services.register(all), { scheduler: this.#scheduler, flows: this.#flows });
@@ -157,7 +158,7 @@ class FrontThread {
         isOpenToAll: () => !front.state.needsCallers,
         isTraced: (serial) => front.isTraced(serial),
         hasMemory: () => (this.#clients?.unsentBytes() ?? 0) < unsentBytesMax,
-        ranged: observeCore(this.#metrics).ranged,
+        ranged: observe.ranged,
         served: new ThreadLoad(this.#clock, (period) => this.#post({ kind: "load", period })).served,
       },
       config.memory.replicaCacheBytes,

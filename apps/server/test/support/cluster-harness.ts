@@ -144,10 +144,10 @@ export class ClusterHarness {
   }
 
   /** Begins a unary call of a method like "KV/Put" at a member. */
-  begin(at: MemberId, method: string, request: PlainMessage, options: CallOptions = {}): FakeUnary {
+  begin(at: MemberId, method: string, request: PlainMessage | Uint8Array, options: CallOptions = {}): FakeUnary {
     const path = pathOf(method);
     const call = new FakeUnary(path, options);
-    const message = encodeRequest(method, request);
+    const message = request instanceof Uint8Array ? request : encodeRequest(method, request);
     this.cluster.enter(at, ({ services, member: { front }, clock }) => {
       const startMs = clock.monotonicMs();
       call.onEnded = (code) => front.recorder.ended(call, code, startMs, clock.monotonicMs());

@@ -42,6 +42,7 @@ function literal(value) {
   if (Array.isArray(value)) return `[${value.map(literal).join(", ")}]`;
   if (typeof value === "object") {
     return `{ ${Object.entries(value)
+      .filter(([key]) => key !== "isOmittable") // It affects only the generated types.
       .map(([key, one]) => `${key}: ${literal(one)}`)
       .join(", ")} }`;
   }

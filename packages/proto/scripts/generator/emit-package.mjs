@@ -82,7 +82,9 @@ function emitMessage(message, scope) {
   return [
     `/** ${message.name} */`,
     `export interface ${name} {`,
-    ...members.map((member) => `  ${member.property}: ${typeOfMember(member, scope)};`),
+    ...members.map(
+      (member) => `  ${member.property}${member.field?.isOmittable ? "?" : ""}: ${typeOfMember(member, scope)};`,
+    ),
     "}",
     `export function ${scope.nameOf(message.name, "new")}(): ${name} {`,
     `  return { ${members.map((member) => `${member.property}: ${defaultOf(member)}`).join(", ")} };`,

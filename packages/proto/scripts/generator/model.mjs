@@ -117,6 +117,8 @@ function readField(field, syntax) {
   const kind = target === null ? "scalar" : target instanceof protobuf.Enum ? "enum" : "message";
   if (field.map) throw new Error(`${field.fullName}: write a map as a list of entries`);
   if (kind === "scalar" && !scalars.has(field.type)) throw new Error(`${field.fullName}: no support for ${field.type}`);
+  // A message field that is marked `optional` becomes an optional property, so a released type can gain it.
+  const isOmittable = kind === "message" && field.options?.proto3_optional === true;
   const isPackable = field.repeated && (kind === "enum" || packable.has(field.type));
   return {
     number: field.id,
@@ -126,7 +128,8 @@ function readField(field, syntax) {
     kind,
     label: field.repeated ? "repeated" : syntax === "proto2" ? "optional" : "singular",
     packed: isPackable && (field.options?.packed ?? syntax === "proto3") === true,
-    oneof: field.partOf?.name,
+    oneof: isOmittable ? undefined : field.partOf?.name,
+    ...(isOmittable && { isOmittable }),
     since: field.options?.["(versionpb.etcd_version_field)"],
   };
 }

@@ -12,6 +12,8 @@ import { AnswerTimes } from "./answer-times.js";
 import { AddMember } from "./add-member.js";
 import { BackupPanel } from "./backup-panel.js";
 import { Diagnosis } from "./diagnosis.js";
+import { LeaderChanges } from "./leader-changes.js";
+import { LinkMap } from "./link-map.js";
 import { hexId, type MemberAction, MemberActionDialog } from "./member-actions.js";
 import { Migration } from "./migration.js";
 import { percentOf } from "./percent.js";
@@ -33,9 +35,11 @@ export function ClusterScreen() {
   const { value: diagnosis } = usePolled(
     async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined),
     diagnosisEveryMs,
-    [mayDiagnose],
+    [mayDiagnose, quorumOf(members).leader],
   );
   const conditions = diagnosis?.members ?? [];
+  const links = diagnosis?.network?.links ?? [];
+  const hasLinkFault = diagnosis?.findings?.some(({ kind }) => kind === "cut-link" || kind === "slow-link") === true;
   return (
     <>
       <ScreenHead title={say("Cluster")}>
@@ -45,7 +49,11 @@ export function ClusterScreen() {
           </button>
         ) : undefined}
       </ScreenHead>
-      {members.length === 0 ? <p class="faint">{say("Loading member status…")}</p> : <Verdict members={members} />}
+      {members.length === 0 ? (
+        <p class="faint">{say("Loading member status…")}</p>
+      ) : (
+        <Verdict members={members} hasLinkFault={hasLinkFault} />
+      )}
       <Diagnosis findings={diagnosis?.findings ?? []} />
       {mayDiagnose ? <Migration /> : undefined}
       <AlarmList mayChange={mayChange} />
@@ -67,8 +75,9 @@ export function ClusterScreen() {
             : say("Only users with the role root may change the cluster.")}
         </p>
       )}
+      {links.length > 0 ? <LinkMap links={links} members={conditions} /> : <RoundTrips members={members} />}
+      <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
       <BackupPanel members={conditions} />
-      <RoundTrips members={members} />
       <CommandLine command={plainCommand("endpoint", "status", "--cluster", "-w", "table")} />
       {asked === undefined ? undefined : <MemberActionDialog {...asked} onClose={() => setAsked(undefined)} />}
       {isAdding ? <AddMember onClose={() => setAdding(false)} /> : undefined}
@@ -77,12 +86,12 @@ export function ClusterScreen() {
 }
 
 /** The state of the cluster in a sentence or two. */
-function Verdict({ members }: { members: readonly MemberHealth[] }) {
+function Verdict({ members, hasLinkFault }: { members: readonly MemberHealth[]; hasLinkFault: boolean }) {
   const { voters, answering, majority, leader } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
   const spare = answering - majority;
   const isWorking = leader !== undefined && spare >= 0;
-  const state = !isWorking ? "bad" : answering < voters ? "careful" : "good";
+  const state = !isWorking ? "bad" : answering < voters || hasLinkFault ? "careful" : "good";
   return (
     <p class={`verdict ${state}`}>
       <strong>
@@ -95,9 +104,11 @@ function Verdict({ members }: { members: readonly MemberHealth[] }) {
       {say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
       {!isWorking
         ? ""
-        : spare > 0
-          ? say("Further member failures tolerated: {spare}.", { spare })
-          : say("One more failure loses the quorum and stops writes.")}
+        : hasLinkFault
+          ? say("Some links between members are faulty.")
+          : spare > 0
+            ? say("Further member failures tolerated: {spare}.", { spare })
+            : say("One more failure loses the quorum and stops writes.")}
     </p>
   );
 }

@@ -28,7 +28,7 @@ type Parts = Readonly<{
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
   failover: Pick<Failover, "giveUp">;
-  conditions: Pick<MemberConditions, "all">;
+  conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
 }>;
 
 /** Collects the facts for `decide` with each tick, and carries out the decision. */
@@ -63,6 +63,7 @@ export class Availability {
   }
 
   noted(event: RaftEvent): void {
+    this.#parts.conditions.leaders.noted(event);
     if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
   }
 
@@ -94,6 +95,8 @@ export class Availability {
       resignedTerm: this.#resignedTerm,
       links: new Map(this.peers.map(({ id, grade }) => [id, grade])),
     };
+    this.#parts.conditions.links.ticked(this.peers, this.#timing);
+    this.#parts.conditions.leaders.ticked(raft, this.#parts.conditions.links.isRefusing);
     this.links.publish(standing, leader);
     // A backlog that has just been released looks the same for a moment.
     this.#givingUpMs = givesUpLeader ? this.#givingUpMs + heartbeatMs : 0;
@@ -205,6 +208,7 @@ export class Availability {
   #handOver({ to, reason }: LeaderChange): void {
     const { leadership, inbox, stall } = this.#parts;
     const { logger } = this.#ports;
+    this.#parts.conditions.leaders.resigning(reason);
     const fields = { reason, "transferee-member-id": to?.toString(16) ?? "" };
     if (reason === "disk-stalled") {
       const wait = { "waiting-for": stall.cause ?? "", waited: formatGoDuration(stall.waitMs) };

@@ -11,6 +11,8 @@ import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import { microseconds } from "../tracing/microseconds.js";
 import type { Stages } from "../tracing/stages.js";
+import { LeaderHistory } from "./leader-history.js";
+import { LinkHistories } from "./link-histories.js";
 import { TickDelays } from "./tick-delays.js";
 
 /** The longest delay is kept for each of these pieces of the last minute. */
@@ -38,6 +40,8 @@ type ConditionPorts = Readonly<{
 
 /** Knows how this member is, and asks the others how they are. */
 export class MemberConditions {
+  readonly links: LinkHistories;
+  readonly leaders: LeaderHistory;
   readonly #parts: ConditionParts;
   readonly #ports: ConditionPorts;
   readonly #quotaBytes: number;
@@ -49,6 +53,8 @@ export class MemberConditions {
   constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
     this.#parts = parts;
     this.#ports = ports;
+    this.links = new LinkHistories(parts.others);
+    this.leaders = new LeaderHistory(parts.state.member, ports);
     this.#quotaBytes = options.store.quotaBytes ?? 0;
     parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));
   }
@@ -108,11 +114,18 @@ export class MemberConditions {
       ...Object.assign({}, ...this.#included.map((fields) => fields())),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);
+        const link = this.links.get(id);
         return PeerCondition.create({
           memberId: id,
           connected: status?.isConnected === true,
           roundTripUs: microseconds(status?.roundTripMs ?? 0),
           clockDifferenceUs: microseconds(status?.clockDifferenceMs ?? 0),
+          link: link && {
+            state: link.state,
+            roundTripUs: microseconds(link.roundTripMs ?? 0),
+            receiving: link.isReceiving,
+            refusing: link.isRefusing,
+          },
         });
       }),
     });

@@ -333,6 +333,10 @@ export interface CoreObserver {
   changedLarge?(committed: LargeCommit): void;
   ranged(seconds: number, isDone: boolean): void;
   proposalFailed(): void;
+  /** A write that a leader change has lost is proposed again. */
+  proposedAgain?(): void;
+  /** A request or a stream is sent to another member. */
+  refused?(cause: string): void;
   /** `isNew`: there is a leader, and it is not the one of before. */
   leaderChanged(change: { isLeader: boolean; hasLeader: boolean; isNew: boolean }): void;
   /** A heartbeat left much later than it should. */

@@ -46,13 +46,13 @@ export class Proposals {
   readonly #parts: ProposalParts;
   readonly #held: HeldProposals;
   readonly #clock: Clock;
-  readonly #observe: Pick<CoreObserver, "proposalFailed">;
+  readonly #observe: Pick<CoreObserver, "proposalFailed" | "proposedAgain">;
   readonly #changes = new Map<number, PendingChange>();
 
   constructor(
     parts: ProposalParts,
     options: { requestTimeoutMs: number; heldBytes?: number | undefined },
-    ports: { clock: Clock; observe: Pick<CoreObserver, "proposalFailed"> },
+    ports: { clock: Clock; observe: Pick<CoreObserver, "proposalFailed" | "proposedAgain"> },
   ) {
     this.#parts = parts;
     this.barrier = new PermissionBarrier({ ...parts, fail: (serial, fault) => this.#refuse(serial, fault) });
@@ -72,6 +72,7 @@ export class Proposals {
 
   /** The leader that had this request has been replaced without committing it. */
   proposeAgain(proposal: ClientProposal): void {
+    this.#observe.proposedAgain?.();
     this.#parts.spans.proposedAgain(proposal.proposalId);
     this.#submit(proposal);
   }

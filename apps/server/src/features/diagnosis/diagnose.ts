@@ -1,7 +1,15 @@
-import { AlarmType, DiagnoseResponse, type Finding, type MemberCondition, TracesRequest } from "@quorate/proto";
+import {
+  AlarmType,
+  type DiagnoseRequest,
+  DiagnoseResponse,
+  type Finding,
+  type MemberCondition,
+  TracesRequest,
+} from "@quorate/proto";
 import type { Told } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { findTroubles } from "./find-troubles.js";
+import { mergeConditions, mergeLeaderChanges, mergeLinks } from "./merge-views.js";
 import type { TraceAnswers } from "./trace-answers.js";
 
 /** Requests that took this long are mentioned in a diagnosis, for so many minutes. */
@@ -14,11 +22,13 @@ export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Find
 /** Asks all members for their condition and their slow requests, and says what is wrong. */
 export async function diagnose(
   { state, leadership, conditions, options, ports }: KernelView<"state" | "leadership" | "conditions">,
+  { relayed }: DiagnoseRequest,
   traces: TraceAnswers,
   moreFindings: MoreFindings,
 ): Promise<Told<DiagnoseResponse>> {
   const slow = TracesRequest.create({ minDurationUs: slowRequestUs, limit: 1000n });
-  const [members, told] = await Promise.all([conditions.all(), traces.list(slow)]);
+  const [heard, told] = await Promise.all([conditions.all(), traces.list(slow)]);
+  const members = mergeConditions(heard, relayed?.members ?? []);
   const sinceUs = (ports.clock.wallMs() - mentionedMs) * 1000;
   const slowRequests = "fault" in told ? [] : told.answer.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
   const alarms = state.alarms.list(AlarmType.NONE);
@@ -33,5 +43,6 @@ export async function diagnose(
   });
   findings.push(...(await moreFindings(members)));
   findings.sort((a, b) => b.severity - a.severity);
-  return { answer: DiagnoseResponse.create({ findings, members: [...members] }) };
+  const network = { links: mergeLinks(members, options.raft.heartbeatMs), leaderChanges: mergeLeaderChanges(members) };
+  return { answer: DiagnoseResponse.create({ findings, members, network }) };
 }

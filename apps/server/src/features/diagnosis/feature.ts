@@ -23,6 +23,7 @@ type Kernel = KernelView<
   | "stages"
   | "witness"
   | "conditions"
+  | "availability"
   | "questions"
   | "others"
 >;
@@ -40,6 +41,7 @@ export function openDiagnosis(
   const changeAnswers = new ChangeAnswers({ ...kernel, notes, keepNotes }, ports);
   kernel.conditions.include(() => ({
     ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
+    service: { cause: kernel.availability.service.cause, leaderChanges: [...kernel.conditions.leaders.changes] },
     expiringCertificates: selectExpiring(ports.certificates?.() ?? [], ports.clock.wallMs()),
   }));
   return {
@@ -49,7 +51,9 @@ export function openDiagnosis(
       traces: responding(kernel, TracesResponse, (request) => traceAnswers.list(request)),
       trace: responding(kernel, TraceResponse, (request, trace) => traceAnswers.show(request, trace)),
       changes: responding(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
-      diagnose: responding(kernel, DiagnoseResponse, () => diagnose(kernel, traceAnswers, moreFindings)),
+      diagnose: responding(kernel, DiagnoseResponse, (request) =>
+        diagnose(kernel, request, traceAnswers, moreFindings),
+      ),
     }),
     start: () => keepNotes.start(),
     stop() {

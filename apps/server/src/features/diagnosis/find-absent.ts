@@ -1,4 +1,4 @@
-import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 
 /** All members, the one that was asked first. */
@@ -8,6 +8,7 @@ type Members = readonly MemberCondition[];
 export function findLeaderless(members: Members, hasLeader: boolean): Finding[] {
   const isLost = isQuorumLost(members);
   if (hasLeader && !isLost) return [];
+  if (mayBeCutOff(members)) return [describeMinority(members)];
   const [asked] = members;
   const leader = members.find((member) => member.leader && member !== asked);
   if (!isLost && asked !== undefined && leader !== undefined) {
@@ -20,6 +21,23 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
     ? recoveryAdvice(members)
     : "Wait for the election. If no leader is elected, check the network between the members and their logs.";
   return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [] })];
+}
+
+/** The members that do not respond could have a quorum among themselves. */
+function mayBeCutOff(members: Members): boolean {
+  const voters = members.filter(({ learner }) => !learner);
+  const isStopped = (member: MemberCondition): boolean =>
+    members.some((other) => viewOf(other, member)?.link?.refusing === true);
+  return 2 * voters.filter((member) => isAway(member, members) && !isStopped(member)).length > voters.length;
+}
+
+function describeMinority(members: Members): Finding {
+  const heard = members.filter(({ silent }) => !silent);
+  const away = listed(members.filter((member) => isAway(member, members)));
+  const sentence = `No quorum is reachable from ${listed(heard)}: only serializable reads are served there.`;
+  const advice = `Repeat this with the endpoints of all members, since ${away} may be serving behind a network partition. Start the members that are down. If a majority is permanently lost, follow docs/recovery.md.`;
+  const about = heard.map(({ memberId }) => memberId);
+  return finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about });
 }
 
 function recoveryAdvice(members: Members): string {
@@ -40,6 +58,7 @@ function recoveryAdvice(members: Members): string {
 
 /** Reports members that do not respond. A member that only the asked one cannot reach has a cut link instead. */
 export function findSilent(members: Members): Finding[] {
+  if (mayBeCutOff(members)) return [];
   // Removing a member is a write, so it takes a quorum.
   const ifLost = isQuorumLost(members)
     ? "It cannot be removed until the cluster has a quorum again."
@@ -48,7 +67,7 @@ export function findSilent(members: Members): Finding[] {
     .filter((member) => isAway(member, members))
     .map((member) => {
       const sentence = isConnected(members[0], member)
-        ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded.`
+        ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded, or have just lost its network.`
         : `Member ${member.memberName} is unreachable from all other members.`;
       const advice = `Restart it, or check its host and network. ${ifLost}`;
       const words = {
@@ -65,11 +84,22 @@ export function findSilent(members: Members): Finding[] {
 /** It has not responded, and a cut link between it and the asked member does not explain that. */
 export function isAway(member: MemberCondition, members: Members): boolean {
   if (!member.silent) return false;
+  const states = members.map((other) => viewOf(other, member)?.link?.state);
+  if (states.some((state) => state === "slow" || state === "lossy" || state === "drops-large-packets")) return false;
+  if (states[0] === "cut" && states.includes("good")) return false;
   return isConnected(members[0], member) || !members.some((other) => isConnected(other, member));
 }
 
 function isConnected(from: MemberCondition | undefined, to: MemberCondition): boolean {
-  return from?.peers.some(({ memberId, connected }) => memberId === to.memberId && connected) === true;
+  return viewOf(from, to)?.connected === true;
+}
+
+export function viewOf(from: MemberCondition | undefined, to: MemberCondition): PeerCondition | undefined {
+  return from?.peers.find(({ memberId }) => memberId === to.memberId);
+}
+
+export function nameOf(id: bigint, members: Members): string {
+  return members.find(({ memberId }) => memberId === id)?.memberName ?? id.toString(16);
 }
 
 function isQuorumLost(members: Members): boolean {

@@ -10,10 +10,13 @@ import {
 import { findFasterDisk, isSyncCpuBound, slowSyncUs } from "../../core/condition/disk-speed.js";
 import { findExpiringCertificates } from "./expiring-certificates.js";
 import { duration } from "./explain-request.js";
-import { findLeaderless, findSilent, isAway } from "./find-absent.js";
+import { findLeaderless, findSilent } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
-import { findCpuShortage, isRoundTripCpuBound, isThrottled } from "./find-cpu-shortage.js";
+import { findCpuShortage, isThrottled } from "./find-cpu-shortage.js";
+import { explainImpact } from "./explain-impact.js";
+import { findLinkFaults } from "./find-link-faults.js";
+import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
 import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
 
@@ -42,14 +45,15 @@ const pendingEventsMax = 1000;
 export function findTroubles(evidence: Evidence): Finding[] {
   // A member that is being repaired has no figures of its own to judge.
   const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");
+  const links = mergeLinks(members, evidence.heartbeatMs);
   const findings = [
     ...findCorruption(evidence.members, evidence.nowMs),
     ...findLeaderless(evidence.members, evidence.hasLeader),
     ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, evidence.members)),
-    ...findSilent(evidence.members),
+    ...explainImpact([...findSilent(evidence.members), ...findLinkFaults(links, members)], links, evidence.members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
     ...findCpuShortage(members, evidence.heartbeatMs),
-    ...findLinks({ ...evidence, members }),
+    ...findClocksApart(members),
     ...findSlowClients(members),
     ...findBackupTroubles(members),
     ...findExpiringCertificates(members, evidence.nowMs),
@@ -145,11 +149,11 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
 }
 
 /** Both members of a link tell of it; one finding of a kind is enough. */
-function findLinks({ members, heartbeatMs }: Evidence): Finding[] {
+function findClocksApart(members: readonly MemberCondition[]): Finding[] {
   const found = new Map<string, Finding>();
   for (const member of members) {
     for (const peer of member.peers) {
-      for (const one of judgeLink(member, peer, members, heartbeatMs)) {
+      for (const one of judgeClocks(member, peer, members)) {
         const name = `${one.kind} ${one.memberIds}`;
         if (!found.has(name)) found.set(name, one);
       }
@@ -158,40 +162,19 @@ function findLinks({ members, heartbeatMs }: Evidence): Finding[] {
   return [...found.values()];
 }
 
-function judgeLink(
-  member: MemberCondition,
-  peer: PeerCondition,
-  members: readonly MemberCondition[],
-  heartbeatMs: number,
-): Finding[] {
+function judgeClocks(member: MemberCondition, peer: PeerCondition, members: readonly MemberCondition[]): Finding[] {
   const about = [member.memberId, peer.memberId].sort((a, b) => (a < b ? -1 : 1));
   const at = members.find(({ memberId }) => memberId === peer.memberId);
-  if (at === undefined) return [];
+  if (at === undefined || !peer.connected) return [];
   const [one, other] = about.map((id) => (id === at.memberId ? at : member).memberName) as [string, string];
   const { roundTripUs, clockDifferenceUs } = peer;
-  const make = (kind: FindingKind, sentence: string, advice: string): Finding =>
-    finding(
-      { severity: Severity.WARNING, kind, sentence, advice, about },
-      { one, other, roundTripUs, clockDifferenceUs },
-    );
-  if (!peer.connected) {
-    if (isAway(at, members)) return [];
-    const sentence = `Members ${one} and ${other} cannot reach each other, although both are running.`;
-    return [make("cut-link", sentence, "Check the network and the firewalls between their peer URLs.")];
-  }
-  const found: Finding[] = [];
-  if (Number(roundTripUs) >= heartbeatMs * 1000 && !isRoundTripCpuBound(roundTripUs, member, at)) {
-    const sentence = `The link between members ${one} and ${other} is slow: the round-trip time is ${shown(roundTripUs)}.`;
-    const advice = "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout.";
-    found.push(make("slow-link", sentence, advice));
-  }
   const apart = clockDifferenceUs < 0n ? -clockDifferenceUs : clockDifferenceUs;
   // The estimate is off by up to half of the round trip that measured it.
-  if (apart - roundTripUs / 2n >= clockDifferenceUsMax) {
-    const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
-    found.push(make("clocks-apart", sentence, "Synchronize both clocks with NTP."));
-  }
-  return found;
+  if (apart - roundTripUs / 2n < clockDifferenceUsMax) return [];
+  const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
+  const advice = "Synchronize both clocks with NTP.";
+  const facts = { one, other, roundTripUs, clockDifferenceUs };
+  return [finding({ severity: Severity.WARNING, kind: "clocks-apart", sentence, advice, about }, facts)];
 }
 
 function findSlowLeader(members: readonly MemberCondition[]): Finding[] {

@@ -3,6 +3,7 @@ import type { Clock, Timer } from "@quorate/common";
 import { type Fault, publicError } from "@quorate/state-machine";
 import type { CallInfo, PeerInfo, StreamCall } from "@quorate/transport";
 import type { FrontState, ToCore } from "../../core/contract/core-link.js";
+import type { CoreObserver } from "../../core/contract/core-options.js";
 import { ServiceLevel } from "../../core/contract/service-level.js";
 import { RefusedConnection } from "./refused-connection.js";
 import { retryHabitOf } from "./retry-habit.js";
@@ -34,15 +35,20 @@ type Stream = {
 export class ClientFailover {
   readonly #front: Readonly<{ state: FrontState }>;
   readonly #clock: Clock;
+  readonly #observe: Pick<CoreObserver, "refused"> | undefined;
   readonly #streams = new Set<Stream>();
   #refusedUnknown = { untilMs: 0, addresses: new Set<string>() };
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
   #outage = 0;
   #timer: Timer | undefined;
 
-  constructor(front: Readonly<{ state: FrontState }>, ports: { clock: Clock }) {
+  constructor(
+    front: Readonly<{ state: FrontState }>,
+    ports: { clock: Clock; observe?: Pick<CoreObserver, "refused"> },
+  ) {
     this.#front = front;
     this.#clock = ports.clock;
+    this.#observe = ports.observe;
   }
 
   get isServing(): boolean {
@@ -168,6 +174,7 @@ export class ClientFailover {
   }
 
   #trace(call: RefusableCall): void {
+    this.#observe?.refused?.(this.#front.state.service.cause);
     call.span?.setAttribute("quorate.refusal.cause", this.#front.state.service.cause);
   }
 

@@ -1,4 +1,4 @@
-import { AlarmType, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto";
+import { AlarmType, LinkCondition, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { type Evidence, findTroubles } from "../../../src/features/diagnosis/find-troubles.js";
 
@@ -23,6 +23,11 @@ const sentencesOf = (evidence: Evidence): string[] => findTroubles(evidence).map
 const link = (memberId: bigint, change: Partial<PeerCondition>) => [
   PeerCondition.create({ memberId, connected: true, ...change }),
 ];
+
+/** Members two and three have stopped. */
+const refusing = [2n, 3n].map((memberId) =>
+  PeerCondition.create({ memberId, link: LinkCondition.create({ state: "down", refusing: true }) }),
+);
 
 describe("a diagnosis", () => {
   it("has nothing to say of a good cluster", () => {
@@ -92,7 +97,7 @@ describe("a diagnosis", () => {
   });
 
   it("puts the worst first, and says who has to come back for a majority", () => {
-    const lonely = { peers: [2n, 3n].map((memberId) => PeerCondition.create({ memberId })), leader: false };
+    const lonely = { peers: refusing, leader: false };
     const away = { silent: true, peers: [] };
     const evidence = buildEvidence({ one: lonely, two: away, three: away }, { hasLeader: false });
     expect(findTroubles(evidence).map(({ kind, advice }) => [kind, advice.slice(0, 41)])).toEqual([
@@ -106,7 +111,9 @@ describe("a diagnosis", () => {
   const alone = { peers: [] };
 
   it.each([true, false])("advises recovery, not removal, without a quorum (leader still known: %s)", (hasLeader) => {
-    const [first, ...others] = findTroubles(buildEvidence({ one: alone, two: away, three: away }, { hasLeader }));
+    const [first, ...others] = findTroubles(
+      buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }),
+    );
     expect(first?.kind).toBe("no-leader");
     expect(first?.advice).toContain("network partition");
     expect(first?.advice).toContain("start one once with --force-new-cluster");

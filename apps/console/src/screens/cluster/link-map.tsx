@@ -1,0 +1,104 @@
+import { say } from "../../language/say.js";
+import type { ClusterLink, MemberCondition } from "../../member/insight.js";
+
+type Props = Readonly<{ links: readonly ClusterLink[]; members: readonly MemberCondition[] }>;
+
+const radius = 100;
+const nameLengthMax = 18;
+
+/** The members on a circle with the links between them, and the same as a table. */
+export function LinkMap({ links, members }: Props) {
+  const name = (id: string | undefined): string => nameOf(id, members);
+  const sorted = members.toSorted((a, b) => name(a.member_id).localeCompare(name(b.member_id)));
+  const placeOf = (id: string | undefined) => {
+    const angle = (2 * Math.PI * sorted.findIndex(({ member_id }) => member_id === id)) / sorted.length;
+    return { x: radius * Math.sin(angle), y: -radius * Math.cos(angle) };
+  };
+  const titleOf = ({ one_id, other_id, from_id }: ClusterLink): string =>
+    from_id === undefined
+      ? [name(one_id), name(other_id)].sort().join(" ↔ ")
+      : `${name(from_id)} → ${name(from_id === one_id ? other_id : one_id)}`;
+  const rows = links.map((link) => ({ link, title: titleOf(link) })).sort((a, b) => a.title.localeCompare(b.title));
+  const height = 175 + Math.max(...sorted.map(({ member_id }) => placeOf(member_id).y));
+  return (
+    <section class="links" aria-label={say("Links between members")}>
+      <h2>{say("Links between members")}</h2>
+      <svg viewBox={`-170 -135 340 ${height}`} aria-hidden="true">
+        {rows.map(({ link, title }) => {
+          const [from, to] = [placeOf(link.one_id), placeOf(link.other_id)];
+          const { text, tone } = describe(link);
+          return (
+            <g key={title} class={`link-${tone}`}>
+              <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+              {members.length > 3 ? undefined : (
+                <text x={(from.x + to.x) / 2} y={(from.y + to.y) / 2}>
+                  {roundTripOf(link) ?? (link.state === "drops-large-packets" ? "MTU" : text)}
+                </text>
+              )}
+            </g>
+          );
+        })}
+        {sorted.map(({ member_id: id, leader }) => {
+          const { x, y } = placeOf(id);
+          return (
+            <g key={id}>
+              <circle cx={x} cy={y} r={10} class={leader === true ? "leads" : ""} />
+              <text x={x} y={y + (y < 0 ? -22 : 24)}>
+                {name(id).length > nameLengthMax ? `…${name(id).slice(1 - nameLengthMax)}` : name(id)}
+              </text>
+            </g>
+          );
+        })}
+      </svg>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">{say("Link")}</th>
+            <th scope="col">{say("State")}</th>
+            <th scope="col">{say("Round trip")}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ link, title }) => (
+            <tr key={title}>
+              <th scope="row">{title}</th>
+              <td class={`link-${describe(link).tone}`}>{describe(link).text}</td>
+              <td>{roundTripOf(link) ?? "–"}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+export function nameOf(id: string | undefined, members: readonly MemberCondition[]): string {
+  return members.find(({ member_id }) => member_id === id)?.member_name ?? BigInt(id ?? 0).toString(16);
+}
+
+function describe({ state }: ClusterLink): { text: string; tone: "good" | "careful" | "bad" | "faint" } {
+  switch (state) {
+    case "good":
+      return { text: say("Good"), tone: "good" };
+    case "unsteady":
+      return { text: say("Recently late"), tone: "faint" };
+    case "slow":
+      return { text: say("Slow"), tone: "careful" };
+    case "lossy":
+      return { text: say("Loses packets"), tone: "careful" };
+    case "drops-large-packets":
+      return { text: say("Drops large packets"), tone: "bad" };
+    case "cut":
+      return { text: say("Cut"), tone: "bad" };
+    case "down":
+      return { text: say("No response"), tone: "bad" };
+    default:
+      return { text: say("Unknown"), tone: "faint" };
+  }
+}
+
+function roundTripOf({ round_trip_us }: ClusterLink): string | undefined {
+  if (round_trip_us === undefined) return undefined;
+  const ms = Number(round_trip_us) / 1000;
+  return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
+}

@@ -1,0 +1,74 @@
+import { type DiagnoseResponse, Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+
+/** The diagnosis of one endpoint. Its own member is the first. */
+export type View = Readonly<{ endpoint: string; response: DiagnoseResponse }>;
+
+/** Groups views by the store that they describe. The best-informed view comes first, whatever the given order. */
+export function groupByStore(views: readonly View[]): View[][] {
+  const groups: View[][] = [];
+  for (const view of views.toSorted(compare)) {
+    const group = groups.find((known) => known.every((other) => !isOtherStore(view, other)));
+    if (group === undefined) groups.push([view]);
+    else group.push(view);
+  }
+  return groups;
+}
+
+/** Empty if the first view lacks nothing. Otherwise all known conditions, since its next attempt may miss other members. */
+export function conditionsToRelay(views: readonly View[]): MemberCondition[] {
+  const known = new Map(views.flatMap(heardBy).map((member) => [member.memberId, member]));
+  const isLacking = views[0]?.response.members.some(({ silent, memberId }) => silent && known.has(memberId));
+  return isLacking === true ? [...known.values()] : [];
+}
+
+export function findDifferentStores(groups: readonly (readonly View[])[]): Finding[] {
+  if (groups.length < 2) return [];
+  const lists = groups.map((group) =>
+    group
+      .map(({ endpoint }) => endpoint)
+      .sort()
+      .join(", "),
+  );
+  return [
+    Finding.create({
+      severity: Severity.CRITICAL,
+      kind: "different-stores",
+      sentence: `The endpoints serve ${groups.length} different stores: ${lists.join("; ")}.`,
+      advice: `Give clients the endpoints of one store only, and save a snapshot of each before you change any member. The rest of this diagnosis describes ${lists[0]}.`,
+    }),
+  ];
+}
+
+function compare(a: View, b: View): number {
+  const termOf = ({ response }: View): number => Number(response.members[0]?.raftTerm ?? 0);
+  // Releases up to 0.4 cannot merge views.
+  const merges = ({ response }: View): number => Number(response.network !== undefined);
+  return (
+    Number(hasQuorum(b)) - Number(hasQuorum(a)) ||
+    heardBy(b).length - heardBy(a).length ||
+    merges(b) - merges(a) ||
+    termOf(b) - termOf(a) ||
+    a.endpoint.localeCompare(b.endpoint)
+  );
+}
+
+function isOtherStore(one: View, other: View): boolean {
+  if (one.response.header?.clusterId !== other.response.header?.clusterId) return true;
+  // Clusters that were bootstrapped with the same flags have the same IDs.
+  const [ours = [], theirs = []] = [one, other].map((view) =>
+    heardBy(view).flatMap(({ store }) => store?.generation || []),
+  );
+  if (ours.length > 0 && theirs.length > 0 && !ours.some((generation) => theirs.includes(generation))) return true;
+  // Two quorums of one cluster overlap. After --force-new-cluster beside running members, they do not.
+  const overlaps = heardBy(one).some((a) => heardBy(other).some((b) => a.memberId === b.memberId));
+  return hasQuorum(one) && hasQuorum(other) && !overlaps;
+}
+
+function heardBy({ response }: View): MemberCondition[] {
+  return response.members.filter(({ silent }) => !silent);
+}
+
+function hasQuorum({ response }: View): boolean {
+  const voters = response.members.filter(({ learner }) => !learner);
+  return 2 * voters.filter(({ silent }) => !silent).length > voters.length;
+}

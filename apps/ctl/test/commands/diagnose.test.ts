@@ -1,0 +1,57 @@
+import { DiagnoseRequest, DiagnoseResponse, Finding, MemberCondition, ResponseHeader } from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import { runFake } from "../fake-world.js";
+
+type Member = Readonly<{ hears: number[]; misses?: number[]; clusterId?: bigint; generation?: string }>;
+
+/** Runs `diagnose` with each endpoint first, and expects one result. Each member says whose conditions it was given. */
+async function diagnose(...members: (Member | undefined)[]): Promise<string> {
+  const respond = (request: Uint8Array, { port = 0 }: { port: number | undefined }) => {
+    const member = members[port - 1];
+    if (member === undefined) return { status: 14, message: "connection refused", wasSent: false };
+    const { hears, misses = [], clusterId = 1n, generation = "" } = member;
+    const relayed = DiagnoseRequest.decode(request).relayed?.members.map(({ memberId }) => memberId) ?? [];
+    return DiagnoseResponse.encode({
+      header: ResponseHeader.create({ clusterId }),
+      findings: [Finding.create({ sentence: `judged by ${port} with [${relayed}]` })],
+      members: [...hears, ...misses].map((id) =>
+        MemberCondition.create({ memberId: BigInt(id), silent: misses.includes(id), store: { generation } }),
+      ),
+    });
+  };
+  const outputs = new Set<string>();
+  for (const first of members.keys()) {
+    const endpoints = members.map((_, at) => `127.0.0.1:${((first + at) % members.length) + 1}`);
+    const answers = { "/quoratepb.Insight/Diagnose": respond };
+    const run = await runFake(["diagnose", `--endpoints=${endpoints}`], { answers });
+    expect(run.exitCode).toBe(0);
+    outputs.add(run.stdout);
+  }
+  expect(outputs.size).toBe(1);
+  return [...outputs].join();
+}
+
+describe("diagnose with several endpoints", () => {
+  it("has the majority judge what a cut-off member reports", async () => {
+    const text = await diagnose(
+      { hears: [1], misses: [2, 3] },
+      { hears: [2, 3], misses: [1] },
+      { hears: [3, 2], misses: [1] },
+    );
+    expect(text.trim()).toBe("NOTE      judged by 2 with [2,3,1]");
+  });
+
+  it("reports an endpoint that does not respond beside the diagnosis", async () => {
+    expect(await diagnose(undefined, { hears: [2, 1] })).toMatch(
+      /^WARNING +No member responds at 127.0.0.1:1.*judged by 2/s,
+    );
+  });
+
+  it.each<[string, Member, Member]>([
+    ["cluster IDs", { hears: [1] }, { hears: [1], clusterId: 2n }],
+    ["bootstraps", { hears: [1], generation: "a" }, { hears: [1], generation: "b" }],
+    ["quorums", { hears: [1, 3], misses: [2] }, { hears: [2] }],
+  ])("notices different %s, and does not merge them", async (_, one, other) => {
+    expect(await diagnose(one, other)).toMatch(/^CRITICAL +The endpoints serve 2 different stores.*by 1 with \[\]/s);
+  });
+});

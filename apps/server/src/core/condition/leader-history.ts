@@ -1,0 +1,59 @@
+import type { Clock, MemberId } from "@quorate/common";
+import { LeaderChange } from "@quorate/proto";
+import type { RaftEvent } from "@quorate/raft";
+
+/** A member's condition should fit into one packet, so that it passes a link that drops large ones. */
+const changesMax = 8;
+/** A decision this long before a leader's term ends, or an exit this long after it, explains the change. */
+const explainsMs = 5000;
+
+/** The last leader changes, with what this member knows of their reasons. */
+export class LeaderHistory {
+  /** Newest first. */
+  changes: readonly LeaderChange[] = [];
+  /** The last term in which this member campaigned at the leader's request. */
+  #transferTerm = 0;
+  readonly #self: MemberId;
+  readonly #clock: Clock;
+  #last: { leader: MemberId; term: number; sinceMs: number; seenAtMs: number } | undefined;
+  #resignation: Readonly<{ reason: string; atMs: number }> | undefined;
+
+  constructor(self: MemberId, ports: { clock: Clock }) {
+    this.#self = self;
+    this.#clock = ports.clock;
+  }
+
+  noted(event: RaftEvent): void {
+    if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
+    if (event.kind === "quorum-lost") this.resigning("no-quorum");
+  }
+
+  /** This member is about to give up the leadership. */
+  resigning(reason: string): void {
+    this.#resignation = { reason, atMs: this.#clock.monotonicMs() };
+  }
+
+  ticked({ leader, term }: { leader: MemberId | undefined; term: number }, isDown: (id: MemberId) => boolean): void {
+    if (leader === undefined) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#last?.term !== term) {
+      if (this.#last !== undefined) this.#record(leader, term, this.#last);
+      this.#last = { leader, term, sinceMs: nowMs, seenAtMs: nowMs };
+    }
+    this.#last.seenAtMs = nowMs;
+    const [newest] = this.changes;
+    if (newest !== undefined && nowMs - this.#last.sinceMs < explainsMs && isDown(newest.previousId as MemberId))
+      newest.reason = "stopped";
+  }
+
+  #record(leader: MemberId, term: number, previous: { leader: MemberId; seenAtMs: number }): void {
+    const resignation = previous.leader === this.#self ? this.#resignation : undefined;
+    this.#resignation = undefined;
+    let reason = "";
+    if (resignation !== undefined && previous.seenAtMs - resignation.atMs < explainsMs) reason = resignation.reason;
+    else if (leader === this.#self) reason = term === this.#transferTerm ? "transfer" : "timeout";
+    const timeUs = BigInt(Math.round(this.#clock.wallMs() * 1000));
+    const change = { term: BigInt(term), leaderId: leader, previousId: previous.leader, timeUs, reason };
+    this.changes = [LeaderChange.create(change), ...this.changes.slice(0, changesMax - 1)];
+  }
+}

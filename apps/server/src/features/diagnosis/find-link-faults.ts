@@ -1,0 +1,41 @@
+import { type ClusterLink, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { finding } from "../../core/condition/finding.js";
+import { isLinkFault, type LinkFault } from "../../core/condition/link-history.js";
+import { duration } from "./explain-request.js";
+import { nameOf } from "./find-absent.js";
+
+const remedies: Readonly<Record<LinkFault, string>> = {
+  cut: "Check the network and the firewalls between their peer URLs.",
+  "drops-large-packets": "Check the MTU of every hop between their peer URLs, and that ICMP is not filtered.",
+  lossy: "Check the interfaces and switches between them for errors and congestion.",
+  slow: "Check the network. If this latency is expected, raise --heartbeat-interval and --election-timeout.",
+};
+
+/** One finding for each faulty link between running members. */
+export function findLinkFaults(links: readonly ClusterLink[], members: readonly MemberCondition[]): Finding[] {
+  return links.flatMap(({ oneId, otherId, state: fault, fromId, roundTripUs }) => {
+    if (!isLinkFault(fault)) return [];
+    const [one, other] = [nameOf(oneId, members), nameOf(otherId, members)];
+    const [from, to] = fromId === oneId ? [one, other] : [other, one];
+    const isDirected = fromId !== 0n;
+    const link = isDirected
+      ? `The link from member ${from} to member ${to}`
+      : `The link between members ${one} and ${other}`;
+    const sentence = {
+      cut: isDirected
+        ? `${link} is cut, while the opposite direction works.`
+        : `Members ${one} and ${other} cannot reach each other, although both are running.`,
+      "drops-large-packets": `${link} seems to drop large packets: small probes have passed while entries did not.`,
+      lossy: `${link} seems to lose packets: it stalls repeatedly between normal round trips.`,
+      slow: `${link} is slow: the round-trip time is ${duration(Number(roundTripUs) / 1000)}.`,
+    }[fault];
+    const advice = isDirected
+      ? remedies[fault]
+      : `${remedies[fault]} The members cannot tell which direction is faulty.`;
+    const kind = fault === "slow" || fault === "lossy" ? "slow-link" : "cut-link";
+    const view = members.find(({ memberId }) => memberId === oneId)?.peers.find(({ memberId }) => memberId === otherId);
+    const facts = { one, other, roundTripUs, clockDifferenceUs: view?.clockDifferenceUs ?? 0n, fault };
+    const words = { severity: Severity.WARNING, kind, sentence, advice, about: [oneId, otherId] } as const;
+    return [finding(words, isDirected ? { ...facts, from, to } : facts)];
+  });
+}

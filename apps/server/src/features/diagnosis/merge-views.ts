@@ -1,0 +1,67 @@
+import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
+import { type LinkState, linkFaults } from "../../core/condition/link-history.js";
+import { isAway, viewOf } from "./find-absent.js";
+import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
+
+type Members = readonly MemberCondition[];
+
+const precedence: readonly LinkState[] = [...linkFaults, "unsteady", "good"];
+
+/** Replaces the members that have not responded with what the client has learned through other endpoints. */
+export function mergeConditions(own: Members, relayed: Members): MemberCondition[] {
+  return own.map((member) =>
+    member.silent
+      ? (relayed.find(({ memberId, silent }) => memberId === member.memberId && !silent) ?? member)
+      : member,
+  );
+}
+
+/** One link for each pair of members, from the views of both ends. */
+export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[] {
+  const sorted = members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1));
+  return sorted.flatMap((one, at) =>
+    sorted.slice(at + 1).map((other) => {
+      const ends = [viewOf(one, other), viewOf(other, one)].filter((end) => end !== undefined);
+      const ids = { oneId: one.memberId, otherId: other.memberId };
+      if (ends.length === 0) return ClusterLink.create({ ...ids, state: "unknown" });
+      if (isAway(one, members) || isAway(other, members)) return ClusterLink.create({ ...ids, state: "down" });
+      const isDistant = ({ roundTripUs }: PeerCondition): boolean =>
+        Number(roundTripUs) >= heartbeatMs * 1000 && !isRoundTripCpuBound(roundTripUs, one, other);
+      const states = ends.flatMap((end) => [end.link?.state, !end.connected ? "cut" : isDistant(end) && "slow"]);
+      const state = precedence.find((known) => states.includes(known)) ?? "unknown";
+      if (state === "cut" || state === "drops-large-packets")
+        return ClusterLink.create({ ...ids, state, fromId: findBlockedSender(ends) });
+      const times = ends.flatMap((end) => [
+        end.link?.roundTripUs || end.roundTripUs,
+        isDistant(end) ? end.roundTripUs : 0n,
+      ]);
+      return ClusterLink.create({ ...ids, state, roundTripUs: BigInt(Math.max(...times.map(Number))) });
+    }),
+  );
+}
+
+/** 0 unless both ends have reported, and they differ. */
+function findBlockedSender([one, other]: readonly PeerCondition[]): bigint {
+  if (one?.link === undefined || other?.link === undefined) return 0n;
+  const isSilent = [one, other].map(({ link }) => link?.state === "cut" || link?.state === "drops-large-packets");
+  if (isSilent.every(Boolean) && one.link.receiving !== other.link.receiving)
+    return (one.link.receiving ? other : one).memberId;
+  // Messages pass in both directions on the connection that only one end could open.
+  if (one.link.state === "good" && other.link.state === "good" && one.connected !== other.connected)
+    return (one.connected ? one : other).memberId;
+  return 0n;
+}
+
+/** Newest first. The new leader knows the time and its predecessor best, and the predecessor knows the reason. */
+export function mergeLeaderChanges(members: Members): LeaderChange[] {
+  const records = members.flatMap(({ memberId, service }) =>
+    (service?.leaderChanges ?? []).map((change) => ({ by: memberId, change })),
+  );
+  records.sort((a, b) => Number(b.change.term - a.change.term) || Number(a.change.timeUs - b.change.timeUs));
+  return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((group) => {
+    const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;
+    if (base === undefined) return [];
+    const own = group.find(({ by, change }) => by === base.previousId && by === change.previousId);
+    return [{ ...base, reason: own?.change.reason || base.reason }];
+  });
+}

@@ -1,0 +1,9 @@
+export {
+  ClusterLink,
+  ClusterNetwork,
+  LeaderChange,
+  LinkCondition,
+  RelayedConditions,
+  ServiceCondition,
+  StoreIdentity,
+} from "@quorate/proto";

@@ -1,0 +1,1 @@
+export type { LinkFault } from "@quorate/testkit";

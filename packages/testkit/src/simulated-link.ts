@@ -10,6 +10,7 @@ export type LinkFault = Readonly<{
   lossChance?: number;
   /** A larger frame never passes, and blocks those behind it. */
   frameBytesMax?: number;
+  /** Of each connection. */
   bytesPerSecond?: number;
   /** Urgent frames always take the second connection. Otherwise they do only while the first is backlogged. */
   hasUrgentLane?: boolean;
@@ -21,9 +22,10 @@ export type LinkFault = Readonly<{
 const retransmitMs = 200;
 /** The transport's keep-alive interval plus its timeout. */
 const connectionTimeoutMs = 7000;
+const packetBytes = 1500;
 const backlogBytes = 256 * 1024;
 
-type Frame = Readonly<{ bytes: number; dueMs: number; arrive: () => void }>;
+type Frame = Readonly<{ bytes: number; dueMs: number; stallMs: number; arrive: () => void }>;
 type Lane = { frames: Frame[]; bytes: number; timer: Timer | undefined };
 type Ports = Readonly<{ clock: Clock; random: SimulatedRandom; timedOut: () => void }>;
 
@@ -36,7 +38,6 @@ export class SimulatedLink {
   };
   #fault: LinkFault = {};
   #sinceMs = 0;
-  #busyUntilMs = 0;
   #hasTimedOut = false;
 
   constructor(ports: Ports) {
@@ -59,16 +60,11 @@ export class SimulatedLink {
     return isCut || bytes > frameBytesMax;
   }
 
-  /** Reserves bandwidth for a transmission. @returns the time that the fault adds to it. */
-  transmit(bytes: number): number {
-    const { clock, random } = this.#ports;
-    const { delayMs = 0, lossChance = 0, bytesPerSecond } = this.#current();
-    let stallMs = 0;
-    while (stallMs < connectionTimeoutMs && random.chance(lossChance)) stallMs = 2 * stallMs + retransmitMs;
-    if (bytesPerSecond === undefined) return delayMs + stallMs;
-    const nowMs = clock.monotonicMs();
-    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + (1000 * bytes) / bytesPerSecond;
-    return delayMs + stallMs + this.#busyUntilMs - nowMs;
+  /** Carries a chunk of a snapshot, which has a connection of its own. */
+  sendChunk({ bytes, delayMs }: Readonly<{ bytes: number; delayMs: number }>, arrive: () => void): void {
+    this.#ports.clock.after(delayMs + (this.#current().delayMs ?? 0) + this.#drawStallMs(), () =>
+      this.#pace({ timer: undefined }, bytes, arrive),
+    );
   }
 
   laneOf(urgency: MessageUrgency): MessageUrgency {
@@ -80,15 +76,14 @@ export class SimulatedLink {
     if (this.isDown) return false;
     const { bytes } = frame;
     const lane = this.#lanes[frame.lane];
-    const dueMs = this.#ports.clock.monotonicMs() + frame.delayMs + this.transmit(bytes);
+    const dueMs = this.#ports.clock.monotonicMs() + frame.delayMs + (this.#current().delayMs ?? 0);
     lane.bytes += bytes;
-    if (lane.frames.push({ bytes, dueMs, arrive }) === 1) this.#awaitFirst(lane);
+    if (lane.frames.push({ bytes, dueMs, stallMs: this.#drawStallMs(), arrive }) === 1) this.#awaitFirst(lane);
     return true;
   }
 
   /** Closes both connections, and loses what they hold. */
   reset(): void {
-    this.#busyUntilMs = 0;
     for (const lane of Object.values(this.#lanes)) {
       lane.timer?.cancel();
       lane.frames = [];
@@ -103,6 +98,21 @@ export class SimulatedLink {
     return phaseMs < flap.faultyMs ? this.#fault : {};
   }
 
+  #drawStallMs(): number {
+    const { lossChance = 0 } = this.#current();
+    let stallMs = 0;
+    while (stallMs < connectionTimeoutMs && this.#ports.random.chance(lossChance)) stallMs = 2 * stallMs + retransmitMs;
+    return stallMs;
+  }
+
+  /** Goes packet by packet, so that a backlog passes as soon as the limit ends. */
+  #pace(lane: Pick<Lane, "timer">, bytes: number, done: () => void): void {
+    const { bytesPerSecond } = this.#current();
+    if (bytesPerSecond === undefined || bytes <= 0) return done();
+    const packetMs = (1000 * Math.min(bytes, packetBytes)) / bytesPerSecond;
+    lane.timer = this.#ports.clock.after(packetMs, () => this.#pace(lane, bytes - packetBytes, done));
+  }
+
   #awaitFirst(lane: Lane): void {
     const { clock } = this.#ports;
     const [first] = lane.frames;
@@ -111,18 +121,25 @@ export class SimulatedLink {
   }
 
   #attempt(lane: Lane, frame: Frame, stalledMs: number): void {
+    const { clock } = this.#ports;
+    const nextMs = Math.min(2 * stalledMs + retransmitMs, connectionTimeoutMs);
+    const retry = (): void => this.#attempt(lane, frame, nextMs);
     if (stalledMs >= connectionTimeoutMs) {
       this.reset();
       this.#hasTimedOut = true;
       this.#ports.timedOut();
     } else if (this.blocks(frame.bytes)) {
-      const waitMs = Math.min(stalledMs + retransmitMs, connectionTimeoutMs - stalledMs);
-      lane.timer = this.#ports.clock.after(waitMs, () => this.#attempt(lane, frame, stalledMs + waitMs));
+      lane.timer = clock.after(nextMs - stalledMs, retry);
+    } else if (stalledMs < frame.stallMs && this.#current().lossChance !== undefined) {
+      // Its retransmissions began while it waited for earlier frames.
+      lane.timer = clock.after(frame.dueMs + nextMs - clock.monotonicMs(), retry);
     } else {
-      lane.frames.shift();
-      lane.bytes -= frame.bytes;
-      this.#awaitFirst(lane);
-      frame.arrive();
+      this.#pace(lane, frame.bytes, () => {
+        lane.frames.shift();
+        lane.bytes -= frame.bytes;
+        this.#awaitFirst(lane);
+        frame.arrive();
+      });
     }
   }
 }

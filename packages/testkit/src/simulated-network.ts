@@ -254,7 +254,11 @@ export class SimulatedNetwork {
     const route: SnapshotRoute = {
       isOpen: () => !end.isGone && !this.isCut(end.member, to) && link()?.blocks(snapshot.sizeBytes) !== true,
       breaks: () => this.#random.chance(this.#faults.breakChance ?? 0),
-      travel: (run, bytes = 0) => void this.#clock.after(this.#delayMs() + (link()?.transmit(bytes) ?? 0), run),
+      travel: (run, bytes = 0) => {
+        const impaired = link();
+        if (impaired === undefined) this.#clock.after(this.#delayMs(), run);
+        else impaired.sendChunk({ bytes, delayMs: this.#delayMs() }, run);
+      },
       atSender: (run) => this.#tell(end, run),
       receiver: () => {
         const receiving = this.#ends.get(to);

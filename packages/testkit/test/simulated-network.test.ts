@@ -279,6 +279,11 @@ describe("an impaired link", () => {
     for (const first of [1, 2]) port.send(b, frame(first, 1000));
     await clock.runUntil(() => got.length === 2);
     expect(clock.monotonicMs()).toBe(251);
+    port.send(b, frame(3, 1_000_000));
+    await clock.advance(1000);
+    network.heal();
+    await clock.advance(150);
+    expect(got).toEqual([1, 2, 3]);
   });
 
   it("flaps", async () => {

@@ -10,9 +10,18 @@ export type Caller = Readonly<{ certificateName: string } | { token: string }>;
 /** The cluster's own clients may do everything. */
 export const root: Caller = { certificateName: "root" };
 
+/** A connection that the server can recognize from call to call, and the metadata of its client library. */
+export type Connection = Readonly<{ peer: PeerInfo; metadata: Metadata }>;
+
+export function connect(host: number, metadata: Readonly<Record<string, string>>): Connection {
+  return { peer: { ...peer, remoteAddress: `10.0.2.${host}` }, metadata: new Metadata(Object.entries(metadata)) };
+}
+
 /** The client of a call. */
 export type Client = Readonly<{
   caller: Caller;
+  /** Replaces `caller` and `from`. */
+  connection?: Connection | undefined;
   /** Absent: the one connection that most calls share. */
   from?: Pick<PeerInfo, "remoteAddress" | "remotePort"> | undefined;
   /** Absent: the client reads everything at once. @param drained tells the server to go on. */
@@ -25,7 +34,7 @@ abstract class CallBase {
   readonly kind: CallKind;
   readonly metadata: Metadata;
   readonly peer: PeerInfo;
-  readonly deadlineMs = undefined;
+  deadlineMs: number | undefined;
   span: Span | undefined;
   context: unknown = undefined;
   /** As the observer of the transport. */
@@ -38,11 +47,16 @@ abstract class CallBase {
   #pieces: Uint8Array[] = [];
   #restBytes = 0;
 
-  constructor(path: string, kind: CallKind, { caller, from, slowReader }: Client) {
+  constructor(path: string, kind: CallKind, { caller, connection, from, slowReader }: Client) {
     this.path = path;
     this.kind = kind;
-    this.metadata = "token" in caller ? new Metadata([["token", caller.token]]) : emptyMetadata;
-    this.peer = { ...peer, ...from, commonName: "token" in caller ? undefined : caller.certificateName };
+    this.metadata =
+      connection?.metadata ?? ("token" in caller ? new Metadata([["token", caller.token]]) : emptyMetadata);
+    this.peer = connection?.peer ?? {
+      ...peer,
+      ...from,
+      commonName: "token" in caller ? undefined : caller.certificateName,
+    };
     this.#reader = slowReader?.(() => {
       if (!this.#isOver) this.#drained?.();
     });

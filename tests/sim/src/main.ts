@@ -13,6 +13,7 @@ pnpm sim --seeds K [--from N]   searches K seeds
 pnpm sim --plan FILE [--trace]  lives through a plan that a failure has left behind
   --plant NAME                  with a bug planted on purpose: has to fail
   --coverage                    fails unless the runs reach enough lines of the store and the features
+  --liveness                    only the liveness run of each seed
   --no-members                  without changes of the members
   --no-shrink                   leaves a failing run as long as it is`;
 
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     plan: { type: "string" },
     plant: { type: "string" },
     coverage: { type: "boolean" },
+    liveness: { type: "boolean" },
     trace: { type: "boolean" },
     "no-members": { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -49,6 +51,7 @@ async function main(): Promise<number> {
   const { makePlan } = await import("./make-plan.js");
   const { runPlan } = await import("./run-plan.js");
   const { volumeRule, withVolumeFaults } = await import("./starts/volume-faults.js");
+  const { livenessPlan, withLiveness } = await import("./liveness/liveness-plan.js");
   if (isPlanted?.() === false) {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
@@ -62,9 +65,13 @@ async function main(): Promise<number> {
     values.plant === undefined
       ? options.hasMembershipChanges && values.plan === undefined
       : plants[values.plant]?.needsVolumeFaults;
-  const run: typeof runPlan = hasVolumes
-    ? async (plan, keep) => withVolumeFaults(await runPlan(plan, keep), keep)
-    : runPlan;
+  const isOnlyLiveness = values.liveness === true || plants[values.plant ?? ""]?.needsLiveness === true;
+  const run: typeof runPlan = async (plan, keep) => {
+    if (isOnlyLiveness) return runPlan(livenessPlan(plan.seed), keep);
+    const result = await runPlan(plan, keep);
+    if (!hasVolumes) return result;
+    return withVolumeFaults(isPlanted === undefined ? await withLiveness(result, keep) : result, keep);
+  };
   if (values.seed !== undefined || values.plan !== undefined) {
     const plan =
       values.plan === undefined
@@ -81,7 +88,7 @@ async function main(): Promise<number> {
     if (isPlanted !== undefined) say(`${values.plant} was not found`);
     return isPlanted === undefined ? 0 : 1;
   }
-  if (failed.failure?.rule === volumeRule) values["no-shrink"] = true;
+  if (failed.failure?.rule === volumeRule || failed.plan.steps.length === 0) values["no-shrink"] = true;
   await report(failed, runPlan);
   return isPlanted === undefined ? 1 : 0;
 }
@@ -121,7 +128,8 @@ async function report(failed: RunResult, runPlan: (plan: Plan) => Promise<RunRes
   const { shrink } = await import("./shrink.js");
   const { plan, failure } = failed;
   say(`\nFAILED: seed ${plan.seed} after ${failure?.atMs.toFixed(0)} ms: ${failure?.text}`);
-  say(`pnpm sim --seed ${plan.seed}${values.plant === undefined ? "" : ` --plant ${values.plant}`}`);
+  const part = plan.setting.livenessEpisodes === undefined ? "" : " --liveness";
+  say(`pnpm sim --seed ${plan.seed}${part}${values.plant === undefined ? "" : ` --plant ${values.plant}`}`);
   if (values["no-shrink"] === true) return;
   const endMs = performance.now() + 90_000;
   const shortest = await shrink(failed, runPlan, { triesMax: 300, isOver: () => performance.now() > endMs });

@@ -119,6 +119,8 @@ export type Setting = Readonly<{
   headBytesMax?: number | undefined;
   /** Only disks fail in this run, or one peer port is closed, so a healthy quorum has to serve throughout. */
   checksProgress?: boolean | undefined;
+  /** The run has no steps, but so many periods of faults that spare a quorum: see `liveness/`. */
+  livenessEpisodes?: number | undefined;
   /** Files get corrupted in this run, and members scrub and repair them. */
   hasCorruption?: boolean | undefined;
   /** The stores run their copies and scrubs in slices, and an operator keeps them busy. */

@@ -9,6 +9,7 @@ export type Plant = Readonly<{
   /** Where the tests begin to search, for a bug that few plans can show. Default 1. */
   firstSeed?: number;
   needsVolumeFaults?: boolean;
+  needsLiveness?: boolean;
 }>;
 
 export const plants: Readonly<Record<string, Plant>> = {
@@ -121,6 +122,27 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "emitted += reversed.length;",
     to: "emitted = wanted;",
     why: "a sorted range ends where its memory does, and is sent as if it were whole",
+  },
+  "never-refuse": {
+    file: "/apps/server/dist/front/failover/client-failover.js",
+    from: "this.#shouldRefuse(call, message) &&",
+    to: "false &&",
+    why: "a member that cannot serve keeps the requests of clients that know other members",
+    needsLiveness: true,
+  },
+  "append-in-another-term": {
+    file: "/apps/server/dist/core/driver.js",
+    from: "this.#parts.forwarded.isOutdated(input)",
+    to: "false",
+    why: "a forwarded write reaches the log in a later term, although its sender has proposed it again",
+    needsLiveness: true,
+  },
+  "resend-across-snapshot": {
+    file: "/apps/server/dist/core/propose/forwarded-proposals.js",
+    from: "snapshotInstalled() {",
+    to: "snapshotInstalled() { return;",
+    why: "a write is proposed again although a snapshot contains it",
+    needsLiveness: true,
   },
   "proposal-twice": {
     file: "/apps/server/dist/core/peers/peer-mail.js",

@@ -6,6 +6,7 @@ import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
 import { Flood } from "./flood.js";
 import { LeaseBook } from "./lease-book.js";
+import { Liveness } from "./liveness/liveness.js";
 import { MaintenanceWork, type noOverlaps } from "./maintenance-work.js";
 import { MixedWork } from "./mixed-work.js";
 import { Nemesis } from "./nemesis.js";
@@ -55,6 +56,9 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
     volumeFaults?: number;
     joins?: number;
+    /** Periods of faults in which liveness was checked, and the attempts that members sent elsewhere. */
+    livenessEpisodes?: number;
+    redirects?: number;
   }>;
 
 export type RunResult = Readonly<{
@@ -90,6 +94,7 @@ class Run {
   readonly #maintenance: MaintenanceWork;
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
+  #liveness: Liveness | undefined;
   readonly #restored = { restoredSnapshots: 0, restoredBackups: 0 };
   #rejected: unknown;
 
@@ -152,6 +157,10 @@ class Run {
     for (const watcher of this.#watchers) watcher.start();
     if (this.#plan.setting.hasFlood === true) this.#flood.start();
     if (this.#plan.setting.hasMaintenance === true) this.#maintenance.sample(beganMs + this.#plan.faultsMs);
+    if (this.#plan.setting.livenessEpisodes !== undefined) {
+      this.#liveness = new Liveness({ world: this.#world, log: this.#log, work: this.#work, nemesis: this.#nemesis });
+      await this.#liveness.run(this.#plan.setting.livenessEpisodes);
+    }
     for (const step of this.#plan.steps) {
       await this.#advance(Math.max(0, beganMs + step.atMs - this.#world.nowMs()));
       if (step.who === "world") this.#nemesis.run(step.action);
@@ -362,6 +371,7 @@ class Run {
       ...this.#flood.counts,
       ...this.#maintenance.counts,
       ...this.#restored,
+      ...this.#liveness?.counts,
     };
   }
 }

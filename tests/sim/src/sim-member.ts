@@ -152,12 +152,21 @@ export class SimMember implements SimulatedProcess {
   unary(call: SimUnary, message: Uint8Array): void {
     call.span = this.tracer?.startSpan(call.path);
     const clock = this.#recordingClock;
-    if (clock !== undefined) {
-      const startMs = clock.monotonicMs();
-      call.onEnded = ({ code }) => this.member.front.recorder.ended(call, code, startMs, clock.monotonicMs());
-    }
+    const { front } = this.member;
+    const startMs = clock?.monotonicMs() ?? 0;
+    call.onEnded = ({ code }) => {
+      if (clock !== undefined) front.recorder.ended(call, code, startMs, clock.monotonicMs());
+      if (code !== 0) front.abandon(call);
+    };
     (this.#handlerOf(call.path) as UnaryHandler)(call, message);
     this.#remember(call);
+  }
+
+  /** The client of a unary call has given up. */
+  cancel(call: SimUnary): void {
+    const wasOver = call.isOver;
+    call.cancel();
+    if (!wasOver) this.member.front.abandon(call);
   }
 
   /** Opens a stream. @param request the only one of a server stream. */
@@ -245,8 +254,10 @@ export function guarded(
       else receiver.message(from, frame);
     },
     linkLost: (member) => receiver.linkLost(member),
+    connectionRefused: (member) => receiver.connectionRefused?.(member),
     snapshot: (from, header, sizeBytes) => {
       watch.trace.note(watch.nowMs(), `${from} sends ${to} a snapshot`);
+      watch.truth.snapshotAtMs.set(to, watch.nowMs());
       return watch.isRemoved(from) ? undefined : receiver.snapshot(from, header, sizeBytes);
     },
     answer: (from, question) => receiver.answer(from, question),

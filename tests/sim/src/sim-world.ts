@@ -3,7 +3,7 @@ import { type MvccPorts, isDamage } from "@quorate/mvcc";
 import { calmNetwork, type NetworkFaults, type MemberWorld, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { Status } from "@quorate/transport";
-import { type Caller, type Client, type Ending, root, SimStream, SimUnary } from "./call.js";
+import { type Caller, type Client, type Connection, type Ending, root, SimStream, SimUnary } from "./call.js";
 import { drawLimits } from "./drawn-limits.js";
 import type { Setting } from "./plan.js";
 import { SimArchive } from "./sim-archive.js";
@@ -15,6 +15,8 @@ import { type LeaseJudge, Truth } from "./truth.js";
 
 /** How a unary call of a client ended: as the server said, or without a word from it. `unsent` says that no server ever saw it. */
 export type CallEnd = Ending | Readonly<{ silence: "lost" | "timeout" | "unsent" }>;
+
+type UnaryOptions = Readonly<{ timeoutMs?: number; caller?: Caller; pace?: Pace | undefined; connection?: Connection }>;
 
 /** What a client's stream hears. */
 export type StreamClient = Readonly<{
@@ -186,7 +188,7 @@ export class SimWorld {
     path: string,
     message: Uint8Array,
     ended: (end: CallEnd) => void,
-    { timeoutMs = 5000, caller = root, pace }: { timeoutMs?: number; caller?: Caller; pace?: Pace | undefined } = {},
+    { timeoutMs = 5000, caller = root, pace, connection }: UnaryOptions = {},
   ): void {
     const { clock } = this.cluster;
     let isOver = false;
@@ -197,14 +199,15 @@ export class SimWorld {
       this.#open.get(at)?.delete(lose);
       ended(end);
     };
-    const call = new SimUnary(
-      path,
-      (ending) => void clock.after(0.1, () => finish(ending)),
-      this.#client(at, caller, pace),
-    );
+    const call = new SimUnary(path, (ending) => void clock.after(0.1, () => finish(ending)), {
+      ...this.#client(at, caller, pace),
+      connection,
+    });
+    const serverMs = this.isThere(at) ? this.cluster.machine(at).life?.clock.monotonicMs() : undefined;
+    if (connection !== undefined && serverMs !== undefined) call.deadlineMs = serverMs + timeoutMs;
     const lose = (): void => finish({ silence: "lost" });
     const timer = clock.after(timeoutMs, () => {
-      this.cluster.enter(at, () => call.cancel());
+      this.cluster.enter(at, (process) => process.cancel(call));
       finish({ silence: "timeout" });
     });
     clock.after(0.1, () => {

@@ -26,6 +26,8 @@ export interface LeaseJudge {
  * for the first time decides it; everybody else has to agree.
  */
 export class Truth {
+  /** When each member last began to receive a snapshot. */
+  readonly snapshotAtMs = new Map<MemberId, number>();
   readonly #entries = new Map<number, Entry>();
   readonly #leaders = new Map<number, MemberId>();
   readonly #revisions: Made[] = [];

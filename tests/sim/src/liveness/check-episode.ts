@@ -1,0 +1,51 @@
+import type { MemberId } from "@quorate/common";
+import type { Faults } from "./draw-faults.js";
+import type { Outcome } from "./retrying-client.js";
+
+export type Episode = Readonly<{
+  faults: Faults;
+  voters: readonly MemberId[];
+  /** Who led when the faults ended. */
+  lastLeader: MemberId | undefined;
+  beganMs: number;
+  endedMs: number;
+  elections: number;
+  snapshotAtMs: ReadonlyMap<MemberId, number>;
+  /** The requests of a Go client that knows all voters, and of clients that know one each. */
+  balanced: readonly Outcome[];
+  pinned: readonly Outcome[];
+}>;
+type Violation = Readonly<{ rule: string; text: string }>;
+
+const slowMs = 500;
+const downtimeMsMax = 3000;
+/** One for each of two faulty leaders, and one for the operator. */
+const electionsMax = 3;
+
+export function checkEpisode(episode: Episode): Violation | undefined {
+  const { elections, balanced, pinned } = episode;
+  const failed = [...balanced, ...pinned].find((one) => one.error !== undefined && !mayFail(one, episode));
+  if (failed !== undefined) return { rule: "no request fails at a healthy member", text: describe(failed) };
+  const downtimeMs = downtimeOf(episode);
+  if (downtimeMs > downtimeMsMax)
+    return { rule: "retrying clients make progress", text: `${downtimeMs} ms of downtime` };
+  if (elections > electionsMax) return { rule: "the leadership settles", text: `${elections} leader changes` };
+  return undefined;
+}
+
+function mayFail({ at, beganMs, error }: Outcome, { faults, snapshotAtMs }: Episode): boolean {
+  if (!faults.healthy.includes(at)) return true;
+  // A member cannot tell whether a snapshot contains a write that it has forwarded.
+  return error?.includes("previous leader failure") === true && (snapshotAtMs.get(at) ?? 0) >= beganMs;
+}
+
+/** The share of requests that fail or are slow, times the duration. A paused process cannot send its clients away. */
+function downtimeOf({ balanced, faults, beganMs, endedMs }: Episode): number {
+  const counted = balanced.filter((one) => one.beganMs >= beganMs && faults.members.get(one.at) !== "paused");
+  const bad = counted.filter(({ error, tookMs }) => error !== undefined || tookMs > slowMs);
+  return Math.round((bad.length / counted.length) * (endedMs - beganMs));
+}
+
+function describe({ id, at, beganMs, tookMs, error }: Outcome): string {
+  return `request ${id} from ${beganMs.toFixed(0)} at ${at} after ${tookMs} ms: ${error}`;
+}

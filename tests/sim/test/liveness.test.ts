@@ -1,0 +1,9 @@
+import { expect, it } from "vitest";
+import { livenessPlan } from "../src/liveness/liveness-plan.js";
+import { runPlan } from "../src/run-plan.js";
+
+it("serves clients while faults last, by sending them to other members", async () => {
+  const { failure, counts } = await runPlan(livenessPlan(1, 2));
+  expect(failure).toBeUndefined();
+  expect(counts.redirects).toBeGreaterThan(0);
+});

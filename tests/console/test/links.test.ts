@@ -35,10 +35,11 @@ it.skipIf(chromiumPath === undefined)(
       .getByText(new RegExp(`^${leader.name} (did not respond|reached no quorum)`))
       .first()
       .waitFor();
+    const diagnosis = page.getByRole("region", { name: "Diagnosis" });
+    await diagnosis.getByText(`Member ${leader.name} sends its clients to other members`).waitFor();
+    expect(await diagnosis.textContent()).not.toContain("force-new-cluster");
+    await page.getByRole("region", { name: "Recent leader changes" }).scrollIntoViewIfNeeded();
     await takePicture(page, "links");
-    const diagnosis = await page.getByRole("region", { name: "Diagnosis" }).textContent();
-    expect(diagnosis).toContain(`Member ${leader.name} sends its clients to other members`);
-    expect(diagnosis).not.toContain("force-new-cluster");
     expect([...problems, ...(await findBarriers(page))]).toEqual([]);
 
     await cluster.heal();

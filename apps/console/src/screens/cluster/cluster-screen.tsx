@@ -30,12 +30,13 @@ export function ClusterScreen() {
   const members = health.members.value;
   const [asked, setAsked] = useState<Asked>();
   const [isAdding, setAdding] = useState(false);
+  const { leader } = quorumOf(members);
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
   const mayDiagnose = insight.isOffered.value && session.rights.value.isRoot;
   const { value: diagnosis } = usePolled(
     async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined),
     diagnosisEveryMs,
-    [mayDiagnose, quorumOf(members).leader],
+    [mayDiagnose, leader],
   );
   const conditions = diagnosis?.members ?? [];
   const links = diagnosis?.network?.links ?? [];
@@ -75,7 +76,11 @@ export function ClusterScreen() {
             : say("Only users with the role root may change the cluster.")}
         </p>
       )}
-      {links.length > 0 ? <LinkMap links={links} members={conditions} /> : <RoundTrips members={members} />}
+      {links.length > 0 ? (
+        <LinkMap links={links} leader={leader} members={conditions} />
+      ) : (
+        <RoundTrips members={members} />
+      )}
       <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
       <BackupPanel members={conditions} />
       <CommandLine command={plainCommand("endpoint", "status", "--cluster", "-w", "table")} />

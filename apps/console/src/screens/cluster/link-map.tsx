@@ -1,13 +1,17 @@
 import { say } from "../../language/say.js";
 import type { ClusterLink, MemberCondition } from "../../member/insight.js";
 
-type Props = Readonly<{ links: readonly ClusterLink[]; members: readonly MemberCondition[] }>;
+type Props = Readonly<{
+  links: readonly ClusterLink[];
+  members: readonly MemberCondition[];
+  leader: string | undefined;
+}>;
 
 const radius = 100;
 const nameLengthMax = 18;
 
 /** The members on a circle with the links between them, and the same as a table. */
-export function LinkMap({ links, members }: Props) {
+export function LinkMap({ links, members, leader }: Props) {
   const name = (id: string | undefined): string => nameOf(id, members);
   const sorted = members.toSorted((a, b) => name(a.member_id).localeCompare(name(b.member_id)));
   const placeOf = (id: string | undefined) => {
@@ -38,11 +42,11 @@ export function LinkMap({ links, members }: Props) {
             </g>
           );
         })}
-        {sorted.map(({ member_id: id, leader }) => {
+        {sorted.map(({ member_id: id }) => {
           const { x, y } = placeOf(id);
           return (
             <g key={id}>
-              <circle cx={x} cy={y} r={10} class={leader === true ? "leads" : ""} />
+              <circle cx={x} cy={y} r={10} class={leader === id ? "leads" : ""} />
               <text x={x} y={y + (y < 0 ? -22 : 24)}>
                 {name(id).length > nameLengthMax ? `…${name(id).slice(1 - nameLengthMax)}` : name(id)}
               </text>

@@ -22,7 +22,7 @@ export class LinkHistories {
 
   ticked(peers: readonly (LinkSample & { id: MemberId })[], { heartbeatMs, periodMs }: Timing): void {
     for (const peer of peers) {
-      const link = this.get(peer.id) ?? new LinkHistory(periodMs, () => this.#probe(peer.id, periodMs / 2));
+      const link = this.get(peer.id) ?? new LinkHistory(periodMs, () => this.#probe(peer.id, 3 * periodMs));
       this.#links.set(peer.id, link);
       link.ticked(peer, heartbeatMs);
     }

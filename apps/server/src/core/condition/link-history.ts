@@ -22,6 +22,8 @@ const lateAfter = 0.1;
 const lossy = { stalls: 3, periods: 15, slowPeriods: 10 };
 /** One probe can pass just as a cut ends. */
 const probesMin = 2;
+/** In periods. The probes have to pass before the transport gives up both connections. */
+const probePause = 0.5;
 
 /**
  * Names the fault of one link. Through TCP, loss appears as stalls between normal round trips, a delay makes every
@@ -38,7 +40,7 @@ export class LinkHistory {
   #stallsAtMs: number[] = [];
   #slowAtMs = Number.NEGATIVE_INFINITY;
   /** Of the present silence. */
-  #probes: { atMs: number; passed: number } | undefined;
+  #probes: { atMs: number; passed: number; isPending: boolean } | undefined;
 
   /** @param probe exchanges a small message on another connection. It must not reject. */
   constructor(periodMs: number, probe: () => Promise<boolean>) {
@@ -91,11 +93,13 @@ export class LinkHistory {
   }
 
   #probeIfDue(): void {
-    this.#probes ??= { atMs: Number.NEGATIVE_INFINITY, passed: 0 };
+    this.#probes ??= { atMs: Number.NEGATIVE_INFINITY, passed: 0, isPending: false };
     const probes = this.#probes;
-    if (probes.passed >= probesMin || this.#isRecent(probes.atMs, 1)) return;
-    probes.atMs = this.#nowMs;
+    if (probes.isPending || probes.passed >= probesMin || this.#isRecent(probes.atMs, probePause)) return;
+    probes.isPending = true;
     void this.#probe().then((hasPassed) => {
+      probes.isPending = false;
+      probes.atMs = this.#nowMs;
       if (hasPassed) probes.passed++;
     });
   }

@@ -79,6 +79,13 @@ describe("the leadership stays", () => {
     expect(elections()).toBe(0);
   });
 
+  it("and all serve, when all round trips exceed the election timeout", async () => {
+    const { cluster, around, load, elections } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, { delayMs: 550 });
+    await load(5000, 8);
+    expect([await load(10_000, 8), elections()]).toEqual([[], 0]);
+  });
+
   it("at a site that has always been distant", async () => {
     const { harness, cluster, leader, around, load } = await faulty(await mustStart());
     const ids = cluster.running;

@@ -27,7 +27,7 @@ type Parts = Readonly<{
   progress: Progress;
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "giveUp">;
+  failover: Pick<Failover, "giveUp" | "abstains">;
   conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
 }>;
 
@@ -82,8 +82,9 @@ export class Availability {
 
     const disk = this.#disk();
     const facts = this.#facts(disk, status && this.#office?.ticked(this.#nowMs, status, disk, this.peers));
-    const { service, leaderChange, givesUpLeader, isHealthy, isFit } = decide(facts);
+    const { service, leaderChange, givesUpLeader, abstains, isHealthy, isFit } = decide(facts);
     this.#serve(service);
+    failover.abstains = abstains;
     if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
     const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
     if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
@@ -136,7 +137,7 @@ export class Availability {
   }
 
   #facts(disk: Facts["disk"], office: Office | undefined): Facts {
-    const { id: self, leader, confState } = this.#parts.raft;
+    const { id: self, leader, term, confState } = this.#parts.raft;
     return {
       timing: this.#timing,
       isMasking: this.#options.raft.masksFaults !== false,
@@ -149,6 +150,7 @@ export class Availability {
       lagMs: this.#lagMs,
       disk,
       isResting: this.#nowMs < this.#rest.untilMs,
+      hasResigned: this.#resignedTerm === term && this.#nowMs < this.#rest.untilMs,
       office,
     };
   }

@@ -24,7 +24,7 @@ export type LeaderChange = Readonly<{
 }>;
 
 /** In periods. The less a change gains, and the weaker the evidence is, the longer it waits. */
-const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 1 };
+const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 1, abstention: 4 };
 /**
  * A stall has to be `factor` times as long as the successor's longest recent wait, so that the leadership stays
  * where it is when all disks are slow. After `elections` election timeouts, earlier waits no longer count.
@@ -48,7 +48,15 @@ export function givesUpLeader(facts: Facts): boolean {
   if (leader === undefined || isResting || !links.some(({ id, isTooSlow }) => id === leader && isTooSlow)) return false;
   return isQuorum(
     facts,
-    ownReach(facts, (grade, { standing }) => isUsable(grade) && standing?.links.get(leader) === "cut"),
+    ownReach(facts, (grade, { standing }) => isUsable(grade) && !isUsable(standing?.links.get(leader) ?? "unknown")),
+  );
+}
+
+/** A leader that has lost its term to its links lets the others go first. With the longest log, it would win again. */
+export function abstains(facts: Facts): boolean {
+  const { hasResigned, leaderlessMs, timing } = facts;
+  return (
+    hasResigned && leaderlessMs < waits.abstention * timing.periodMs && !isQuorum(facts, ownReach(facts, isUsable))
   );
 }
 
@@ -89,7 +97,7 @@ function forStall(facts: Facts, { conditions = [], current, tried }: Office): Le
  * leadership in place when all links are equally bad.
  */
 function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | undefined {
-  const { links, voters, timing, isResting } = facts;
+  const { links, timing, isResting } = facts;
   if (!facts.isMasking || links.every(({ grade }) => isUsable(grade))) return undefined;
   const connected = ownReach(facts, isConnected);
   const usable = isAppointed ? connected : ownReach(facts, isUsable);
@@ -102,7 +110,7 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
     return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(facts, link, isConnected)])?.id;
   };
   const isGood = (grade: LinkGrade): boolean => grade === "good";
-  const mayStepDown = !isResting && isQuorum(facts, voters.length - 1);
+  const mayStepDown = !isResting && isQuorum(facts, links.filter(({ isRefusing }) => !isRefusing).length);
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(facts, usable)) {

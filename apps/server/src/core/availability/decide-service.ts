@@ -78,7 +78,8 @@ function findCauseWithoutLeader(facts: Facts): ServiceCause {
 function levelOf(facts: Facts, cause: ServiceCause): ServiceLevel {
   const { unavailableMs, timing, links } = facts;
   if (cause === "none") return ServiceLevel.serving;
-  if (cause === "slow-link" || cause === "disk-full") return ServiceLevel.degraded;
+  const isMerelySlow = cause === "slow-link" && leaderLink(facts)?.isTooSlow !== true;
+  if (isMerelySlow || cause === "disk-full") return ServiceLevel.degraded;
   if (unavailableMs < times.keepAlives * timing.periodMs) return ServiceLevel.unavailable;
   if (unavailableMs < times.watches * timing.periodMs) return ServiceLevel.movingKeepAlives;
   const mayOthersServe = isQuorum(facts, links.filter(({ isRefusing }) => !isRefusing).length);

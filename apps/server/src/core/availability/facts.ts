@@ -52,6 +52,8 @@ export type Facts = Readonly<{
   lagMs: number;
   disk: Readonly<{ stall: StallCause | undefined; waitMs: number; isFull: boolean }>;
   isResting: boolean;
+  /** It has stepped down in the current term, by its own decision. */
+  hasResigned: boolean;
   office: Office | undefined;
 }>;
 

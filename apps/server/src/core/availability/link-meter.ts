@@ -6,13 +6,13 @@ const lateAfter = 0.15;
 const cutAfter = 0.25;
 /** A link is slow from this many late ticks within `periods`, until it has had none for `recovery` periods. */
 const slow = { ticks: 5, periods: 5, recovery: 4 };
-/** A good link has had no late tick within `slow.periods`, and at most this many in a longer time. */
-const good = { ticks: 2, periods: 30 };
+/** A good link has had no late tick within `slow.periods`, or within `recovery` if it was late repeatedly. */
+const repeated = { ticks: 3, periods: 30, recovery: 8 };
 /** A delay that has lasted for this many periods, or twice as many, is the link's distance. */
 const baselinePeriods = 3600;
 /** Entries ahead of a report excuse the delay that they would cause at 1 MB/s. */
 const bytesPerMs = 1000;
-/** A link that is far behind still counts as connected if it carries this much. */
+/** A link that is far behind is still of use if it carries this much. */
 const trickleBytesPerMs = 100;
 /** Further unacknowledged reports are not timed. */
 const pendingMax = 256;
@@ -48,9 +48,10 @@ export class LinkMeter {
   }
 
   get grade(): Exclude<LinkGrade, "unknown"> {
-    if (this.#isTooSlow || this.#isSilent) return "cut";
-    if (this.#isSlow) return "slow";
-    const isUnsteady = this.isOverdue || this.#wasLate(1, slow.periods) || this.#wasLate(good.ticks + 1, good.periods);
+    if (this.#isSilent) return "cut";
+    if (this.#isSlow || this.#isTooSlow) return "slow";
+    const isRepeated = this.#wasLate(repeated.ticks, repeated.periods);
+    const isUnsteady = this.isOverdue || this.#wasLate(1, isRepeated ? repeated.recovery : slow.periods);
     return isUnsteady ? "unsteady" : "good";
   }
 

@@ -96,7 +96,7 @@ export class Links implements LinkObserver {
       if (!isDue && nowMs - link.probedAtMs < quietPeriods * periodMs) continue;
       link.probedAtMs = nowMs;
       // Small packets may pass where entries do not.
-      const isPadded = isMeasured && (grade === "cut" ? link.meter.isOverdue : ofLeader?.links.get(id) === "cut");
+      const isPadded = isMeasured && (grade === "cut" || ofLeader?.links.get(id) === "cut");
       this.#report(id, link, nowMs, { wantsReply: true, paddingBytes: isPadded ? Math.ceil(this.#entryBytes) : 0 });
     }
   }

@@ -32,7 +32,9 @@ export class TermOfOffice {
   #isAppointed: boolean;
   #tried: MemberId[] = [];
   #triedAtMs = Number.NEGATIVE_INFINITY;
-  #wanted: Readonly<{ isForDisk: boolean; sinceMs: number }> | undefined;
+  /** The part of its wait that a change has completed. */
+  #evidence = 0;
+  #wasSteppingDown = false;
 
   constructor(start: Start, timing: Timing) {
     this.term = start.term;
@@ -63,16 +65,17 @@ export class TermOfOffice {
 
   /** Takes each tick's decision. @returns true when it is to be carried out now. */
   isDue(change: LeaderChange | undefined, nowMs: number): boolean {
-    if (change === undefined) {
-      this.#wanted = undefined;
-      return false;
-    }
-    const isForDisk = change.reason === "slow-disk";
-    if (this.#wanted?.isForDisk !== isForDisk) this.#wanted = { isForDisk, sinceMs: nowMs };
-    if (nowMs - this.#wanted.sinceMs < change.afterMs || nowMs - this.#triedAtMs < this.#pauseMs(change)) return false;
+    const { heartbeatMs, periodMs } = this.#timing;
+    // The grades of a lossy link flicker, so the evidence for a transfer fades. Silence has to be unbroken.
+    const isSteppingDown = change?.reason === "no-quorum";
+    if (isSteppingDown !== this.#wasSteppingDown) this.#evidence = 0;
+    this.#wasSteppingDown = isSteppingDown;
+    const gained = change === undefined ? -heartbeatMs / periodMs : heartbeatMs / change.afterMs;
+    this.#evidence = Math.min(1, Math.max(0, this.#evidence + gained));
+    if (change === undefined || this.#evidence < 1 || nowMs - this.#triedAtMs < this.#pauseMs(change)) return false;
     if (change.to !== undefined) this.#tried = [...this.#tried.slice(1 - triedMax), change.to];
     this.#triedAtMs = nowMs;
-    this.#wanted = undefined;
+    this.#evidence = 0;
     return true;
   }
 

@@ -40,6 +40,8 @@ type Attempt = {
  * @see docs/decisions/0037-fast-failover.md
  */
 export class Failover {
+  /** While set, this member's pre-votes lead to no candidacy. */
+  abstains = false;
   readonly #parts: Parts;
   readonly #options: Options;
   readonly #clock: Clock;
@@ -137,6 +139,7 @@ export class Failover {
    * the higher ID drops the responses to its own, unless its log is ahead.
    */
   drops(input: RaftInput): boolean {
+    if (this.abstains && input.kind === "message" && input.message.kind === "pre-vote-response") return true;
     const attempt = this.#attempt;
     if (attempt === undefined || input.kind !== "message") return false;
     if (this.#clock.monotonicMs() >= attempt.untilMs) return false;

@@ -70,7 +70,9 @@ describe("a member that is cut off", () => {
     await cutOff(700);
     const client = go();
     for (let ms = 0; ms < 3000; ms += 10) {
-      expect(harness.begin(at, "KV/Range", { key: "a" }, { ...client, deadlineMs: ms }).status).toMatchObject(refusal);
+      expect(harness.begin(at, "KV/Range", { key: "a" }, { ...client, deadlineMs: 60_000 + ms }).status).toMatchObject(
+        refusal,
+      );
       await cluster.advance(10);
     }
   });
@@ -93,7 +95,9 @@ describe("a member that is cut off", () => {
     await cutOff(2300);
     expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
     await cluster.advance(1000);
-    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, noLeader.message, undefined]);
+    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
+    await cluster.advance(1000);
+    expect(watches[1]?.status).toMatchObject(noLeader);
     const client = go();
     const again = Array.from({ length: 9 }, () => open("Watch/Watch", client));
     await cluster.advance(5000);
@@ -106,9 +110,11 @@ describe("a member that is cut off", () => {
     const watch = open("Watch/Watch", client);
     await harness.must(at, "KV/Put", { key: "a" });
     if (risk === "compaction") await harness.must(at, "KV/Compact", { revision: 2n });
-    await cutOff(5000);
+    await cutOff(1000);
+    harness.begin(at, "KV/Range", { key: "cancelled" }, client);
+    await cluster.advance(4000);
     expect(watch.isOver).toBe(false);
-    harness.begin(at, "KV/Range", { key: "a" }, client);
+    for (const key of "abc") harness.begin(at, "KV/Range", { key }, client);
     await cluster.advance(2500);
     expect(watch.status).toMatchObject(refusal);
   });
@@ -147,6 +153,14 @@ describe("a member with healthy links", () => {
     expect(await load(2500)).toEqual([]);
     for (const id of cluster.running) if (id !== at) cluster.machine(id).syncMs = { min: 0, max: 0 };
     expect([await load(2500), causeAt(at)]).toEqual([[at], "disk-stalled"]);
+  });
+
+  it("keeps the keep-alive streams while only its disk is stalled", async () => {
+    const { cluster, at, load, open } = await started();
+    const streams = ["Lease/LeaseKeepAlive", "Watch/Watch"].map((method) => open(method, go()));
+    cluster.machine(at).syncMs = { min: 9000, max: 9000 };
+    await load(5000);
+    expect(streams.map(({ isOver }) => isOver)).toEqual([false, true]);
   });
 
   it("sends clients away while its disk is full, and tells one that returns", async () => {

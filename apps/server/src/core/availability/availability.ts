@@ -51,6 +51,7 @@ export class Availability {
   #office: TermOfOffice | undefined;
   #transferTerm = 0;
   #resignedTerm = 0;
+  #endedTerm = 0;
   #handedOverAtMs = Number.NEGATIVE_INFINITY;
   #rest = { untilMs: Number.NEGATIVE_INFINITY, periods: 0 };
 
@@ -88,23 +89,18 @@ export class Availability {
     if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
     const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
     if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
+    this.#followOrGiveUp(givesUpLeader);
     const standing = {
       isHealthy: isHealthy && progress.halt === undefined,
       isFit: isFit && progress.halt === undefined,
       isResting: facts.isResting,
       appliedIndex: progress.applied.index,
-      resignedTerm: this.#resignedTerm,
+      endedTerm: this.#endedTerm,
       links: new Map(this.peers.map(({ id, grade }) => [id, grade])),
     };
     this.#parts.conditions.links.ticked(this.peers, this.#timing);
     this.#parts.conditions.leaders.ticked(raft, this.#parts.conditions.links.isRefusing);
     this.links.publish(standing, leader);
-    // A backlog that has just been released looks the same for a moment.
-    this.#givingUpMs = givesUpLeader ? this.#givingUpMs + heartbeatMs : 0;
-    const isGivenUp = this.#givingUpMs > this.#timing.periodMs / 2;
-    const hasResigned = this.peers.some(({ id, standing }) => id === leader && standing?.resignedTerm === raft.term);
-    if (isGivenUp) this.#beginRest();
-    if (leader !== undefined && (isGivenUp || hasResigned)) failover.giveUp(leader);
   }
 
   /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */
@@ -170,6 +166,7 @@ export class Availability {
     const nowMs = this.#nowMs;
     if (this.#office !== undefined && (!raft.isLeader || raft.term !== this.#office.term)) {
       this.#resignedTerm = this.#office.term;
+      this.#endedTerm = this.#office.term;
       this.#office = undefined;
       if (nowMs - this.#handedOverAtMs <= 2 * this.#timing.periodMs) this.#beginRest();
     }
@@ -182,6 +179,21 @@ export class Availability {
       poll: () => conditions.all(),
     };
     this.#office = new TermOfOffice(start, this.#timing);
+  }
+
+  /** Followers pass the end of a term on to each other, because an election needs a quorum of them at the same time. */
+  #followOrGiveUp(givesUpLeader: boolean): void {
+    const { raft, failover } = this.#parts;
+    const { leader, term } = raft;
+    // A backlog that has just been released looks like a trickle for a moment.
+    this.#givingUpMs = givesUpLeader ? this.#givingUpMs + this.#timing.heartbeatMs : 0;
+    const isGivenUp = this.#givingUpMs > this.#timing.periodMs / 2;
+    const isNews = this.#endedTerm !== term;
+    const hasEnded = this.peers.some(({ id, standing }) => standing?.endedTerm === term && (isNews || id === leader));
+    if (raft.isLeader || !(isGivenUp || hasEnded)) return;
+    if (isGivenUp) this.#beginRest();
+    this.#endedTerm = term;
+    if (leader !== undefined) failover.giveUp(leader);
   }
 
   #beginRest(): void {

@@ -112,9 +112,10 @@ export class LinkMeter {
     const { receivedBytes } = this;
     this.#acknowledged = { number: acknowledged, sentBytes: sent?.sentBytes ?? this.sentBytes, receivedBytes };
     this.#silentMs = 0;
-    // Over a longer time, the drift between the two clocks would distort the result.
-    if (sent?.number === acknowledged && heldMs <= 2 * this.#timing.heartbeatMs)
-      this.#measured(Math.max(0, nowMs - sent.atMs - heldMs), sent, isBusy);
+    if (sent?.number !== acknowledged) return true;
+    // Over a longer time, the drift between the two clocks would hide anything but a long delay.
+    const roundTripMs = Math.max(0, nowMs - sent.atMs - heldMs);
+    if (heldMs <= 2 * this.#timing.heartbeatMs || roundTripMs > heldMs) this.#measured(roundTripMs, sent, isBusy);
     return true;
   }
 

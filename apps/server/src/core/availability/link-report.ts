@@ -17,8 +17,8 @@ export type Standing = Readonly<{
   /** It has recently given up the leadership because of its links. */
   isResting: boolean;
   appliedIndex: number;
-  /** The last term that it led and no longer leads; 0 if none. */
-  resignedTerm: number;
+  /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
+  endedTerm: number;
   links: ReadonlyMap<MemberId, LinkGrade>;
 }>;
 
@@ -40,7 +40,7 @@ export type LinkReport = Readonly<{
 }>;
 
 const flag = { wantsReply: 1, busy: 2, healthy: 4, fit: 8, resting: 16 };
-const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, resigned: 25, links: 31 };
+const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
 
@@ -58,7 +58,7 @@ export function encodeReport({ echo, standing, wantsReply, isBusy, paddingBytes 
   out.writeUIntBE(echo.acknowledged, at.acknowledged, numberBytes);
   out.writeFloatBE(echo.heldMs, at.held);
   out.writeUIntBE(standing.appliedIndex % 2 ** 48, at.applied, numberBytes);
-  out.writeUIntBE(standing.resignedTerm % 2 ** 48, at.resigned, numberBytes);
+  out.writeUIntBE(standing.endedTerm % 2 ** 48, at.ended, numberBytes);
   let next = at.links;
   for (const [member, grade] of standing.links)
     next = out.writeUInt8(linkGrades.indexOf(grade), out.writeBigUInt64BE(member, next));
@@ -86,7 +86,7 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       isFit: (flags & flag.fit) !== 0,
       isResting: (flags & flag.resting) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
-      resignedTerm: bytes.readUIntBE(at.resigned, numberBytes),
+      endedTerm: bytes.readUIntBE(at.ended, numberBytes),
       links,
     },
     wantsReply: (flags & flag.wantsReply) !== 0,

@@ -125,6 +125,9 @@ export class ClientFailover {
   }
 
   #movesStream(call: RefusableCall): boolean {
+    // Renewals need neither this member's disk nor its log, only a way to the leader.
+    const { cause } = this.#front.state.service;
+    if (call.path !== watchPath && cause !== "no-quorum" && cause !== "no-leader") return false;
     // A stream that requires a leader could fail at any member during an election, so it waits as long as a watch.
     const level = requiresLeader(call) ? ServiceLevel.movingWatches : streamLevels.get(call.path);
     return level !== undefined && this.#level >= level && streamLevels.has(call.path);
@@ -157,13 +160,13 @@ export class ClientFailover {
     if (state.service.endsLeaderStreams && requiresLeader(call)) return { code: "server/no-leader" };
     if (this.isServing || staysIn === this.#outage || !this.#movesStream(call) || !this.#mayMove(call))
       return undefined;
-    if (state.leader === undefined && requiresLeader(call)) return { code: "server/no-leader" };
-    // A Go client loses watches that it cannot resume, for an expired token or a compacted revision. That is only
-    // better than silence if it has another endpoint.
-    const isAtRisk = call.path === watchPath && (hasToken(call) || compactedRevision !== state.compactedRevision);
-    const staysHere =
-      isAtRisk && retryHabitOf(call) === "retries" && !this.#connectionOf(call).hasOtherEndpoint(this.#nowMs);
-    return staysHere ? undefined : tryAnother;
+    // A Go client loses watches that it cannot resume, for want of a leader, a valid token or the history. That is
+    // only better than silence if it has another endpoint.
+    const lacksLeader = state.leader === undefined && requiresLeader(call);
+    const mayNotResume = call.path === watchPath && (hasToken(call) || compactedRevision !== state.compactedRevision);
+    const isAtRisk = (lacksLeader || mayNotResume) && retryHabitOf(call) === "retries";
+    if (isAtRisk && !this.#connectionOf(call).hasOtherEndpoint(this.#nowMs)) return undefined;
+    return lacksLeader ? { code: "server/no-leader" } : tryAnother;
   }
 
   #fail(call: RefusableCall): true {

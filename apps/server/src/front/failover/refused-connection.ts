@@ -6,6 +6,7 @@ const deadlineStepMs = 50;
 const forgetMs = { withDeadline: 1000, withoutDeadline: 150 };
 /** How long a connection whose requests came back is served without a test. */
 const pinnedMs = 3000;
+const departuresMin = 3;
 /** With more refused requests to remember, further ones are accepted. */
 const requestsMax = 16_384;
 /** New streams that are refused in a row, and the pause that begins a new row. */
@@ -28,6 +29,8 @@ export class RefusedConnection {
   /** @param content a checksum of the request. */
   refusesRequest(content: number, deadlineMs: number | undefined, nowMs: number): boolean {
     if (this.isPinned(nowMs)) return false;
+    // It could not come back often enough to be accepted.
+    if (deadlineMs !== undefined && deadlineMs - nowMs < returnMs) return false;
     this.#forget(nowMs);
     const key = `${content} ${Math.floor((deadlineMs ?? 0) / deadlineStepMs)}`;
     const untilMs = nowMs + (deadlineMs === undefined ? forgetMs.withoutDeadline : forgetMs.withDeadline);
@@ -41,9 +44,9 @@ export class RefusedConnection {
     this.#requests.set(key, request);
     if (!request.hasReturned) return true;
     this.#returned++;
+    this.#departed = 0;
     if (2 * this.#returned > this.#requests.size) {
       this.#pinnedUntilMs = nowMs + pinnedMs;
-      this.#departed = 0;
       this.#returned = 0;
       this.#requests.clear();
     }
@@ -55,10 +58,10 @@ export class RefusedConnection {
     return nowMs < this.#pinnedUntilMs;
   }
 
-  /** A refused request has stayed away. */
+  /** Several refused requests in a row have stayed away. A single one may have been cancelled. */
   hasOtherEndpoint(nowMs: number): boolean {
     this.#forget(nowMs);
-    return this.#departed > 0;
+    return this.#departed >= departuresMin;
   }
 
   /** An open stream was ended, and may come back a few times before it finds another member. */

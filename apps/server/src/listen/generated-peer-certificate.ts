@@ -8,19 +8,15 @@ export function checkGeneratedCertificate({
   peerListeners,
 }: Pick<Config, "peerTls" | "peerListeners">): StartFailure | undefined {
   if (peerTls?.ownCertificate === undefined || peerListeners.some(({ takesPlain }) => takesPlain)) return undefined;
-  const { certFile, clientCertFile, trustedCaFile, allowedCommonNames } = peerTls;
+  const { certFile, clientCertFile, trustedCaFile } = peerTls;
   // An operator may have collected the generated certificates in the CA file, or have issued others for dialing.
   const [own] = readCertificates(certFile);
   const mayBeTrusted =
     clientCertFile !== certFile || readCertificates(trustedCaFile).some(({ subject }) => subject === own?.subject);
-  const flags = [
-    peerTls.requiresClientCertificate && !mayBeTrusted && "--peer-client-cert-auth or --peer-trusted-ca-file",
-    allowedCommonNames.length > 0 && "--peer-cert-allowed-cn",
-  ].filter((flag) => flag !== false);
-  if (flags.length === 0) return undefined;
+  if (!peerTls.requiresClientCertificate || mayBeTrusted) return undefined;
   return withAdvice(
     discoveryFailed(
-      `--peer-auto-tls cannot be combined with ${flags.join(" or ")}: the members would reject each other's generated certificates`,
+      "--peer-auto-tls cannot be combined with --peer-client-cert-auth or --peer-trusted-ca-file: the members would reject each other's generated certificates",
     ),
     "To authenticate peers, set --peer-cert-file and --peer-key-file. To admit any peer, as etcd does with these settings, keep only --peer-auto-tls.",
   );

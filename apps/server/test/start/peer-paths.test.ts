@@ -46,12 +46,10 @@ async function putBehindProxy(host: Host): Promise<() => void> {
 
 it("refuses to verify generated peer certificates, but only where peers would use them", async () => {
   const hosts = await prepareTls(2);
-  for (const flags of [[verify, hosts[0].joinFlag], [verify], ["--peer-cert-allowed-cn=peer"]]) {
-    expect((await hosts[0].refusal(...flags)).error).toContain(
-      `${auto} cannot be combined with ${flags[0]?.split("=")[0]}`,
-    );
+  for (const flags of [[verify, hosts[0].joinFlag], [verify]]) {
+    expect((await hosts[0].refusal(...flags)).error).toContain(`${auto} cannot be combined with ${verify}`);
   }
-  await startAll(hosts);
+  await startAll(hosts, "--peer-cert-allowed-cn=peer");
   await startAll(await prepareTls(1), verify);
   await startAll(await prepareHosts(2), auto, verify);
 });

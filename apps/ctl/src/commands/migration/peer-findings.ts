@@ -5,7 +5,7 @@ import { nameOf, type Reached, type Survey } from "./survey.js";
 const withoutHost = "GET /version HTTP/1.1\r\n\r\n";
 const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 const settingsFrame = "\x04";
-const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file|cert-allowed-cn))(?:$|=(?!(?:false|f|0|)$))/i;
+const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file))(?:$|=(?!(?:false|f|0|)$))/i;
 
 const finding = (result: Finding["result"], message: string): Finding => ({ check: "peers", result, message });
 
@@ -63,6 +63,6 @@ async function generatedCertificateFinding(survey: Survey, one: Reached): Promis
   }
   return finding(
     words.some((word) => word.includes("-peer-auto-tls")) ? "note" : "warning",
-    `${uses}. Quorate refuses to start if its environment or configuration file also sets --peer-client-cert-auth, --peer-trusted-ca-file or --peer-cert-allowed-cn.`,
+    `${uses}. Quorate refuses to start if its environment or configuration file also sets --peer-client-cert-auth or --peer-trusted-ca-file.`,
   );
 }

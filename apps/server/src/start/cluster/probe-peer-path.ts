@@ -15,7 +15,7 @@ import { peerTlsOf } from "../../listen/peer-tls.js";
 export type PeerPath = Readonly<{ url: string; carries: "http2" | "http1-only" | "unknown" }>;
 
 const echoMethod = "/quoratepb.PeerPath/Echo";
-const [timeoutMs, attempts] = [1000, 3];
+const [timeoutMs, attempts] = [5000, 2];
 
 /** Opens the peer port for a moment, and calls it at each advertised URL, as etcd would and as Quorate would. */
 export async function probePeerPaths(config: Config, ports: ListenerPorts): Promise<readonly PeerPath[]> {

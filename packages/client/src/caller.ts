@@ -15,7 +15,7 @@ import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from
 import type { Connection, EndpointSet } from "./endpoint-set.js";
 import { hedgedRead, type Sent } from "./hedged-read.js";
 import { type Effect, type Rpc, rpcs, type StreamRpc } from "./rpc.js";
-import { isNotServing } from "./server-errors.js";
+import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import { isAuthOff, type TokenSource } from "./token-source.js";
 import { endCall, noteEndpoint, startAttempt, startCall } from "./tracing.js";
@@ -311,6 +311,9 @@ export class Caller {
     const { options } = attempts;
     const request = { message, metadata: this.metadata(options, attempts.headers, token) };
     const hasChoice = options.endpoint === undefined && endpoints.size > 1;
+    const mayRepeat = attempts.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
+    if (hasChoice && mayRepeat && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
+      request.metadata.set(failoverHeader, "true");
     if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1) {
       return hedgedRead(endpoints, connection, options.signal, (target, signal) => {
         if (target !== connection) attempts.reason = "endpoint-avoided";

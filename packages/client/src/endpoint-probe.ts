@@ -2,7 +2,7 @@ import type { EndpointFault, ProbeKind } from "@quorate/common/internal";
 import { type ClientError, errorOfFailure, mayPass } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 import { rpcs } from "./rpc.js";
-import { isNotServing } from "./server-errors.js";
+import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import type { Transport } from "./transport.js";
 
@@ -12,7 +12,10 @@ export async function probeEndpoint(
   kind: ProbeKind,
   { signal, token }: Readonly<{ signal: AbortSignal; token: string | undefined }>,
 ): Promise<EndpointFault | undefined> {
-  const metadata = new Map([["hasleader", "true"]]);
+  const metadata = new Map([
+    ["hasleader", "true"],
+    [failoverHeader, "true"],
+  ]);
   if (kind === "quorum" && token !== undefined) metadata.set("token", token);
   const [method, request] =
     kind === "leader"

@@ -149,3 +149,6 @@ export function classify(
   if (entry !== undefined) return { code: entry[1] as KnownServerCode, mayHaveRun: entry[2] !== undefined };
   return { code: byStatus.get(status) ?? "etcd/unknown", mayHaveRun: !refusals.has(status) };
 }
+
+/** Asks a Quorate member that cannot serve to refuse the call, instead of letting it wait. */
+export const failoverHeader = "quorate-failover";

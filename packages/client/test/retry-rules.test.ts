@@ -97,3 +97,18 @@ describe("what is repeated", () => {
     });
   }
 });
+
+it.each([
+  [{ endpoints: ["one:2379", "two:2379"] }, "true"],
+  [{ endpoints: ["one:2379"] }, undefined],
+  [{ endpoints: ["one:2379", "two:2379"], retryWrites: "never" as const }, undefined],
+])("asks to be refused only if it would try another endpoint: %j", async (options, expected) => {
+  let stated: string | undefined;
+  const unary: Transport["unary"] = async (path, _message, { metadata }) => {
+    if (path === rpcs.put.path) stated = metadata.get("quorate-failover");
+    return { kind: "answer", message: new Uint8Array() };
+  };
+  await using client = createClient(options, { transport: () => ({ unary, close() {} }) as Transport });
+  for (let calls = 0; calls < 3; calls++) await client.call(rpcs.put, {});
+  expect(stated).toBe(expected);
+});

@@ -53,10 +53,11 @@ describe("a member that is cut off", () => {
     expect(await harness.must(at, "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 1n }] });
   });
 
-  it.each([60_000, undefined])("lets a client with one endpoint wait, with the deadline %s", async (deadlineMs) => {
+  it.each([60_000, undefined])("lets a client with one endpoint wait, with the timeout %s", async (timeoutMs) => {
     const { cluster, at, cutOff, pinnedTo } = await started();
     await cutOff(700);
     const send = pinnedTo(at);
+    const deadlineMs = timeoutMs && cluster.get(at).clock.monotonicMs() + timeoutMs;
     const sent = [await send("KV/Put", { key: "a" }, deadlineMs), await send("KV/Range", { key: "a" }, deadlineMs)];
     expect(sent.map(({ attempts }) => attempts <= 6 && attempts > 1)).toEqual([true, false]);
     await cluster.advance(5000);
@@ -70,9 +71,14 @@ describe("a member that is cut off", () => {
     await cutOff(700);
     const client = go();
     for (let ms = 0; ms < 3000; ms += 10) {
-      expect(harness.begin(at, "KV/Range", { key: "a" }, { ...client, deadlineMs: 60_000 + ms }).status).toMatchObject(
-        refusal,
-      );
+      expect(
+        harness.begin(
+          at,
+          "KV/Range",
+          { key: "a" },
+          { ...client, deadlineMs: cluster.get(at).clock.monotonicMs() + 5000 },
+        ).status,
+      ).toMatchObject(refusal);
       await cluster.advance(10);
     }
   });

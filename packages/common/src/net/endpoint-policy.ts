@@ -119,6 +119,11 @@ export class EndpointPolicy<Endpoint> {
     }
   }
 
+  /** Whether a call that this endpoint refuses could go to another one that serves. */
+  hasAlternativeTo(endpoint: Endpoint): boolean {
+    return this.#all.some((one) => one.endpoint !== endpoint && isServing(one));
+  }
+
   /** A response readmits only a sole endpoint: a member without a quorum serves some calls too. */
   succeeded(endpoint: Endpoint): void {
     const one = this.#of(endpoint);

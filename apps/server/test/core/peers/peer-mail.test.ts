@@ -32,7 +32,7 @@ function buildMail(
     {
       member,
       network,
-      raft: { confState: { ...emptyConfState, voters: new Array(options.voters ?? 3).fill(member) } },
+      raft: { term: 1 as Term, confState: { ...emptyConfState, voters: new Array(options.voters ?? 3).fill(member) } },
       inbox: { pushAll: (inputs) => pushed.push(inputs) },
       proposals: { hold: (proposals) => unsent.push(...proposals) },
       questions,

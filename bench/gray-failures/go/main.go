@@ -154,7 +154,11 @@ func main() {
 	pending.Wait()
 	time.Sleep(200 * time.Millisecond)
 
-	elections := c.findLeader() - term
+	lastTerm := c.findLeader()
+	if term == 0 || lastTerm < term {
+		log.Fatal("the members did not report their term in time; the machine may be overloaded")
+	}
+	elections := lastTerm - term
 	history.Lock()
 	kinds["victim"], kinds["others"] = c.pinned[victim:victim+1], slices.Concat(c.pinned[:victim], c.pinned[victim+1:])
 	result := map[string]any{"elections": elections, "wrong": history.wrong}

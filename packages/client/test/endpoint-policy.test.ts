@@ -104,11 +104,12 @@ it("returns less and less often to a member that passes probes but fails calls",
   expect(late.length).toBeLessThanOrEqual(5);
 });
 
-it("fails no call when all members are slow", async () => {
-  const { client, faults, load } = buildCluster();
+it("fails no call and adds little load when all members are slow", async () => {
+  const { client, faults, load, requests } = buildCluster();
   await load(client, 1);
   for (const url of [a, b, c]) faults.set(url, "delay");
   expect((await load(client, 30, 9_000)).filter(({ error }) => error)).toEqual([]);
+  expect(requests.length / 310).toBeLessThan(1.25);
 });
 
 it("leaves a watch where it is when no member has a leader", async () => {

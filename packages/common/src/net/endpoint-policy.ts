@@ -257,18 +257,19 @@ export class EndpointPolicy<Endpoint> {
         return this.succeeded(one.endpoint);
     }
     admit(one);
-    if (kind === "quorum") for (const other of rivals) if (other.probe !== undefined) this.#outrun(other, other.probe);
+    if (kind === "leader") return;
+    for (const other of rivals) if (other.probe !== undefined) this.#outrun(other, other.probe, one.latestMs);
   }
 
-  /** Another endpoint has reached a quorum, so this one has little time left. */
-  #outrun(one: Health<Endpoint>, probe: Probe): void {
+  /** Another endpoint has reached a quorum in `rivalMs`. This one gets as long again, because latency varies widely under overload. */
+  #outrun(one: Health<Endpoint>, probe: Probe, rivalMs: number): void {
     if (probe.isOutrun) return;
     probe.isOutrun = true;
     const giveUp = (): void => {
       this.#avoid(one, { reason: "it is silent, or much slower than another endpoint", responds: false });
       this.#notify();
     };
-    probe.timers.push(this.#ports.clock.after(overdueMs(one), giveUp));
+    probe.timers.push(this.#ports.clock.after(overdueMs(one) + rivalMs, giveUp));
   }
 
   #avoid(one: Health<Endpoint>, fault: EndpointFault): void {
@@ -282,7 +283,8 @@ export class EndpointPolicy<Endpoint> {
 
   #notify(): void {
     const confirmed = this.#all.filter((one) => isServing(one) && one.probe === undefined);
-    if (!confirmed.some(({ probedAtMs }) => this.#since(probedAtMs) <= monitorMs)) return;
+    // Moving work to an endpoint that is slow itself would only add to an overload.
+    if (!confirmed.some((one) => this.#since(one.probedAtMs) <= monitorMs && one.latestMs <= probeTimeoutMs)) return;
     for (const { fault, failedProbes, listeners } of this.#all) {
       if (fault !== undefined) for (const listener of [...listeners]) listener(fault, failedProbes > 0);
     }

@@ -1,12 +1,9 @@
 import type { MemberId } from "@quorate/common";
-import type { Faults } from "./draw-faults.js";
+import type { Faults, FaultyLink } from "./draw-faults.js";
 import type { Outcome } from "./retrying-client.js";
 
 export type Episode = Readonly<{
   faults: Faults;
-  voters: readonly MemberId[];
-  /** Who led when the faults ended. */
-  lastLeader: MemberId | undefined;
   beganMs: number;
   endedMs: number;
   elections: number;
@@ -18,7 +15,8 @@ export type Episode = Readonly<{
 type Violation = Readonly<{ rule: string; text: string }>;
 
 const slowMs = 500;
-const downtimeMsMax = 3000;
+/** Loss and low bandwidth take longer to tell from a passing delay, which must not move the leadership. */
+const downtimeMsMax = { abrupt: 3000, gradual: 4500 };
 /** One for each of two faulty leaders, and one for the operator. */
 const electionsMax = 3;
 
@@ -27,10 +25,14 @@ export function checkEpisode(episode: Episode): Violation | undefined {
   const failed = [...balanced, ...pinned].find((one) => one.error !== undefined && !mayFail(one, episode));
   if (failed !== undefined) return { rule: "no request fails at a healthy member", text: describe(failed) };
   const downtimeMs = downtimeOf(episode);
-  if (downtimeMs > downtimeMsMax)
+  if (downtimeMs > downtimeMsMax[episode.faults.links.some(isGradual) ? "gradual" : "abrupt"])
     return { rule: "retrying clients make progress", text: `${downtimeMs} ms of downtime` };
   if (elections > electionsMax) return { rule: "the leadership settles", text: `${elections} leader changes` };
   return undefined;
+}
+
+function isGradual({ fault }: FaultyLink): boolean {
+  return fault !== "reset" && (fault.lossChance !== undefined || fault.bytesPerSecond !== undefined);
 }
 
 function mayFail({ at, beganMs, error }: Outcome, { faults, snapshotAtMs }: Episode): boolean {

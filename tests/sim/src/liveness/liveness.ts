@@ -59,7 +59,6 @@ export class Liveness {
     this.#inject(faults, forMs);
     cluster.clock.after(random.integer(0, forMs / 2), () => this.#operate(roles, faults));
     await cluster.advance(forMs);
-    const lastLeader = world.leader();
     world.note("the faults end");
     cluster.network.heal();
     await cluster.advance(timeoutMs + 1);
@@ -68,7 +67,7 @@ export class Liveness {
     const outcomes = { balanced: balanced.outcomes, pinned: pinned.flatMap((client) => client.outcomes) };
     const elections = truth.elections - electionsBefore;
     const { snapshotAtMs } = truth;
-    const broken = checkEpisode({ faults, voters, lastLeader, beganMs, endedMs, elections, snapshotAtMs, ...outcomes });
+    const broken = checkEpisode({ faults, beganMs, endedMs, elections, snapshotAtMs, ...outcomes });
     if (broken !== undefined) throw new SimFailure(broken.rule, `${broken.text}. Faults ${description}`);
   }
 

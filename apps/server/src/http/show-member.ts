@@ -31,7 +31,9 @@ export function viewMember(
     // A disk has its own checks, which can be excluded separately.
     refusal: () => {
       const { cause } = front.state.service;
-      return cause === "none" || cause.startsWith("disk-") ? undefined : `sending clients to other members: ${cause}`;
+      return front.failover.canServe || cause.startsWith("disk-")
+        ? undefined
+        : `sending clients to other members: ${cause}`;
     },
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),

@@ -48,7 +48,7 @@ export class FrontServices {
 
   reportReadiness(readiness: Readiness): void {
     this.#readiness = readiness;
-    this.#health.report(this.#front.failover.isServing ? readiness : "no-quorum");
+    this.#health.report(this.#front.failover.canServe ? readiness : "no-quorum");
   }
 
   /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */

@@ -95,10 +95,13 @@ describe("a member that is cut off", () => {
   });
 
   it("moves the streams that their clients open again", async () => {
-    const { cluster, cutOff, open } = await started();
-    const keepAlive = open("Lease/LeaseKeepAlive", go());
+    const { harness, cluster, at, cutOff, open } = await started();
+    const busy = go(["hasleader", "true"]);
+    const keepAlive = open("Lease/LeaseKeepAlive", busy);
     const watches = [go(), go(["hasleader", "true"]), {}].map((options) => open("Watch/Watch", options));
-    await cutOff(2300);
+    await cutOff(700);
+    for (const key of "abc") harness.begin(at, "KV/Range", { key }, busy);
+    await cluster.advance(1600);
     expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
     await cluster.advance(1000);
     expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
@@ -138,6 +141,18 @@ describe("a member that is cut off", () => {
     await cluster.advance(500);
     expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1, 2, 1]);
   });
+});
+
+it("stays healthy on slow links, and serves a client that returns after a long pause", async () => {
+  const { harness, cluster, at, around, load } = await started();
+  const health = harness.stream(at, "/grpc.health.v1.Health/Watch", new Uint8Array(0));
+  around(at, { delayMs: 90 });
+  await load(2000);
+  const client = go();
+  expect(harness.begin(at, "KV/Put", { key: "a" }, client).status).toMatchObject(refusal);
+  await cluster.advance(1200);
+  await harness.must(at, "KV/Put", { key: "a" }, client);
+  expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1]);
 });
 
 describe("a member with healthy links", () => {

@@ -1,16 +1,13 @@
 import type { Clock } from "@quorate/common";
-import type { CallChannel } from "../calls/call-channel.js";
 
 /** Pauses between attempts: while the path is down, and after it was found to work. */
 const pauseMs = { down: 300, up: 2000 };
 /** Also bounds the attempts that are open at once. */
-const attemptMs = 1500;
+const attemptMs = 900;
 
 type Link = Readonly<{
-  /** @throws for a URL or a certificate that cannot be used. */
-  open(): CallChannel;
-  /** Resolves to whether the peer has answered. */
-  probe(client: CallChannel, timeoutMs: number): Promise<boolean>;
+  /** Opens and closes a TCP connection, without the cost of a handshake. */
+  dial(signal: AbortSignal): Promise<void>;
   /** A new connection has worked after one that did not. */
   returned(tookMs: number): void;
 }>;
@@ -22,7 +19,7 @@ type Link = Readonly<{
 export class PathCheck {
   readonly #link: Link;
   readonly #clock: Clock;
-  readonly #open = new Set<CallChannel>();
+  readonly #open = new Set<AbortController>();
   #nextMs = Number.NEGATIVE_INFINITY;
   #attempts = 0;
 
@@ -38,18 +35,15 @@ export class PathCheck {
     if (startMs > this.#nextMs + attemptMs) this.#attempts = 0;
     this.#nextMs = startMs + pauseMs.down;
     const isFirst = this.#attempts++ === 0;
-    let client: CallChannel;
-    try {
-      client = this.#link.open();
-    } catch {
-      return; // The link's own attempts report that.
-    }
-    this.#open.add(client);
-    const timer = this.#clock.after(attemptMs, () => client.close());
-    const isAnswered = await this.#link.probe(client, attemptMs);
+    const attempt = new AbortController();
+    this.#open.add(attempt);
+    const timer = this.#clock.after(attemptMs, () => attempt.abort());
+    const isConnected = await this.#link.dial(attempt.signal).then(
+      () => true,
+      () => false,
+    );
     timer.cancel();
-    client.close();
-    if (!this.#open.delete(client) || !isAnswered) return;
+    if (!this.#open.delete(attempt) || !isConnected) return;
     const nowMs = this.#clock.monotonicMs();
     this.cancel();
     this.#nextMs = nowMs + pauseMs.up;
@@ -59,7 +53,7 @@ export class PathCheck {
 
   cancel(): void {
     this.#attempts = 0;
-    for (const client of this.#open) client.close();
+    for (const attempt of this.#open) attempt.abort();
     this.#open.clear();
   }
 }

@@ -56,19 +56,30 @@ export function openPeerClient(
   );
 }
 
+/** Resolves if the peer's port accepts a connection. */
+export async function dialPeer(url: string, signal: AbortSignal): Promise<void> {
+  const { place, route } = peerPlace(url);
+  (await openSocket(place, undefined, signal, route)).destroy();
+}
+
 /**
  * How the peer at a URL is reached. As in etcd, `HTTP_PROXY` and `HTTPS_PROXY` apply to peers, but only when there is no direct
  * connection: variables that were set for other traffic must not take a cluster down.
  * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
  */
 export function peerTarget(url: string, tls: PeerTls | undefined): DialTarget {
+  const { place, isTls, route } = peerPlace(url);
+  return { place, tls: isTls ? clientTls(place, tls) : undefined, route };
+}
+
+function peerPlace(url: string): Omit<DialTarget, "tls"> & Readonly<{ isTls: boolean }> {
   if (!/^(?:https?|unixs?):/i.test(url)) throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}`));
   const address = parseServerAddress(url, /^https:/i.test(url) ? 443 : 80);
   if (typeof address === "string")
     throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}: ${address}`));
   const { place, isTls = false } = address;
   const proxy = proxyFor(place, isTls ? "https" : "http", process.env);
-  return { place, tls: isTls ? clientTls(place, tls) : undefined, route: { proxy, isDirectFirst: true } };
+  return { place, isTls, route: { proxy, isDirectFirst: true } };
 }
 
 function clientTls(place: SocketPlace, tls: PeerTls | undefined): ClientTls {

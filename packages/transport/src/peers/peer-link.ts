@@ -17,6 +17,7 @@ import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
 import { PathCheck } from "./path-check.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
+import { dialPeer } from "./peer-client.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { Prober } from "./prober.js";
@@ -101,8 +102,7 @@ export class PeerLink {
     );
     this.pathCheck = new PathCheck(
       {
-        open: () => this.openClient(),
-        probe: (client, timeoutMs) => this.answers(client, timeoutMs),
+        dial: (signal) => dialPeer(this.urls[this.urlPlace % this.urls.length] ?? "", signal),
         returned: (tookMs) => void this.pathReturned(tookMs),
       },
       host,
@@ -214,7 +214,7 @@ export class PeerLink {
 
   /** @see PeerNetwork.suspect */
   suspect(): void {
-    if (!this.isTurnedAway) void this.pathCheck.run();
+    if (!this.isTurnedAway && !this.isRefusing) void this.pathCheck.run();
   }
 
   private async answers(client: CallChannel, timeoutMs: number): Promise<boolean> {
@@ -224,7 +224,7 @@ export class PeerLink {
 
   private async pathReturned(tookMs: number): Promise<void> {
     const { stream } = this.ordered;
-    if (stream !== undefined) {
+    if (stream !== undefined && this.isUp) {
       const waitMs = Math.max(answerMsMin, 2 * tookMs);
       const isWorking = await new Promise<boolean>((resolve) => {
         this.host.clock.after(waitMs, () => resolve(false));

@@ -15,7 +15,11 @@ it("replaces a silent link when new connections work again", async () => {
       return isSo();
     });
   relay.stall();
-  await suspectUntil(() => relay.taken >= 4);
+  // As for a backlogged link, new connections work all along.
+  await suspectUntil(() => relay.taken >= 3);
+  relay.refuseNew();
+  const startMs = performance.now();
+  await suspectUntil(() => performance.now() - startMs > 2700);
   expect(a.lost).toEqual([]);
   relay.admitNew();
   await suspectUntil(() => a.lost.length > 0);

@@ -139,6 +139,7 @@ export interface Relay {
   resume(): void;
   /** Carries new connections again. Those that are stalled stay so. */
   admitNew(): void;
+  refuseNew(): void;
   /** Cuts what is open. */
   cut(): void;
   /** Changes what goes to the server. */
@@ -199,7 +200,9 @@ export async function startRelay(target: number): Promise<Relay> {
       isStalled = true;
       for (const socket of sockets) socket.pause();
     },
+    refuseNew: () => void server.close(),
     admitNew() {
+      server.listen(port, "127.0.0.1");
       isStalled = false;
     },
     resume() {

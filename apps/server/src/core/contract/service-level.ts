@@ -1,9 +1,9 @@
 /** How far a member goes in sending its clients elsewhere. Each level includes those below it. */
 export const ServiceLevel = {
   serving: 0,
-  /** It works, but another member is clearly better. It is not ready, and refuses clients that retry. */
+  /** It works, but another member is clearly better. It refuses clients that retry. */
   degraded: 1,
-  /** It cannot serve. Reads that are already waiting are refused too. */
+  /** It cannot serve, and is not ready. Reads that are already waiting are refused too. */
   unavailable: 2,
   movingKeepAlives: 3,
   movingWatches: 4,

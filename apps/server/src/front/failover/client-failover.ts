@@ -55,6 +55,11 @@ export class ClientFailover {
     return this.#level === ServiceLevel.serving;
   }
 
+  /** A degraded member stays ready: a health check would take it away from clients that have no other. */
+  get canServe(): boolean {
+    return this.#level < ServiceLevel.unavailable;
+  }
+
   /** Refuses a request that has had no effect, unless its client is better off waiting. @returns true if refused. */
   refuse(call: RefusableCall, message: Uint8Array): boolean {
     return this.#shouldRefuse(call, message) && this.#fail(call);
@@ -108,7 +113,12 @@ export class ClientFailover {
     const habit = retryHabitOf(call);
     const nowMs = this.#nowMs;
     if (habit === "retries")
-      return this.#connectionOf(call).refusesRequest(crc32(message, crc32(call.path)), call.deadlineMs, nowMs);
+      return this.#connectionOf(call).refusesRequest(
+        crc32(message, crc32(call.path)),
+        call.deadlineMs,
+        nowMs,
+        this.canServe,
+      );
     if (habit !== "unknown") return habit === "moves";
     if (this.#level < ServiceLevel.refusingAll) return false;
     if (nowMs >= this.#refusedUnknown.untilMs)
@@ -128,9 +138,8 @@ export class ClientFailover {
     // Renewals need neither this member's disk nor its log, only a way to the leader.
     const { cause } = this.#front.state.service;
     if (call.path !== watchPath && cause !== "no-quorum" && cause !== "no-leader") return false;
-    // A stream that requires a leader could fail at any member during an election, so it waits as long as a watch.
-    const level = requiresLeader(call) ? ServiceLevel.movingWatches : streamLevels.get(call.path);
-    return level !== undefined && this.#level >= level && streamLevels.has(call.path);
+    const level = streamLevels.get(call.path);
+    return level !== undefined && this.#level >= level;
   }
 
   #sweepLater(): void {
@@ -166,7 +175,7 @@ export class ClientFailover {
     const mayNotResume = call.path === watchPath && (hasToken(call) || compactedRevision !== state.compactedRevision);
     const isAtRisk = (lacksLeader || mayNotResume) && retryHabitOf(call) === "retries";
     if (isAtRisk && !this.#connectionOf(call).hasOtherEndpoint(this.#nowMs)) return undefined;
-    return lacksLeader ? { code: "server/no-leader" } : tryAnother;
+    return lacksLeader && call.path === watchPath ? { code: "server/no-leader" } : tryAnother;
   }
 
   #fail(call: RefusableCall): true {

@@ -6,6 +6,8 @@ const deadlineStepMs = 50;
 const forgetMs = { withDeadline: 1000, withoutDeadline: 150 };
 /** How long a connection whose requests came back is served without a test. */
 const pinnedMs = 3000;
+/** Departed requests that are still recognized, for a client with long pauses between its attempts. */
+const departedMax = 256;
 const departuresMin = 3;
 /** With more refused requests to remember, further ones are accepted. */
 const requestsMax = 16_384;
@@ -20,14 +22,18 @@ type Request = { readonly firstMs: number; untilMs: number; hasReturned: boolean
  */
 export class RefusedConnection {
   readonly #requests = new Map<string, Request>();
+  readonly #departedKeys = new Set<string>();
   #returned = 0;
   #departed = 0;
   #pinnedUntilMs = Number.NEGATIVE_INFINITY;
   #streamRefusals = 0;
   #streamRefusedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @param content a checksum of the request. */
-  refusesRequest(content: number, deadlineMs: number | undefined, nowMs: number): boolean {
+  /**
+   * @param content a checksum of the request.
+   * @param canServe the member is only degraded, so it does little harm to mistake a poll for a retry.
+   */
+  refusesRequest(content: number, deadlineMs: number | undefined, nowMs: number, canServe = false): boolean {
     if (this.isPinned(nowMs)) return false;
     // It could not come back often enough to be accepted.
     if (deadlineMs !== undefined && deadlineMs - nowMs < returnMs) return false;
@@ -40,11 +46,12 @@ export class RefusedConnection {
     if (known !== undefined) this.#remove(key, known);
     if (this.#requests.size >= requestsMax) return false;
     request.untilMs = untilMs;
-    request.hasReturned = nowMs - request.firstMs >= returnMs;
+    const isLateRetry = (deadlineMs !== undefined || canServe) && this.#departedKeys.has(key);
+    request.hasReturned = isLateRetry || nowMs - request.firstMs >= returnMs;
     this.#requests.set(key, request);
     if (!request.hasReturned) return true;
     this.#returned++;
-    this.#departed = 0;
+    this.#departed -= departuresMin;
     if (2 * this.#returned > this.#requests.size) {
       this.#pinnedUntilMs = nowMs + pinnedMs;
       this.#returned = 0;
@@ -58,7 +65,7 @@ export class RefusedConnection {
     return nowMs < this.#pinnedUntilMs;
   }
 
-  /** Several refused requests in a row have stayed away. A single one may have been cancelled. */
+  /** Far more refused requests have stayed away than come back. A single one may have been cancelled. */
   hasOtherEndpoint(nowMs: number): boolean {
     this.#forget(nowMs);
     return this.#departed >= departuresMin;
@@ -82,7 +89,10 @@ export class RefusedConnection {
     for (const [key, request] of this.#requests) {
       if (request.untilMs > nowMs) return;
       this.#remove(key, request);
-      if (!request.hasReturned) this.#departed++;
+      if (request.hasReturned) continue;
+      this.#departed++;
+      if (this.#departedKeys.size >= departedMax) this.#departedKeys.clear();
+      this.#departedKeys.add(key);
     }
   }
 

@@ -44,12 +44,13 @@ export async function retryEndpoints<Result>(
   }
 }
 
-/** Any failure but a delay is left for the attempt to report. */
+/** If no endpoint serves, the attempts report why. */
 async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promise<EndpointFault | undefined> {
   try {
     await attemptAt(ports.connect(url), (endpoint) => endpoint.list(), signal);
   } catch (failure) {
-    if (failure instanceof JoinDelayed) return { reason: failure.message, responds: false };
+    if (failure instanceof JoinDelayed || failure instanceof JoinRefused)
+      return { reason: failure.message, responds: false };
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
+import { setImmediate } from "node:timers/promises";
 import { RealClock, RealRandom, silentLogger } from "@quorate/common";
 import { expect, it } from "vitest";
-import { JoinDelayed, type JoinEndpoint, type JoinPorts } from "../../src/join/join-ports.js";
+import { JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "../../src/join/join-ports.js";
 import { retryEndpoints } from "../../src/join/retry-endpoints.js";
 
 it("makes no attempt at a silent or leaderless endpoint while another one serves", async () => {
@@ -22,4 +23,19 @@ it("makes no attempt at a silent or leaderless endpoint while another one serves
   };
   await retryEndpoints({ urls: Object.keys(lists), waiting: "", givesUp: true }, attempt, ports as JoinPorts);
   expect([asked, open.size]).toEqual([["serving", "serving"], 0]);
+});
+
+it("gives up on a refusal only if no endpoint serves, however fast the refusal comes", async () => {
+  const refused = Promise.withResolvers<void>();
+  const lists: Record<string, () => Promise<unknown>> = {
+    slow: () => refused.promise.then(() => setImmediate("members")),
+    refusing: () => Promise.reject(new JoinRefused("authentication failed", "")).finally(refused.resolve),
+    leaderless: () => Promise.reject(new JoinDelayed("no leader", "")),
+  };
+  const connect = (url: string) => ({ list: lists[url], close() {} }) as JoinEndpoint;
+  const ports: Partial<JoinPorts> = { clock: new RealClock(), random: new RealRandom(), logger: silentLogger, connect };
+  const join = (...urls: string[]) =>
+    retryEndpoints({ urls, waiting: "", givesUp: true }, (endpoint) => endpoint.list(), ports as JoinPorts);
+  expect(await join("slow", "refusing")).toBe("members");
+  await expect(join("leaderless", "refusing")).rejects.toThrow(JoinRefused);
 });

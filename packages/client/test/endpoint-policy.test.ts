@@ -121,6 +121,22 @@ it("leaves a watch where it is when no member has a leader", async () => {
   expect([...simulation.watchStreams].map((one) => one === stream)).toEqual([true]);
 });
 
+it.each([1, 2, 3, 4, 5, 6])("keeps an idle watch that could not resume through an election (seed %i)", async (seed) => {
+  const { simulation, client, wait } = buildCluster(seed);
+  // Without reliable progress responses, the watch's resume revision falls behind the compaction.
+  simulation.version = "3.5.12";
+  const watch = client.text.watch("k");
+  await simulation.run(watch.ready);
+  for (const value of ["1", "2", "3"]) await simulation.run(client.text.put("other", value));
+  simulation.store.compact(simulation.store.revision);
+  for (const url of [a, b, c]) simulation.isolate(url);
+  await wait(2_500);
+  for (const url of [a, b, c]) simulation.rejoin(url);
+  await wait(5_000);
+  await simulation.run(client.text.put("k", "v"));
+  expect((await simulation.run(watch[Symbol.asyncIterator]().next())).value).toMatchObject({ key: "k" });
+});
+
 it("moves a stream less and less often if its own traffic delays the probes", async () => {
   const { simulation, client, wait } = buildCluster();
   const streams = new Set<object>();

@@ -100,6 +100,11 @@ export class Simulation {
     for (const call of [...this.calls]) if (call.url === url && call.needsLeader) call.end(noLeader);
   }
 
+  /** The member has a leader again. */
+  rejoin(url: string): void {
+    this.#leaderless.delete(url);
+  }
+
   keys(prefix: string): string[] {
     const range = proto.RangeRequest.create({ key: Buffer.from(prefix), rangeEnd: Buffer.from(`${prefix}~`) });
     return this.store.range(range).kvs.map(({ key }) => Buffer.from(key).toString());

@@ -30,6 +30,7 @@ class Health<Endpoint> {
   probe: Probe | undefined;
   probedAtMs = Number.NEGATIVE_INFINITY;
   failedProbes = 0;
+  failedProbeStartMs = Number.NEGATIVE_INFINITY;
   /** Of successful probes. */
   latestMs = 0;
   fastestMs: number | undefined;
@@ -208,8 +209,8 @@ export class EndpointPolicy<Endpoint> {
     for (const one of this.#all) this.#probe(one, "quorum");
   }
 
-  #probe(one: Health<Endpoint>, kind: ProbeKind): void {
-    if (!this.#hasChoice || one.probe !== undefined || this.#since(one.probedAtMs) < probeGapMs) return;
+  #probe(one: Health<Endpoint>, kind: ProbeKind, gapMs = probeGapMs): void {
+    if (!this.#hasChoice || one.probe !== undefined || this.#since(one.probedAtMs) < gapMs) return;
     const { clock } = this.#ports;
     const probe: Probe = {
       kind,
@@ -237,6 +238,7 @@ export class EndpointPolicy<Endpoint> {
     else {
       const wasServing = isServing(one);
       one.failedProbes += 1;
+      one.failedProbeStartMs = probe.startMs;
       this.#avoid(one, fault);
       if (wasServing) this.#probeAll();
     }
@@ -282,11 +284,19 @@ export class EndpointPolicy<Endpoint> {
   }
 
   #notify(): void {
-    const confirmed = this.#all.filter((one) => isServing(one) && one.probe === undefined);
+    const confirmed = this.#all.filter(
+      (one) => isServing(one) && one.probe === undefined && this.#since(one.probedAtMs) <= monitorMs,
+    );
     // Moving work to an endpoint that is slow itself would only add to an overload.
-    if (!confirmed.some((one) => this.#since(one.probedAtMs) <= monitorMs && one.latestMs <= probeTimeoutMs)) return;
-    for (const { fault, failedProbes, listeners } of this.#all) {
-      if (fault !== undefined) for (const listener of [...listeners]) listener(fault, failedProbes > 0);
+    if (!confirmed.some(({ latestMs }) => latestMs <= probeTimeoutMs)) return;
+    for (const one of this.#all) {
+      const { fault, listeners } = one;
+      if (fault === undefined || listeners.size === 0) continue;
+      const hasFailed = one.failedProbes > 0;
+      // A refusal from before the others passed may be from an election that is over now.
+      const isOutdated = fault.responds && confirmed.every(({ probedAtMs }) => probedAtMs > one.failedProbeStartMs);
+      if (hasFailed && isOutdated) this.#probe(one, "quorum", 0);
+      for (const listener of [...listeners]) listener(fault, hasFailed && !isOutdated);
     }
   }
 

@@ -1,2 +1,3 @@
 // Exports for the other packages of this repository. They can change in any release.
+export { membershipOf } from "./build-own-database.js";
 export { lockFile, tryLockDatabase } from "./member-locks.js";

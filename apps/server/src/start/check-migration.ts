@@ -1,4 +1,5 @@
-import { BoltFileDatabase, DatadirError, directoriesOf } from "@quorate/datadir";
+import { BoltFileDatabase, DatadirError, directoriesOf, type MemberRecord } from "@quorate/datadir";
+import { membershipOf } from "@quorate/datadir/internal";
 import type { ListenerPorts } from "@quorate/transport";
 import type { Config } from "../config/config.js";
 import { bootstrapFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -10,10 +11,14 @@ import { probePeerPaths } from "./cluster/probe-peer-path.js";
  * cluster. etcd members use another protocol, so a fault would otherwise show only when the last of them is gone.
  */
 export async function checkMigration(config: Config, ports: ListenerPorts): Promise<StartFailure | undefined> {
-  if (isOnlyMember(config)) return undefined;
+  const members = readMembers(config);
+  if (members.length === 1) return undefined;
   const failure = checkGeneratedCertificate(config);
   if (failure !== undefined) return failure;
-  const paths = await probePeerPaths(config, ports);
+  // Peers dial the URLs in the member list. etcd ignores the advertised ones after its first start.
+  const listed = members.filter(({ name }) => name === config.name).flatMap(({ peerURLs }) => peerURLs);
+  const urls = listed.length > 0 ? listed : config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+  const paths = await probePeerPaths(urls, config, ports);
   if (paths.some(({ carries }) => carries === "http2")) return undefined;
   const blocked = paths.find(({ carries }) => carries === "http1-only");
   if (blocked === undefined) {
@@ -29,14 +34,15 @@ export async function checkMigration(config: Config, ports: ListenerPorts): Prom
   );
 }
 
-function isOnlyMember({ dataDir }: Config): boolean {
+function readMembers({ dataDir }: Config): readonly MemberRecord[] {
+  const path = directoriesOf(dataDir).database;
   let database: BoltFileDatabase | undefined;
   try {
-    database = new BoltFileDatabase(directoriesOf(dataDir).database);
-    return [...database.entries("members")].length === 1;
+    database = new BoltFileDatabase(path);
+    return membershipOf(database, path).members;
   } catch (error) {
     // A joining member has no database, and the conversion reports a corrupt one.
-    if (error instanceof DatadirError) return false;
+    if (error instanceof DatadirError) return [];
     throw error;
   } finally {
     database?.close();

@@ -88,6 +88,18 @@ describe.skipIf(!hasEtcd())("a migration (needs etcd)", () => {
     expect(await check(hosts[0])).toMatch(/^ok +peers/m);
   });
 
+  it("tests the URL in the member list, which the settings need not name", async () => {
+    const hosts = await prepareHosts(2);
+    const [first, second] = hosts;
+    await putBehindProxy(second);
+    const direct = second.firstFlags?.at(-1)?.split("=")[1];
+    for (const host of hosts) host.binary = etcdBinary;
+    await startAll(hosts);
+    expect(await refusedSwap(second, `--initial-advertise-peer-urls=${direct}`)).toContain(second.peerUrl);
+    await second.ctl("member", "update", await first.idOf(second), `--peer-urls=${direct}`);
+    await swapAll(hosts);
+  });
+
   it("is refused with certificate authentication that etcd ignores, and works without it", async () => {
     const hosts = await prepareTls(2, etcdBinary);
     await startAll(hosts, verify);

@@ -17,8 +17,12 @@ export type PeerPath = Readonly<{ url: string; carries: "http2" | "http1-only" |
 const echoMethod = "/quoratepb.PeerPath/Echo";
 const [timeoutMs, attempts] = [5000, 2];
 
-/** Opens the peer port for a moment, and calls it at each advertised URL, as etcd would and as Quorate would. */
-export async function probePeerPaths(config: Config, ports: ListenerPorts): Promise<readonly PeerPath[]> {
+/** Opens the peer port for a moment, and calls it at each URL, as etcd would and as Quorate would. */
+export async function probePeerPaths(
+  urls: readonly string[],
+  config: Config,
+  ports: ListenerPorts,
+): Promise<readonly PeerPath[]> {
   const token = Buffer.from(ports.random.bytes(16)).toString("hex");
   const services = new GrpcServices();
   services.bidi(echoMethod, (call) => call.onMessage((message) => void call.send(message)));
@@ -48,9 +52,7 @@ export async function probePeerPaths(config: Config, ports: ListenerPorts): Prom
     );
     // The start reports a port in use, or the etcd that still has it.
     if (failure !== undefined) return [];
-    return await Promise.all(
-      config.bootstrap.advertisedPeerUrls.map(async ({ text: url }) => ({ url, carries: await probe(url) })),
-    );
+    return await Promise.all(urls.map(async (url) => ({ url, carries: await probe(url) })));
   } finally {
     await Promise.all(opened.map(({ listener }) => listener.stop({ graceMs: 0 })));
   }

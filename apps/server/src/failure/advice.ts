@@ -2,7 +2,7 @@ import type { Config } from "../config/config.js";
 
 /** What advice names of a member's settings. */
 export type AdvisedMember = Pick<Config, "name" | "dataDir" | "walDir"> &
-  Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls" | "join"> }>;
+  Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls" | "join"> & { forcesNewCluster?: boolean } }>;
 
 /** A log that is left in its own directory would bring the old member back. */
 export function emptyDirectories({ dataDir, walDir }: AdvisedMember): string {

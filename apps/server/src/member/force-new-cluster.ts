@@ -25,6 +25,9 @@ import { readConfChange } from "../core/wire/conf-change-id.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
+/** The content of `forced` while the flag has been set ever since the directory was empty, which shows no intent to recover. */
+export const leftOverMark = "left over\n";
+
 /** What the disk of a member has. */
 type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
@@ -53,6 +56,7 @@ export async function forceNewCluster(
   const term = state?.term ?? mark?.term;
   if (term === undefined) {
     ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
+    await ports.files.ensure("forced", leftOverMark);
     return { recovered, expelled: [] };
   }
   const stored = recovered.entries.map(({ data }) => decodeEntry(data));
@@ -61,8 +65,10 @@ export async function forceNewCluster(
   const self = members.find(({ id }) => id === member);
   if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
   const others = members.filter(({ id }) => id !== member);
-  if ((await ports.confirmForce?.({ cluster, others })) === false) return { recovered, expelled: [] };
-  await ports.files.ensure("recovered", "");
+  if (others.length > 0 || ports.files.read("forced") !== leftOverMark) {
+    if ((await ports.confirmForce?.({ cluster, others })) === false) return { recovered, expelled: [] };
+    await ports.files.ensure("recovered", "");
+  }
 
   const last = kept.at(-1) ?? mark ?? mvcc.applied;
   const forcedTerm = Math.max(last.term, term) as Term;

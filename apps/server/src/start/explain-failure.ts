@@ -118,7 +118,7 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   }),
   "recover/second-store": (_, { data, snapshots, config }) => ({
     cause: `member ${config.name} has run as a cluster of its own, beside the cluster that it belongs to: its data was lost or rolled back, and whatever clients have written to it since is only in ${data}`,
-    advice: `If its volume is not mounted, mount it, delete ${join(snapshots, "log-outdated")} if that is still there, and start the member again. If the new cluster is intended, start this member once with --force-new-cluster. ${replaceOrRestore(config, "the cluster is to keep its data")}`,
+    advice: `If its volume is not mounted, mount it, delete ${join(snapshots, "log-outdated")} if that is still there, and start the member again. If the new cluster is intended, start this member ${config.bootstrap.forcesNewCluster ? "once without, and then " : ""}once with --force-new-cluster. ${replaceOrRestore(config, "the cluster is to keep its data")}`,
   }),
   "recover/log-of-other-database": (_, { log, database, config }) => ({
     cause: `the log in ${log} and the database ${database} have different histories`,

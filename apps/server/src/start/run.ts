@@ -3,6 +3,7 @@ import { encodeMigration } from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { restartingMark, restoreAdvice } from "../features/integrity/damage-response.js";
+import { leftOverMark } from "../member/force-new-cluster.js";
 import { loadMigration } from "../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";
 import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
@@ -105,6 +106,7 @@ class Start {
         await host.lock();
         setForeignLogAside(settings.databasePath, ports.logger);
         await this.#dropForceAfterRestart();
+        await this.#dropLeftOverForce();
         return "done";
       case "ask":
         if (found.log === "none") this.#candidate = await host.identify({ hasLog: false });
@@ -156,8 +158,22 @@ class Start {
     if (bootstrap.forcesNewCluster !== true || files.read("forced") !== restartingMark) return;
     await files.write("forced", "");
     logger.info("ignoring --force-new-cluster: the member has restarted itself");
+    this.#ignoreForce();
+  }
+
+  /** Otherwise a supervisor's restart would bring back a second store that has just been stopped. */
+  async #dropLeftOverForce(): Promise<void> {
+    const { files, logger } = this.#ports;
+    if (files.read("forced") !== leftOverMark) return;
+    if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
+    if (readOutdated(files)?.isSecondStore !== true) return;
+    logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
+    this.#ignoreForce();
+  }
+
+  #ignoreForce(): void {
     this.#ignoresForce = true;
-    this.#settings = { ...this.#settings, bootstrap: { ...bootstrap, forcesNewCluster: false } };
+    this.#settings = { ...this.#settings, bootstrap: { ...this.#settings.bootstrap, forcesNewCluster: false } };
   }
 
   /** The files are written before the log is created, since a member with a log does not ask again. */

@@ -135,6 +135,25 @@ describe("an emptied first member", () => {
     await expectHealthy(hosts.toReversed());
   });
 
+  it("stays stopped if --force-new-cluster was left among its settings", async () => {
+    const hosts = await launchFirst();
+    const [first, second] = hosts;
+    first.firstFlags?.push("--force-new-cluster");
+    await startAll([first]);
+    await grow(hosts, 2);
+    await stopAll(hosts);
+    first.remove();
+    await startAll([first]);
+    await first.put("of the second store");
+    await startAll([first]);
+    await second.start();
+    expect((await first.failure()).error).toContain("recover/second-store");
+    expect((await first.refusal()).advice).toContain("once without, and then once with --force-new-cluster");
+    await first.refusal("--force-new-cluster=false");
+    await startAll([first]);
+    await expectHealthy([first], "of the second store");
+  });
+
   it.each(["bootstrapped together", "discovered"])("never serves in a cluster that is %s", async (name) => {
     const hosts = await prepareHosts(3);
     const [first, ...others] = hosts;

@@ -1,5 +1,7 @@
 /** The Go client pauses 25 ms after each quorum of its endpoints, so by then it would have found another one. */
 const returnMs = 100;
+/** Two pauses. A member that can still serve accepts sooner, for clients that are set to make few attempts. */
+const degradedReturnMs = 40;
 /** The attempts of one request have the same deadline, apart from jitter. */
 const deadlineStepMs = 50;
 /** A later request is a new one. Without a deadline, only this tells a retry from a poll. */
@@ -47,7 +49,7 @@ export class RefusedConnection {
     if (this.#requests.size >= requestsMax) return false;
     request.untilMs = untilMs;
     const isLateRetry = (deadlineMs !== undefined || canServe) && this.#departedKeys.has(key);
-    request.hasReturned = isLateRetry || nowMs - request.firstMs >= returnMs;
+    request.hasReturned = isLateRetry || nowMs - request.firstMs >= (canServe ? degradedReturnMs : returnMs);
     this.#requests.set(key, request);
     if (!request.hasReturned) return true;
     this.#returned++;

@@ -114,8 +114,8 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(facts, usable)) {
-    // Raft abandons a transfer whose target has not caught up within an election timeout.
-    const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > 0.75 * timing.electionMs);
+    // A transfer holds up all writes for up to two round trips. The others elect a leader faster by themselves.
+    const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > 0.3 * timing.electionMs);
     const to = mayStepDown && (isTooFar || tried.length > 0) ? undefined : better;
     return change(to, usable < connected ? "slow-link" : "cut-link", waits.forAll);
   }

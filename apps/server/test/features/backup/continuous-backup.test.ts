@@ -54,7 +54,9 @@ describe("continuous backup", () => {
   });
 
   it("archives no entry that a later leader has replaced in the WAL", async () => {
-    const { harness, target, put, pass, stop } = await backedUpCluster({ options: { segmentsKept: 50 } });
+    const { harness, target, put, pass, stop } = await backedUpCluster({
+      options: { segmentsKept: 50, masksFaults: false },
+    });
     const first = await harness.led();
     target.fault = () => "fails";
     harness.cluster.network.partition([[first], harness.founders.filter((id) => id !== first)]);

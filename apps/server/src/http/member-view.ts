@@ -13,7 +13,7 @@ export interface MemberView {
   alarms(): readonly string[];
   /** Says what the repair is doing. Present only while the member is being repaired. */
   repair?(): string;
-  /** Why the member sends its clients to other members, while it does. */
+  /** The error that a linearizable read would end with, while the member knows that it cannot serve. */
   refusal?(): string | undefined;
   hasLeader(): boolean;
   /** Where clients reach the members of the cluster, this one included. */

@@ -28,12 +28,10 @@ export function viewMember(
     // The read alone would succeed as long as nothing new is committed.
     linearizableRead: async (signal) =>
       core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
-    // A disk has its own checks, which can be excluded separately.
+    // The text is etcd's, without its wait. A stalled disk has its own.
     refusal: () => {
       const { cause } = front.state.service;
-      return front.failover.canServe || cause.startsWith("disk-")
-        ? undefined
-        : `sending clients to other members: ${cause}`;
+      return front.failover.canServe || cause.startsWith("disk-") ? undefined : "etcdserver: request timed out";
     },
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),

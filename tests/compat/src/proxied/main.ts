@@ -1,6 +1,7 @@
 // Replays recorded cases through a `grpc-proxy` in front of the member. Arguments: beginnings of names, as "api/kv/"; a selection when absent.
 import { fileURLToPath } from "node:url";
 import { parseApiCase } from "../api/api-case.js";
+import { withDividedHistory } from "../api/divided-history.js";
 import { productSchema } from "../api/product-schema.js";
 import { replayApiCase } from "../api/replay.js";
 import { listCases, readCase } from "../pending.js";
@@ -20,7 +21,9 @@ const failed: string[] = [];
 async function replay(): Promise<void> {
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
     try {
-      await replayApiCase(parseApiCase(readCase(testdata, name)), productSchema(), { binary });
+      const recorded = parseApiCase(readCase(testdata, name));
+      const expected = name === "api/watch/fragment" ? withDividedHistory(recorded) : recorded;
+      await replayApiCase(expected, productSchema(), { binary });
     } catch (error) {
       failed.push(name);
       console.log(`FAILED ${name}: ${error instanceof Error ? error.message : error}`);

@@ -19,7 +19,5 @@ describe.concurrent("the member answers as recorded", () => {
 
 it("differs from api/watch/fragment only by dividing the history that etcd sends as one message of 5.4 MB", async () => {
   const recorded = parseApiCase(readCase(testdata, "api/watch/fragment"));
-  const oversized = recorded.steps.filter((step) => "expect" in step && step.expect === "n")[1];
-  const steps = recorded.steps.map((step) => (step === oversized ? { ...step, merged: true } : step));
-  await expect(replayApiCase({ ...recorded, steps }, productSchema())).resolves.toBeUndefined();
+  await expect(replayApiCase(withDividedHistory(recorded), productSchema())).resolves.toBeUndefined();
 });

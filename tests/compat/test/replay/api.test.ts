@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from "vitest";
+import { withDividedHistory } from "../../src/api/divided-history.js";
 import { judgeCase, listCases, parseApiCase, productSchema, readCase, replayApiCase } from "../../src/index.js";
 import { expectations, Tally, testdata } from "./expectations.js";
 

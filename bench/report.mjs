@@ -25,6 +25,7 @@ export function makeReport() {
     planes: Object.keys(scenarios).map((name) => results(`control-plane-${name}`)),
     release: results("release"),
     failover: results("failover"),
+    grayFailures: results("gray-failures"),
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),

@@ -3,6 +3,7 @@ import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type FailoverRun, failoverText } from "./go-client.ts";
+import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
 import { weakPoints } from "./notes.ts";
 import { type PodsPair, podsText } from "./pods.ts";
@@ -41,6 +42,7 @@ export function makeManual(data: {
   planes: readonly PlaneRun[];
   goClient: Run;
   failover: FailoverRun;
+  grayFailures: GrayRun;
   pods: PodsPair;
   podsOnVolume: PodsPair;
   neighbors?: NeighborsResult;
@@ -54,6 +56,7 @@ export function makeManual(data: {
     podsText(data.pods, data.podsOnVolume),
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
     failoverText(data.failover),
+    grayFailuresText(data.grayFailures),
     weakPoints,
     method,
   ].join("\n\n")}\n`;

@@ -1,0 +1,36 @@
+// The section of docs/performance.md on faulty members and links.
+import type { Result } from "../gray-failures/goals.ts";
+import { markdownTable } from "../table.mjs";
+import type { Conditions } from "./runs.ts";
+
+/** What `pnpm bench gray-failures --json` writes. */
+export interface GrayRun extends Omit<Conditions, "peer"> {
+  rows: { scenario: string; side: string; median: Result; runs: Result[] }[];
+}
+
+export function grayFailuresText({ rows, version, machine, date }: GrayRun): string {
+  const own = rows.filter(({ side }) => side === "quorate");
+  const lines = own.map(({ scenario, median: { balanced, others } }) => [
+    scenario,
+    balanced?.down_s,
+    balanced?.failed,
+    balanced?.watch_lag_s,
+    others?.down_s,
+    others?.failed,
+  ]);
+  const headings = [
+    "all endpoints: downtime, s",
+    "failed",
+    "watch lag, s",
+    "one healthy member: downtime, s",
+    "failed",
+  ];
+  return [
+    "## With a faulty member or link",
+    "",
+    "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
+    `Medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures): Quorate ${version}+${machine.commit} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`,
+    "",
+    markdownTable(["fault", ...headings], lines),
+  ].join("\n");
+}

@@ -155,6 +155,13 @@ it("stays healthy on slow links, and serves a client that returns after a long p
   expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1]);
 });
 
+it("gives a silent link more time under a CPU limit", async () => {
+  const cpuLimit = { millicores: 100, isThrottled: false, throttledShare: () => 0.5 };
+  const { followers, around, load } = await faulty(await mustStart({ ports: () => ({ cpuLimit }) as never }));
+  around(followers[0], { isCut: true });
+  expect([await load(900), await load(2000)]).toEqual([[], [followers[0]]]);
+});
+
 describe("a member with healthy links", () => {
   it("refuses nobody during an election, and applies each write once", async () => {
     const { harness, cluster, leader, followers, load } = await started();

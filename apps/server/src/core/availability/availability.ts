@@ -1,5 +1,6 @@
 import { formatGoDuration, type MemberId } from "@quorate/common";
 import type { RaftEvent, RaftNode } from "@quorate/raft";
+import { throttledPercentMin } from "../condition/disk-speed.js";
 import type { MemberConditions } from "../condition/member-condition.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
@@ -27,7 +28,7 @@ type Parts = Readonly<{
   progress: Progress;
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "giveUp" | "abstains">;
+  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled">;
   conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
 }>;
 
@@ -86,6 +87,7 @@ export class Availability {
     const { service, leaderChange, givesUpLeader, abstains, isHealthy, isFit } = decide(facts);
     this.#serve(service);
     failover.abstains = abstains;
+    failover.isLeaderThrottled = this.peers.some(({ id, standing }) => id === leader && standing?.isThrottled === true);
     if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
     const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
     if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
@@ -94,6 +96,7 @@ export class Availability {
       isHealthy: isHealthy && progress.halt === undefined,
       isFit: isFit && progress.halt === undefined,
       isResting: facts.isResting,
+      isThrottled: ids.length > 0 && 100 * (this.#ports.cpuLimit?.throttledShare() ?? 0) >= throttledPercentMin,
       appliedIndex: progress.applied.index,
       endedTerm: this.#endedTerm,
       links: new Map(this.peers.map(({ id, grade }) => [id, grade])),

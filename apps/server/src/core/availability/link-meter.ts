@@ -4,6 +4,8 @@ import type { Timing } from "./timing.js";
 /** In periods, beyond the link's usual round trip. A retransmission by TCP takes at least 200 ms. */
 const lateAfter = 0.15;
 const cutAfter = 0.25;
+/** A CPU limit can pause a healthy member for over a second. */
+const throttledCutAfter = 2;
 /** A link is slow from this many late ticks within `periods`, until it has had none for `recovery` periods. */
 const slow = { ticks: 5, periods: 5, recovery: 4 };
 /** A good link has had no late tick within `slow.periods`, or within `recovery` if it was late repeatedly. */
@@ -29,6 +31,8 @@ export class LinkMeter {
   /** The bytes of all frames with entries. */
   sentBytes = 0;
   receivedBytes = 0;
+  /** A member at either end is paused by its CPU limit. */
+  isThrottled = false;
   readonly #timing: Timing;
   readonly #pending: Pending[] = [];
   #number = 0;
@@ -154,7 +158,7 @@ export class LinkMeter {
   }
 
   get #isSilent(): boolean {
-    return this.#overdueMs > cutAfter * this.#timing.periodMs;
+    return this.#overdueMs > (this.isThrottled ? throttledCutAfter : cutAfter) * this.#timing.periodMs;
   }
 
   get #overdueMs(): number {

@@ -16,6 +16,8 @@ export type Standing = Readonly<{
   isFit: boolean;
   /** It has recently given up the leadership because of its links. */
   isResting: boolean;
+  /** Its CPU limit pauses it often. */
+  isThrottled?: boolean;
   appliedIndex: number;
   /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
   endedTerm: number;
@@ -39,7 +41,7 @@ export type LinkReport = Readonly<{
   paddingBytes: number;
 }>;
 
-const flag = { wantsReply: 1, busy: 2, healthy: 4, fit: 8, resting: 16 };
+const flag = { wantsReply: 1, busy: 2, healthy: 4, fit: 8, resting: 16, throttled: 32 };
 const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
@@ -51,6 +53,7 @@ export function encodeReport({ echo, standing, wantsReply, isBusy, paddingBytes 
     (wantsReply ? flag.wantsReply : 0) |
     (isBusy ? flag.busy : 0) |
     (standing.isHealthy ? flag.healthy : 0) |
+    (standing.isThrottled === true ? flag.throttled : 0) |
     (standing.isFit ? flag.fit : 0) |
     (standing.isResting ? flag.resting : 0);
   out.writeUInt16BE(standing.links.size, at.count);
@@ -85,6 +88,7 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       isHealthy: (flags & flag.healthy) !== 0,
       isFit: (flags & flag.fit) !== 0,
       isResting: (flags & flag.resting) !== 0,
+      isThrottled: (flags & flag.throttled) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
       endedTerm: bytes.readUIntBE(at.ended, numberBytes),
       links,

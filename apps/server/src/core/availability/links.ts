@@ -57,7 +57,11 @@ export class Links implements LinkObserver {
     this.#tickDueMs = nowMs + this.#timing.heartbeatMs;
     if (this.#links.size > peers.length)
       for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id);
-    for (const id of peers) this.#linkTo(id).meter.ticked({ isLeader: id === leader });
+    for (const id of peers) {
+      const { meter, standing } = this.#linkTo(id);
+      meter.isThrottled = standing?.isThrottled === true || this.#standing?.isThrottled === true;
+      meter.ticked({ isLeader: id === leader });
+    }
     return this.facts(peers);
   }
 

@@ -42,6 +42,8 @@ type Attempt = {
 export class Failover {
   /** While set, this member's pre-votes lead to no candidacy. */
   abstains = false;
+  /** Its silence is probably a pause, so it keeps the longer timeout of Raft. */
+  isLeaderThrottled = false;
   readonly #parts: Parts;
   readonly #options: Options;
   readonly #clock: Clock;
@@ -84,7 +86,8 @@ export class Failover {
   ticked({ isStalled }: { isStalled: boolean }): void {
     const { raft, inbox } = this.#parts;
     const heard = this.#heard;
-    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || !this.#isMasking) return;
+    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || this.isLeaderThrottled || !this.#isMasking)
+      return;
     inbox.stepNow();
     if (heard.ticks === 0 || heard.leader === undefined || heard.term !== raft.term) return;
     if (raft.confState.voters.includes(raft.id)) this.#replace(heard.leader);

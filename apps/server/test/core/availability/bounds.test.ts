@@ -50,7 +50,15 @@ it("accepts the requests that it could not recognize when they return", () => {
 
 it("decodes a report, and none that is cut short", () => {
   const links = new Map([[(2n ** 64n - 1n) as MemberId, "slow" as const]]);
-  const standing = { isHealthy: true, isFit: false, isResting: true, appliedIndex: 2 ** 40, endedTerm: 7, links };
+  const standing = {
+    isHealthy: true,
+    isFit: false,
+    isResting: true,
+    isThrottled: true,
+    appliedIndex: 2 ** 40,
+    endedTerm: 7,
+    links,
+  };
   const echo = { number: 9, acknowledged: 8, heldMs: 1.5 };
   const report = { echo, standing, wantsReply: true, isBusy: false, paddingBytes: 0 };
   const bytes = encodeReport(report);

@@ -40,6 +40,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   scale: "scale.mjs --minutes 60",
   micro: "micro.mjs",
   profile: "profile.mjs",
+  // It starts the members of the checkout too.
+  "gray-failures": "main.mjs gray-failures --runs 3 --warm-up 5s",
   scheduling: "cpu-profile/scheduling.ts",
 };
 

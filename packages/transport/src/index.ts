@@ -61,5 +61,6 @@ export { createGrpcClient, type GrpcClient, type GrpcClientOptions } from "./typ
 export type { GrpcCallOptions } from "./typed/client-call.js";
 export { GrpcError } from "./typed/grpc-error.js";
 export { type GrpcMethod, jsonMethod } from "./typed/method.js";
-export type { GrpcContext } from "./typed/served-call.js";
+export type { GrpcContext, GrpcInterceptor } from "./typed/context.js";
+export { addService, protoService, type ServiceHandlers, type ServiceMethod, withKind } from "./typed/service.js";
 export { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "./typed/server.js";

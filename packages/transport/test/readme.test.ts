@@ -17,9 +17,20 @@ it("the first example in the README is short, has no casts, and runs", async () 
   await expect.poll(() => log.mock.calls).toEqual([["A"], ["B"], ["hello Ann"]]);
 });
 
-it("the second example in the README is the one that is compiled and run here", async () => {
-  const example = readFileSync(new URL("./readme-example.ts", import.meta.url), "utf8");
+it("the .proto example in the README has no casts, and runs", async () => {
+  const example = readFileSync(new URL("./readme-proto-example.ts", import.meta.url), "utf8");
   expect(example).toBe(fences[1]?.replace('"@quorate/transport"', '"../src/index.js"'));
+  expect(example).not.toContain(" as ");
+  expect(readme).toContain(readFileSync(new URL("./demo.proto", import.meta.url), "utf8"));
+
+  const log = vi.spyOn(console, "log").mockImplementation(() => {});
+  await import("./readme-proto-example.js");
+  expect(log.mock.calls).toEqual([["hello Ann"], ["h"], ["i"]]);
+});
+
+it("the callback example in the README is the one that is compiled and run here", async () => {
+  const example = readFileSync(new URL("./readme-example.ts", import.meta.url), "utf8");
+  expect(example).toBe(fences[3]?.replace('"@quorate/transport"', '"../src/index.js"'));
 
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   const { listener, port } = await import("./readme-example.js");

@@ -26,13 +26,19 @@ export async function checkReadmes({ work, check }: Context): Promise<void> {
 }
 
 function writeProject(name: string, project: string, work: string): void {
-  const tarballs = closureOf([name]).map((one) => [manifestOf(one).name, `file:${tarballOf(one, work)}`]);
+  const tarballs = closureOf(name === "transport" ? [name, "auth"] : [name]).map((one) => [
+    manifestOf(one).name,
+    `file:${tarballOf(one, work)}`,
+  ]);
   const tools = manifestOf(product).devDependencies;
   const dependencies = {
     ...Object.fromEntries(tarballs),
     "@types/node": tools?.["@types/node"],
     ...(tracedPackages.includes(name) && sdkDependencies),
-    ...(name === "transport" && { "@grpc/grpc-js": manifestOf(name).devDependencies?.["@grpc/grpc-js"] }),
+    ...(name === "transport" && {
+      "@grpc/grpc-js": manifestOf(name).devDependencies?.["@grpc/grpc-js"],
+      "@grpc/proto-loader": manifestOf(name).devDependencies?.["@grpc/proto-loader"],
+    }),
   };
   mkdirSync(project, { recursive: true });
   writeFileSync(join(project, "package.json"), JSON.stringify({ name, private: true, type: "module", dependencies }));
@@ -47,6 +53,8 @@ async function checkExamples(name: string, project: string): Promise<void> {
     writeFileSync(join(project, file), example);
     return file;
   });
+  const proto = /^```proto\n(.*?)^```$/ms.exec(readme)?.[1];
+  if (proto !== undefined) writeFileSync(join(project, "demo.proto"), proto);
   if (files.length === 0) throw new Error("its README has no example");
   // The declaration files in the tarballs are checked too.
   writeFileSync(join(project, "tsconfig.json"), readFileSync(join(root, "examples/tsconfig.json")));

@@ -164,13 +164,14 @@ class Channel implements CallChannel {
             resolve(opened);
           },
           onFull: (reason) => {
-            this.#connections.delete(opened);
             timer.cancel();
             reject(withCode("transport/unreachable", new Error(reason)));
           },
         });
         connection = opened;
         this.#connections.add(opened);
+        // After a GOAWAY it takes no new calls, but `close` must still reach those that run.
+        socket.once("close", () => this.#connections.delete(opened));
       };
       const failed = (error: unknown): void => {
         end(

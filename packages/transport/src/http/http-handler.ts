@@ -106,6 +106,7 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
     return sink.end();
   }
   const cancel = (): void => void reader.cancel().catch(() => {}); // the client is gone: nobody is left to tell
+  if (signal.aborted) return cancel();
   signal.addEventListener("abort", cancel);
   try {
     const first = await reader.read();

@@ -84,6 +84,7 @@ export class Connection implements WheelEntry, StreamHost {
   isFlushPlanned = false;
   /** Runs once, when the connection is over. */
   onClosed: (() => void) | undefined;
+  onPumped: (() => void) | undefined;
   /** A read is being parsed: output leaves at its end. */
   isReading = false;
   private isPaused = false;
@@ -257,6 +258,11 @@ export class Connection implements WheelEntry, StreamHost {
       }
       turn = this.waiting;
     }
+    this.onPumped?.();
+  }
+
+  get isBlocked(): boolean {
+    return this.waiting.length > 0;
   }
 
   /** Counts body bytes that begin or cease to wait. */

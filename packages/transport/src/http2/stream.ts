@@ -38,6 +38,10 @@ export interface StreamHost extends Sender {
   readonly initialWindow: number;
   readonly isThrottled: boolean;
   readonly isOverQueueBound: boolean;
+  /** Streams wait for the socket or for the connection's window. */
+  readonly isBlocked: boolean;
+  /** Runs after such streams have had their turn. */
+  onPumped: (() => void) | undefined;
   writeHeaders(id: number, block: Uint8Array, isLast: boolean): void;
   writeReset(id: number, code: number): void;
   writeWindowUpdate(id: number, increment: number): void;

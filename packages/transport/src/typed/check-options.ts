@@ -1,6 +1,6 @@
 // An ignored TLS option or limit would leave a connection less protected than its author believes.
 import type { SecureContextOptions } from "node:tls";
-import { checkOneOf, checkType, withCode } from "@quorate/common";
+import { checkArray, checkOneOf, checkType, withCode } from "@quorate/common";
 import { checkOptionNames } from "@quorate/common/internal";
 import { defaultLimits } from "../limits.js";
 import type { ListenerOptions } from "../listener/listener.js";
@@ -23,9 +23,12 @@ export function checkSecureContext(options: SecureContextOptions, name: string):
   }
 }
 
-export function checkServerOptions(options: ListenerOptions): void {
-  checkOptionNames(options, ["tls", "limits", "http"]);
-  const { tls, limits = {} } = options;
+export function checkServerOptions(options: ListenerOptions & { interceptors?: readonly unknown[] }): void {
+  checkOptionNames(options, ["tls", "limits", "http", "interceptors"]);
+  const { tls, limits = {}, http, interceptors = [] } = options;
+  if (http !== undefined) checkType(http, "options.http", "function");
+  checkArray(interceptors, "options.interceptors");
+  for (const interceptor of interceptors) checkType(interceptor, "an interceptor", "function");
   checkOptionNames(limits, Object.keys(defaultLimits));
   if (tls === undefined) return;
   checkOptionNames(tls, ["context", "clientCertificate", "checkClient", "allowsPlain"]);

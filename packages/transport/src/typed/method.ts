@@ -1,4 +1,5 @@
 import { checkBytes, checkType, invalidArgument, parseJsonText, withCode } from "@quorate/common";
+import { toJsonText } from "@quorate/common/internal";
 import type { CallKind } from "../grpc/call.js";
 
 /**
@@ -29,12 +30,13 @@ export type CalledMethod<Request, Response> = Omit<
   "requestDeserialize" | "responseSerialize"
 >;
 
-/** A method whose messages are JSON, or empty for `void`. The types are not checked at run time, so a handler validates its request. */
+/**
+ * A method whose messages are JSON, or empty for `void`. The types are not checked at run time, so a handler validates its request.
+ * A message with an object that JSON would turn into `{}`, such as a `Map` or a promise, is refused.
+ */
 export function jsonMethod<Request, Response>(path: string): GrpcMethod<Request, Response> {
   const serialize = (message: unknown): Buffer =>
-    Buffer.from(
-      message === undefined ? "" : (JSON.stringify(message) ?? invalidArgument("a message", "a JSON value", message)),
-    );
+    Buffer.from(message === undefined ? "" : toJsonText(message, "a message"));
   const deserialize = <T>(bytes: Buffer): T => (bytes.length === 0 ? undefined : parseJsonText(bytes.toString())) as T;
   return {
     path,
@@ -57,6 +59,14 @@ export function checkMethod<Method extends Pick<GrpcMethod<never, never>, "path"
   if (method.requestStream === !streamsRequests(kind) || method.responseStream === !streamsResponses(kind))
     throw withCode("argument/invalid", new TypeError(`${method.path} is not a ${kind} method`));
 }
+
+/** The function of a server that adds a method of each kind. */
+export const registerNames = {
+  unary: "unary",
+  "server-stream": "serverStream",
+  "client-stream": "clientStream",
+  bidi: "bidi",
+} as const;
 
 export function streamsRequests(kind: CallKind): boolean {
   return kind === "client-stream" || kind === "bidi";

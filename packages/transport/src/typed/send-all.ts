@@ -26,15 +26,20 @@ export async function sendAll<T>(
     closing.catch(() => {});
     resume?.();
   };
+  // In a function of its own, the message is not kept alive during the wait that follows.
+  const sendNext = async (onRoom: () => void): Promise<boolean> => {
+    const { done, value } = await iterator.next();
+    if (done === true || signal.aborted) return false;
+    if (send(value, onRoom)) onRoom();
+    return true;
+  };
   signal.addEventListener("abort", close);
   try {
     for (let count = 1; !signal.aborted; count++) {
-      const { done, value } = await iterator.next();
-      if (done === true || signal.aborted) return;
-      await new Promise<void>((resolve) => {
-        resume = resolve;
-        if (send(value, resolve)) resolve();
-      });
+      const room = Promise.withResolvers<void>();
+      resume = room.resolve;
+      if (!(await sendNext(room.resolve))) return;
+      await room.promise;
       if (count % messagesPerIteration === 0) await nextIteration();
     }
   } finally {
@@ -46,7 +51,7 @@ export async function sendAll<T>(
 
 function iteratorOf<T>(messages: Messages<T>): AsyncIterator<T> | Iterator<T> {
   if (messages instanceof ReadableStream) return streamIterator(Readable.fromWeb(messages, { objectMode: true }));
-  if (messages instanceof Readable) return streamIterator(messages);
+  if (isNodeStream(messages)) return streamIterator(messages);
   if (typeof messages === "object" && messages !== null) {
     if (Symbol.asyncIterator in messages) return messages[Symbol.asyncIterator]();
     if (Symbol.iterator in messages) return messages[Symbol.iterator]();
@@ -54,8 +59,15 @@ function iteratorOf<T>(messages: Messages<T>): AsyncIterator<T> | Iterator<T> {
   return invalidArgument("a stream of messages", "an iterable or an async iterable", messages);
 }
 
+/** Also recognizes the streams of packages such as `readable-stream`. */
+function isNodeStream(value: object): value is Readable {
+  return ["on", "destroy", "pipe", Symbol.asyncIterator].every((name) => typeof Object(value)[name] === "function");
+}
+
 /** A stream's own iterator queues `return` behind a pending `next`, so an idle stream would stay open. */
 function streamIterator<T>(stream: Readable): AsyncIterator<T> {
+  // The iterator listens only from its first `next`, which a call that has already ended never reaches.
+  stream.on("error", () => {});
   const iterator = stream[Symbol.asyncIterator]();
   const done = { done: true, value: undefined } as const;
   let isReturned = false;

@@ -2,66 +2,76 @@ import { context } from "@opentelemetry/api";
 import { type Logger, withCode } from "@quorate/common";
 import { interruptible } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
-import { reportFailure } from "../grpc/handler-failure.js";
-import { type Metadata, type MetadataValue, toMetadata } from "../grpc/metadata.js";
+import { isPromise, reportFailure } from "../grpc/handler-failure.js";
+import { type Metadata, toMetadata } from "../grpc/metadata.js";
 import { Code, type Status } from "../grpc/status.js";
-import type { PeerInfo } from "../http2/engine.js";
 import type { CallSpan } from "./call-spans.js";
+import type { GrpcContext, GrpcInterceptor, InterceptedCall } from "./context.js";
 import { GrpcError } from "./grpc-error.js";
 import { Inbox } from "./inbox.js";
 import { copySerialized, type ServedMethod, streamsResponses } from "./method.js";
+import type { ResponsePacer } from "./response-pacer.js";
 import { type Messages, sendAll } from "./send-all.js";
-
-/** The second argument of a handler. */
-export interface GrpcContext {
-  /** The request's metadata. */
-  readonly metadata: Metadata;
-  /** The client's address, and the name in its certificate. */
-  readonly peer: PeerInfo;
-  /** Aborts when the call ends before the handler does: by cancellation, deadline, disconnection or shutdown. */
-  readonly signal: AbortSignal;
-  /** Sets the metadata that precedes the first response. */
-  setHeaders(headers: Readonly<Record<string, MetadataValue>>): void;
-  /** Sets the metadata that accompanies the status. */
-  setTrailers(trailers: Readonly<Record<string, MetadataValue>>): void;
-}
 
 /** A handler of any of the four kinds. */
 export type AnyHandler = (input: never, context: GrpcContext) => unknown;
+
+type Ports = Readonly<{
+  span: CallSpan;
+  logger: Logger;
+  pacer: ResponsePacer;
+  interceptors: readonly GrpcInterceptor[];
+}>;
 
 /** Runs one async handler on the callback interface of a call. */
 export class ServedCall<Request, Response> {
   readonly #call: StreamCall;
   readonly #method: ServedMethod<Request, Response>;
-  readonly #ports: Readonly<{ span: CallSpan; logger: Logger }>;
+  readonly #ports: Ports;
   readonly #cancellation = new AbortController();
   #inbox: Inbox | undefined;
   #trailers: Metadata | undefined;
+  /** The only response, which is held until no interceptor can fail the call. */
+  #response: Uint8Array | undefined;
+  /** What the interceptors have started. One that throws early leaves it running. */
+  readonly #started: Promise<unknown>[] = [];
   #hasResponded = false;
   #isHandlerDone = false;
+  #areInterceptorsDone = false;
 
-  constructor(call: StreamCall, method: ServedMethod<Request, Response>, ports: { span: CallSpan; logger: Logger }) {
+  constructor(call: StreamCall, method: ServedMethod<Request, Response>, ports: Ports) {
     this.#call = call;
     this.#method = method;
     this.#ports = ports;
   }
 
-  /** @param message undefined if the requests are a stream. */
+  /**
+   * Resolves when the interceptors and the handler have ended.
+   * @param message undefined if the requests are a stream.
+   */
   async run(handler: AnyHandler, message: Uint8Array | undefined): Promise<void> {
+    const turn = Promise.withResolvers<void>();
+    if (!this.#ports.pacer.mayStart(this, turn.resolve)) await turn.promise;
     try {
-      await context.with(this.#ports.span.context, () => this.#respond(handler, message));
-      this.#isHandlerDone = true;
+      const call = this.#context();
+      await context.with(this.#ports.span.context, () =>
+        this.#intercept(0, call, () => this.#respond(handler, message, call)),
+      );
+      if (this.#response !== undefined) this.#send(this.#response);
+      this.#areInterceptorsDone = true;
       this.#call.end(this.#trailers);
     } catch (error) {
-      this.#isHandlerDone = true;
+      this.#areInterceptorsDone = true;
       this.#call.fail(this.#statusOf(error), this.#trailers);
+      for (const started of this.#started) await started;
     }
   }
 
   /** The call has ended, for any reason. */
   ended(code: Code): void {
     this.#ports.span.end(code);
-    if (this.#isHandlerDone) {
+    this.#ports.pacer.release(this);
+    if (this.#isHandlerDone && this.#areInterceptorsDone) {
       // A reader that outlives its handler must not take a partial stream for a whole one.
       return this.#inbox?.end({ error: new GrpcError(Code.Canceled, "the handler ended before its requests") });
     }
@@ -73,19 +83,53 @@ export class ServedCall<Request, Response> {
     });
   }
 
-  async #respond(handler: AnyHandler, message: Uint8Array | undefined): Promise<void> {
-    const input = message === undefined ? this.#requests() : this.#decode(message);
-    const result = await handler(input as never, this.#context());
-    if (!streamsResponses(this.#call.kind)) return void this.#send(result as Response);
-    await sendAll(result as Messages<Response>, this.#cancellation.signal, (response, resume) => {
-      this.#call.onDrain(resume);
-      return this.#send(response);
+  #intercept(index: number, call: InterceptedCall, respond: () => Promise<void>): Promise<void> {
+    if (this.#call.isOver) return Promise.reject(new GrpcError(Code.Canceled, "the call ended before its handler"));
+    const interceptor = this.#ports.interceptors[index];
+    if (interceptor === undefined) return respond();
+    return this.#runInterceptor(interceptor, call, () => this.#intercept(index + 1, call, respond));
+  }
+
+  async #runInterceptor(interceptor: GrpcInterceptor, call: InterceptedCall, next: () => Promise<void>): Promise<void> {
+    let rest: Promise<void> | undefined;
+    await interceptor(call, () => {
+      if (rest !== undefined) throw withCode("argument/invalid", new TypeError("an interceptor called next twice"));
+      rest = next();
+      this.#started.push(rest.catch(() => {}));
+      return rest;
+    });
+    if (rest === undefined) throw withCode("argument/invalid", new TypeError("an interceptor must call next or throw"));
+    await rest;
+  }
+
+  async #respond(handler: AnyHandler, message: Uint8Array | undefined, call: GrpcContext): Promise<void> {
+    try {
+      const input = message === undefined ? this.#requests() : this.#decode(message);
+      const returned = handler(input as never, call);
+      // A stream that has already failed would emit its error during an `await`.
+      const result = isPromise(returned) ? await returned : returned;
+      if (streamsResponses(this.#call.kind)) await this.#stream(result as Messages<Response>);
+      else if (!this.#call.isOver) this.#response = this.#encode(result as Response);
+    } finally {
+      this.#isHandlerDone = true;
+    }
+  }
+
+  #stream(responses: Messages<Response>): Promise<void> {
+    const { pacer } = this.#ports;
+    return sendAll(responses, this.#cancellation.signal, (response, resume) => {
+      if (this.#call.isOver) return false;
+      const mayContinue = (): boolean => !this.#call.isOver && pacer.mayContinue(this, resume);
+      this.#call.onDrain(() => mayContinue() && resume());
+      return this.#send(this.#encode(response)) && mayContinue();
     });
   }
 
-  #context(): GrpcContext {
+  #context(): InterceptedCall {
     const cancellation = this.#cancellation;
     return {
+      path: this.#call.path,
+      kind: this.#call.kind,
       metadata: this.#call.metadata,
       peer: this.#call.peer,
       // Node creates the signal on first use, which most handlers never pay for.
@@ -123,9 +167,13 @@ export class ServedCall<Request, Response> {
     }
   }
 
-  #send(response: Response): boolean {
+  #encode(response: Response): Uint8Array {
+    return copySerialized(this.#method.responseSerialize(response));
+  }
+
+  #send(message: Uint8Array): boolean {
     this.#hasResponded = true;
-    return this.#call.isOver || this.#call.send(copySerialized(this.#method.responseSerialize(response)));
+    return this.#call.send(message);
   }
 
   #statusOf(error: unknown): Status {

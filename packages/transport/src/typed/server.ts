@@ -1,19 +1,26 @@
 import { checkNumber, checkType, withCode } from "@quorate/common";
 import { checkOptionNames, consoleErrorLogger } from "@quorate/common/internal";
-import type { CallInfo, CallKind, StreamCall } from "../grpc/call.js";
+import type { CallInfo, CallKind } from "../grpc/call.js";
+import type { Exchange } from "../grpc/exchange.js";
 import { GrpcServices } from "../grpc/registry.js";
+import { defaultLimits } from "../limits.js";
 import { createListener, type ListenerOptions, type ListenerPorts } from "../listener/listener.js";
 import { systemPorts } from "../listener/system-ports.js";
 import { CallSpans } from "./call-spans.js";
 import { checkServerOptions } from "./check-options.js";
-import { checkMethod, type ServedMethod } from "./method.js";
+import type { GrpcInterceptor, Handler } from "./context.js";
+import { checkMethod, registerNames, type ServedMethod } from "./method.js";
+import { ResponsePacer } from "./response-pacer.js";
+import { RunningHandlers } from "./running-handlers.js";
 import type { Messages } from "./send-all.js";
-import { type AnyHandler, type GrpcContext, ServedCall } from "./served-call.js";
+import { type AnyHandler, ServedCall } from "./served-call.js";
 
-/** Options of `createGrpcServer`: TLS, limits, and a Fetch-style handler for HTTP requests on the same port. */
-export type GrpcServerOptions = Pick<ListenerOptions, "tls" | "limits" | "http">;
-
-type Handler<Input, Output> = (input: Input, context: GrpcContext) => Output | Promise<Output>;
+/** Options of `createGrpcServer`: TLS, limits, interceptors, and a Fetch-style handler for HTTP requests on the same port. */
+export type GrpcServerOptions = Pick<ListenerOptions, "tls" | "limits" | "http"> &
+  Readonly<{
+    /** Run around each gRPC call, the first one outermost. They do not see requests for `http`. */
+    interceptors?: readonly GrpcInterceptor[];
+  }>;
 
 /**
  * A gRPC server with typed, async handlers. Add the methods, and then call `listen`.
@@ -37,8 +44,11 @@ export interface GrpcServer extends AsyncDisposable {
   ): void;
   /** Listens on TCP or on a Unix socket. The defaults are 127.0.0.1 and a free port. */
   listen(address?: Readonly<{ host?: string; port?: number }> | Readonly<{ path: string }>): Promise<{ port: number }>;
-  /** Refuses new calls, and cancels those that still run after `graceMs` (default 5,000). */
-  close(options?: Readonly<{ graceMs?: number }>): Promise<void>;
+  /**
+   * Refuses new calls, cancels those that still run after `graceMs`, and waits for their handlers to end.
+   * Handlers that still run after a further `cleanupMs` are logged and abandoned. Both default to 5,000.
+   */
+  close(options?: Readonly<{ graceMs?: number; cleanupMs?: number }>): Promise<void>;
 }
 
 /** Creates a gRPC server. By default it prints the errors of handlers, and traces calls with the application's SDK. */
@@ -55,7 +65,20 @@ export function createGrpcServer(
     if (call.context instanceof ServedCall) call.context.ended(code);
     else spans.server(call).end(code);
   };
-  const listener = createListener({ ...options, services, onHandled }, { ...systemPorts(), ...others, logger });
+  const { interceptors = [], http, limits, ...rest } = options;
+  const handlers = new RunningHandlers();
+  const listenerPorts = { ...systemPorts(), ...others, logger };
+  const listener = createListener(
+    {
+      ...rest,
+      // Each call stops at its stream's high-water mark, so what a connection queues only reflects its number of calls.
+      limits: { queuedBytesPerConnection: limits?.queuedBytesTotal ?? defaultLimits.queuedBytesTotal, ...limits },
+      ...(http && { http: (...request) => handlers.track("http", () => http(...request)) }),
+      services,
+      onHandled,
+    },
+    listenerPorts,
+  );
   let listening: Promise<unknown> | undefined;
   let closing: Promise<void> | undefined;
 
@@ -68,18 +91,27 @@ export function createGrpcServer(
         throw withCode("argument/invalid", new TypeError(`add ${method.path} before calling listen`));
       const serve = (call: CallInfo, message?: Uint8Array): Promise<void> => {
         // One class implements the calls of all kinds.
-        const served = new ServedCall(call as StreamCall, method, { span: spans.server(call), logger });
+        const exchange = call as Exchange;
+        const pacer = ResponsePacer.of(exchange.stream.connection);
+        const served = new ServedCall(exchange, method, { span: spans.server(call), logger, pacer, interceptors });
         call.context = served;
-        return served.run(handler, message);
+        return handlers.track(method.path, () => served.run(handler, message));
       };
-      services[registryMethods[kind]](method.path, serve);
+      services[registerNames[kind]](method.path, serve);
     };
 
   const close: GrpcServer["close"] = async (given = {}) => {
-    checkOptionNames(given, ["graceMs"]);
-    const { graceMs = 5000 } = given;
+    checkOptionNames(given, ["graceMs", "cleanupMs"]);
+    const { graceMs = 5000, cleanupMs = 5000 } = given;
     checkNumber(graceMs, "options.graceMs");
-    closing ??= Promise.resolve(listening).then(() => listener.stop({ graceMs }));
+    checkNumber(cleanupMs, "options.cleanupMs");
+    closing ??= Promise.resolve(listening).then(async () => {
+      await listener.stop({ graceMs });
+      const abandoned = await handlers.wait(cleanupMs, listenerPorts.clock);
+      if (abandoned.length === 0) return;
+      const error = `${abandoned.join(", ")} ignored the cancellation for ${cleanupMs} ms`;
+      logger.error("handlers still run after close", { error });
+    });
     return closing;
   };
 
@@ -99,10 +131,3 @@ export function createGrpcServer(
     [Symbol.asyncDispose]: () => close(),
   };
 }
-
-const registryMethods = {
-  unary: "unary",
-  "server-stream": "serverStream",
-  "client-stream": "clientStream",
-  bidi: "bidi",
-} as const;

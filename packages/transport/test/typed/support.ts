@@ -1,4 +1,4 @@
-import { silentLogger } from "@quorate/common";
+import { type Clock, RealClock, silentLogger } from "@quorate/common";
 import { onTestFinished } from "vitest";
 import {
   createGrpcClient,
@@ -18,9 +18,14 @@ export const rawMethod = {
   responseDeserialize: same,
 };
 
-export async function serve(register: (server: GrpcServer) => void, options: GrpcServerOptions = {}) {
+export async function serve(
+  register: (server: GrpcServer) => void,
+  options: GrpcServerOptions = {},
+  clock: Clock = new RealClock(),
+) {
   const errors: unknown[] = [];
   const server = createGrpcServer(options, {
+    clock,
     logger: { ...silentLogger, error: (_, fields) => errors.push(fields?.error) },
   });
   register(server);

@@ -1,0 +1,8 @@
+export {
+  type GrpcInterceptor,
+  addService,
+  protoService,
+  type ServiceHandlers,
+  type ServiceMethod,
+  withKind,
+} from "@quorate/transport";

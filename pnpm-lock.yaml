@@ -728,6 +728,9 @@ importers:
 
   tests/programs:
     dependencies:
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../../packages/client
       '@quorate/tests-compat':
         specifier: workspace:*
         version: link:../compat

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -20,12 +21,12 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	url, caFile, key := os.Args[1], os.Args[2], os.Args[3]
+	urls, caFile, key := os.Args[1], os.Args[2], os.Args[3]
 	ctx := context.Background()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(caFile)))
 	client := must(clientv3.New(clientv3.Config{
-		Endpoints: []string{url},
+		Endpoints: strings.Split(urls, ","),
 		TLS:       &tls.Config{RootCAs: roots},
 		Username:  "app",
 		Password:  "app-password",

@@ -39,6 +39,11 @@ export class Controllers implements AsyncDisposable {
     return new Controllers(programs);
   }
 
+  /** Each exits when it loses its leadership. */
+  get areRunning(): boolean {
+    return this.#programs.every(({ isRunning }) => isRunning);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#programs.map((program) => program.stop("SIGKILL")));
   }

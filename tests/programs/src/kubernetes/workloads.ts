@@ -22,7 +22,7 @@ export async function checkWorkloads(checks: Checks, client: ApiClient): Promise
     }
   });
   await checks.check("a Deployment becomes pods, and these get a node", async () => {
-    await client.ask("POST", "/api/v1/nodes", { body: makeNode() });
+    await client.ask("POST", "/api/v1/nodes", { body: makeNode(node) });
     await client.ask("POST", "/api/v1/namespaces", { body: { metadata: { name: "shop" } } });
     await client.ask("POST", `${apps}/deployments`, { body: makeDeployment(3) });
     await untilPods(client, 3);
@@ -71,11 +71,11 @@ async function untilEmpty(client: ApiClient, path: string): Promise<void> {
 }
 
 /** A node as its kubelet would register it. */
-function makeNode(): ApiObject {
+export function makeNode(name: string): ApiObject {
   const room = { cpu: "8", memory: "16Gi", pods: "100" };
   const now = new Date().toISOString();
   const ready = { type: "Ready", status: "True", reason: "KubeletReady", lastHeartbeatTime: now };
-  return { metadata: { name: node }, status: { capacity: room, allocatable: room, conditions: [ready] } };
+  return { metadata: { name }, status: { capacity: room, allocatable: room, conditions: [ready] } };
 }
 
 function makeDeployment(replicas: number): ApiObject {

@@ -9,7 +9,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let args: Vec<String> = std::env::args().collect();
     let tls = TlsOptions::new().ca_certificate(Certificate::from_pem(std::fs::read(&args[2])?));
     let options = ConnectOptions::new().with_tls(tls).with_user("app", "app-password");
-    let connect = || Client::connect([&args[1]], Some(options.clone()));
+    let connect = || Client::connect(args[1].split(',').collect::<Vec<_>>(), Some(options.clone()));
     let mut client = connect().await?;
     let lease = client.lease_grant(30, None).await?.id();
     let mut stream = client.watch("app/events/", Some(WatchOptions::new().with_prefix().with_start_revision(1))).await?;

@@ -1,14 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Cluster, type MemberProcess } from "@quorate/tests-harness";
+import { Cluster, type ClusterOptions, type MemberProcess } from "@quorate/tests-harness";
 import { Etcd3 } from "etcd3";
 import { type Certificates, makeCertificates } from "./certificates.js";
 
 const ready = "ready to serve client requests";
 
 /** `users` are names; each one's password is its name with "-password" after it. */
-type SecureOptions = {
+type SecureOptions = Pick<ClusterOptions, "optionsOf"> & {
   readonly users: readonly string[];
   readonly tokenTtlSeconds?: number;
   readonly jwtTtlSeconds?: number;
@@ -22,7 +22,7 @@ export class SecureCluster extends Cluster {
   readonly certificates: Certificates;
   readonly #directory: string;
 
-  private constructor({ users, tokenTtlSeconds, jwtTtlSeconds }: SecureOptions, directory: string) {
+  private constructor({ users, tokenTtlSeconds, jwtTtlSeconds, optionsOf }: SecureOptions, directory: string) {
     const certificates = makeCertificates(directory);
     const { ca, cert, key } = certificates;
     const flags = [
@@ -35,7 +35,7 @@ export class SecureCluster extends Cluster {
         : [`--auth-token=jwt,sign-method=ES256,priv-key=${key},ttl=${jwtTtlSeconds}s`]),
       ...(users.length === 0 ? ["--client-cert-auth", `--trusted-ca-file=${ca}`] : ["--bcrypt-cost=4"]),
     ];
-    super({ size: 3, scheme: "https", peerScheme: "https", flags });
+    super({ size: 3, scheme: "https", peerScheme: "https", flags, optionsOf });
     this.certificates = certificates;
     this.#directory = directory;
   }

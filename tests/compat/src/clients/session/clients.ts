@@ -9,6 +9,7 @@ export type SessionClient = ClientDriver &
     /** With etcd 3.7.5 too, it loses its lease when its token becomes invalid. */
     losesLease?: true;
     lacksTls?: true;
+    takesOneEndpoint?: true;
   }>;
 
 function node(name: string): Preparation {
@@ -26,8 +27,8 @@ export const sessionClients: readonly SessionClient[] = [
   { name: "etcdctl", prepare: () => missing(["etcdctl"]) ?? node("etcdctl"), resumesWatch: true },
   { name: "quorate", prepare: () => node("quorate"), resumesWatch: true },
   { name: "etcd3", prepare: () => node("etcd3"), resumesWatch: false, losesLease: true },
-  { name: "python", prepare: () => python("etcd3"), resumesWatch: false },
-  { name: "aetcd", prepare: () => python("aetcd"), resumesWatch: false, lacksTls: true },
-  { name: "etcd3gw", prepare: () => python("etcd3gw"), resumesWatch: false },
+  { name: "python", prepare: () => python("etcd3"), resumesWatch: false, takesOneEndpoint: true },
+  { name: "aetcd", prepare: () => python("aetcd"), resumesWatch: false, takesOneEndpoint: true, lacksTls: true },
+  { name: "etcd3gw", prepare: () => python("etcd3gw"), resumesWatch: false, takesOneEndpoint: true },
   { name: "rust", prepare: () => prepareRust("session"), resumesWatch: false },
 ];

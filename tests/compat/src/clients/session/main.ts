@@ -1,10 +1,5 @@
 // Runs the session scenario (clients/README.md). Arguments: [--simple-tokens] [NAME...].
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
-import { pipeline } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "node:tls";
 import { parseArgs } from "node:util";
 import { createClient, prefix } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
@@ -12,6 +7,7 @@ import { type MemberProcess, until } from "@quorate/tests-harness";
 import { SecureCluster } from "../cluster/secure-cluster.js";
 import { type SessionClient, sessionClients } from "./clients.js";
 import { Session } from "./session.js";
+import { tlsTunnel } from "./tls-tunnel.js";
 
 const tokenTtlSeconds = 15;
 /** The programs have the same number. */
@@ -57,7 +53,12 @@ try {
   for (const { client, command } of clients) {
     for (const [role, member] of Object.entries({ follower, leader })) {
       const key = `app/held/${client.name} at the ${role}`;
-      const session = new Session([...command, client.lacksTls ? await tlsTunnel(member) : member.clientUrl, ca, key]);
+      const session = new Session([
+        ...command,
+        client.lacksTls ? await tlsTunnel(member, ca) : member.clientUrl,
+        ca,
+        key,
+      ]);
       running.push({ key, client, member, session });
       await until(key, () => admin.text.get(key)).catch(() => report(`${key} starts`, false, session));
     }
@@ -118,12 +119,4 @@ async function checkEvents(after: string, watching: typeof running): Promise<voi
 function report(check: string, hasPassed: boolean, { errors }: Session): void {
   total[hasPassed ? "passed" : "failed"]++;
   if (!hasPassed) console.log(`FAILED ${check}: ${errors.replaceAll("\n", " ")}`);
-}
-
-/** @returns a plaintext URL whose connections are forwarded to the member over TLS. */
-async function tlsTunnel({ clientPort: port }: MemberProcess): Promise<string> {
-  const options = { host: "127.0.0.1", port, ca: readFileSync(ca), ALPNProtocols: ["h2"] };
-  const server = createServer((socket) => pipeline(socket, connect(options), socket, () => {}));
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }

@@ -10,7 +10,7 @@ const [user, password, watched, ttlSeconds] = ["app", "app-password", "app/event
 
 async function quorate(): Promise<void> {
   const client = createClient({ endpoints: url, tls: { ca: { file: caFile } }, credentials: { user, password } });
-  const lease = await client.leases.hold({ ttlSeconds });
+  const lease = await client.leases.hold({ ttlSeconds, onLost: (error) => console.error(`lease: ${error}`) });
   await client.text.put(key, "", { lease: lease.id });
   for await (const event of client.bytes.watch(prefix(Buffer.from(watched)), { startRevision: 1n })) {
     if (event.type === "put") console.log(`${event.entry.modRevision} ${event.entry.value.length}`);
@@ -19,7 +19,7 @@ async function quorate(): Promise<void> {
 
 async function etcd3(): Promise<void> {
   const credentials = { rootCertificate: readFileSync(caFile) };
-  const client = new Etcd3({ hosts: url, credentials, auth: { username: user, password } });
+  const client = new Etcd3({ hosts: url.split(","), credentials, auth: { username: user, password } });
   const lease = client.lease(ttlSeconds).on("lost", (error) => console.error(`lease: ${error}`));
   const watcher = await client.watch().prefix(watched).startRevision("1").create();
   watcher.on("put", (kv) => console.log(`${kv.mod_revision} ${kv.value.length}`));

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 public final class Session {
   public static void main(String[] args) throws Exception {
     Client client = Client.builder()
-        .endpoints(args[0])
+        .endpoints(args[0].split(","))
         .sslContext(builder -> builder.trustManager(new File(args[1])))
         .user(bytes("app"))
         .password(bytes("app-password"))

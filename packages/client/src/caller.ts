@@ -13,7 +13,7 @@ import {
 } from "./client-error.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
-import { hedgedRead, type Sent } from "./hedged-read.js";
+import { hedgedRead, type Sent, startsWork } from "./hedged-read.js";
 import { type Effect, type Rpc, rpcs, type StreamRpc } from "./rpc.js";
 import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
@@ -314,7 +314,7 @@ export class Caller {
     const mayRepeat = attempts.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
     if (hasChoice && mayRepeat && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
       request.metadata.set(failoverHeader, "true");
-    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1) {
+    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1 && !startsWork(attempts.path)) {
       return hedgedRead(endpoints, connection, options.signal, (target, signal) => {
         if (target !== connection) attempts.reason = "endpoint-avoided";
         return this.#send(attempts, request, target, signal);

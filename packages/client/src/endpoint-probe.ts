@@ -8,7 +8,7 @@ import type { Transport } from "./transport.js";
 
 /** Asks whether a member serves, with requests that every release of etcd knows. A refusal of the user counts as service. */
 export async function probeEndpoint(
-  { endpoint, transport }: Readonly<{ endpoint: Endpoint; transport: Transport }>,
+  { endpoint, transport }: Readonly<{ endpoint: Pick<Endpoint, "url">; transport: Pick<Transport, "unary"> }>,
   kind: ProbeKind,
   { signal, token }: Readonly<{ signal: AbortSignal; token: string | undefined }>,
 ): Promise<EndpointFault | undefined> {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Client, type ClientError, prefix } from "../src/index.js";
+import { type Client, type ClientError, prefix, rpcs } from "../src/index.js";
 import { Simulation } from "./fake/simulation.js";
 
 /** Three members with a record of the requests, of which some can be made faulty. */
@@ -169,4 +169,19 @@ it("uses healthy endpoints in turn", async () => {
   await simulation.run(client.text.get("k").then(() => simulation.sleep(20)));
   for (let count = 0; count < 6; count += 1) await simulation.run(client.text.put("k", "v"));
   expect(urlsOf("Put")).toEqual([b, c, a, b, c, a]);
+});
+
+it.each([
+  ["Scrub", rpcs.scrub],
+  ["BackupNow", rpcs.backupNow],
+])("does not start %s a second time when its member falls silent", async (method, rpc) => {
+  const { simulation, client, strikes, load, urlsOf } = buildCluster();
+  await load(client, 1);
+  const { fateOf } = simulation;
+  simulation.fateOf = (message) => {
+    if (message.method === method) strikes.vanishes(message.url);
+    return fateOf(message);
+  };
+  await expect(simulation.run(client.call<object, unknown>(rpc, {}, { timeoutMs: 3_000 }))).rejects.toThrow(/deadline/);
+  expect(urlsOf(method)).toHaveLength(1);
 });

@@ -11,5 +11,6 @@ export { normalizedPem } from "./pem.js";
 export { readCredentialText } from "./saved-text.js";
 export { type EndpointFault, EndpointPolicy, type ProbeKind } from "./net/endpoint-policy.js";
 export { firstConnected } from "./net/dial.js";
+export { readRereadable } from "./rereadable.js";
 export { reloading } from "./reloading.js";
 export { exitDespiteLookups, tryExitAtOnce } from "./system/exit.js";

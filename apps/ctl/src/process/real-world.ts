@@ -1,6 +1,7 @@
 import { readFileSync, rmSync, statSync } from "node:fs";
 import type { Endpoint, Transport } from "@quorate/client";
 import { lookUpService } from "@quorate/common";
+import { readRereadable } from "@quorate/common/internal";
 import { openHttp2Transport } from "../connection/http2-transport.js";
 import { machineClock } from "../connection/machine-clock.js";
 import type { TransportOptions } from "../connection/transport-options.js";
@@ -44,7 +45,7 @@ export function realWorld(programName: string): World {
     stderr: standardOutput(2),
     clock: machineClock,
     now: () => new Date(),
-    readFile: readSmallFile,
+    readFile: (path) => readRereadable(path, readSmallFile),
     createFile,
     renameFile,
     mayReplace: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? true,

@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
 import { ClientError, createClient } from "@quorate/client";
-import { readCredentialText } from "@quorate/common/internal";
+import { readCredentialText, readRereadable } from "@quorate/common/internal";
 import type { JoinSettings } from "../config/join-settings.js";
 import { reasonOf } from "../failure/system-error.js";
 import { clientEndpoint } from "./client-endpoint.js";
@@ -31,7 +30,7 @@ function readPassword(path: string): string {
 
 function readPasswordFile(path: string): Uint8Array {
   try {
-    return readFileSync(path);
+    return readRereadable(path);
   } catch (error) {
     throw new JoinRefused(
       `open ${path}: ${reasonOf(error)}`,

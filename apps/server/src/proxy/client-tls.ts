@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, commonNameOf, readTlsFiles, trustedBySystem } from "@quorate/common";
-import { reloading } from "@quorate/common/internal";
+import { readRereadable, reloading } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
@@ -34,7 +34,7 @@ export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
 
 function readMemberFiles({ cert, key, cacert }: Flags): MemberTls {
   const files = checked(() =>
-    readTlsFiles(loadTlsFiles({ certFile: cert, keyFile: key, trustedCaFile: cacert }, readFileSync)),
+    readTlsFiles(loadTlsFiles({ certFile: cert, keyFile: key, trustedCaFile: cacert }, readRereadable)),
   );
   const name = files.cert && commonNameOf(new X509Certificate(files.cert).toLegacyObject());
   if (name) throw new CannotStart(`cert has non empty Common Name (${name}): ${cert}`);

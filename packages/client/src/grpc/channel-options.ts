@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import type { ChannelOptions } from "@grpc/grpc-js";
 import {
   authorityOf,
@@ -9,6 +8,7 @@ import {
   type TlsFile,
   trustedBySystem,
 } from "@quorate/common";
+import { readRereadable } from "@quorate/common/internal";
 import { ClientError } from "../client-error.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
 
@@ -77,7 +77,7 @@ function readPem(pem: Pem | undefined, name: string): TlsFile | undefined {
   if (pem === undefined) return undefined;
   if (typeof pem === "string") return { name, bytes: Buffer.from(pem) };
   if (pem instanceof Uint8Array) return { name, bytes: pem };
-  return { name: pem.file, bytes: readFileSync(pem.file) };
+  return { name: pem.file, bytes: readRereadable(pem.file) };
 }
 
 /** Longest time that grpc-js keeps for its pings: it hands them to timers that make a millisecond of anything longer. */
@@ -92,7 +92,6 @@ export function channelOptions(
   return {
     // Retries are the client's own: it knows which requests may be repeated. Without grpc's, `getPeer` tells what was sent.
     "grpc.enable_retries": 0,
-    "grpc.service_config_disable_resolution": 1,
     // A connection belongs to one client, so that closing it closes what it opened.
     "grpc.use_local_subchannel_pool": 1,
     // The member's limits count, not ours.
@@ -100,8 +99,6 @@ export function channelOptions(
     "grpc.max_receive_message_length": -1,
     "grpc.initial_reconnect_backoff_ms": 50,
     "grpc.max_reconnect_backoff_ms": 2_000,
-    // A member that has moved is found as soon as its name leads there; the default waits for 30 s.
-    "grpc.dns_min_time_between_resolutions_ms": 1_000,
     // Proxies are chosen by Go's rules, not by those of grpc-js.
     "grpc.enable_http_proxy": 0,
     "grpc.default_authority": (endpoint.isTls ? tls?.serverName : undefined) ?? authorityOf(placeOf(endpoint)),

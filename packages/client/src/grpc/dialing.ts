@@ -14,9 +14,9 @@ import {
   joinHostPort,
   openTunnel,
   type SocketPlace,
-  splitHostPort,
   tcpKeepAliveMs,
 } from "@quorate/common";
+import { HostResolver } from "./host-resolver.js";
 import type { SocketSignals } from "./socket-signals.js";
 
 // grpc-js opens its sockets itself. This file adds what Go's dialer has and that one lacks: TCP keepalives, Go's rules for
@@ -24,7 +24,6 @@ import type { SocketSignals } from "./socket-signals.js";
 
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
 const tunnelMs = 20_000;
-const zonedScheme = "quorate-zoned";
 const closableScheme = "quorate";
 /** The channel option with the channel's `SocketSignals`. */
 export const closedOption = "quorate.closed";
@@ -37,8 +36,7 @@ export function dialTarget(place: SocketPlace): string {
 
 function innerTarget(place: SocketPlace): string {
   if ("path" in place) return `unix:${place.path.replace(/^@/, "\0")}`;
-  if (!place.host.includes("%")) return `dns:${joinHostPort(place.host, place.port)}`;
-  return `${zonedScheme}:${joinHostPort(place.host, place.port)}`;
+  return `dns:${joinHostPort(place.host, place.port)}`;
 }
 
 /** Credentials that prepare each socket, open a tunnel on it where it leads to a proxy, and make the TLS handshake. */
@@ -126,9 +124,7 @@ class ClosableAddresses implements experimental.Resolver {
       sockets.isAborted ||
       listener(found.ok ? experimental.statusOrFromValue(found.value.map(withSignal)) : found, ...rest);
     this.#inner =
-      inner.scheme === zonedScheme
-        ? new ZonedAddress(inner, report)
-        : experimental.createResolver(inner, report, options);
+      inner.scheme === "dns" ? new HostResolver(inner, report) : experimental.createResolver(inner, report, options);
   }
 
   /** Never sent: each channel has the option `grpc.default_authority`. */
@@ -143,32 +139,4 @@ class ClosableAddresses implements experimental.Resolver {
   destroy(): void {
     this.#inner.destroy();
   }
-}
-
-/** Resolves an address with a zone to itself. The resolvers of grpc-js put the zone into a URL, which cannot have one. */
-class ZonedAddress implements experimental.Resolver {
-  readonly #address: HostPort;
-  readonly #listener: experimental.ResolverListener;
-  #hasReported = false;
-
-  constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener) {
-    this.#address = addressOf(target);
-    this.#listener = listener;
-  }
-
-  updateResolution(): void {
-    if (this.#hasReported) return;
-    this.#hasReported = true;
-    const endpoints = experimental.statusOrFromValue([{ addresses: [this.#address] }]);
-    queueMicrotask(() => this.#listener(endpoints, {}, null, ""));
-  }
-
-  destroy(): void {
-    this.#hasReported = false;
-  }
-}
-
-function addressOf({ path }: experimental.GrpcUri): HostPort {
-  const { host = "", port } = splitHostPort(path) ?? {};
-  return { host, port: Number(port) };
 }

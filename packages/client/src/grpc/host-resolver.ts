@@ -1,0 +1,59 @@
+import { experimental, status } from "@grpc/grpc-js";
+import { canonicalAddress, lookUpAddresses, splitHostPort } from "@quorate/common";
+
+/** grpc-js asks again after each failed connection. */
+const lookupGapMs = 1_000;
+
+/**
+ * Resolves `host:port` as members do. The resolver of grpc-js lets slow names delay all others, and cannot take an IPv6 zone.
+ * A channel that was idle uses its resolver again after `destroy`.
+ */
+export class HostResolver implements experimental.Resolver {
+  readonly #host: string;
+  readonly #port: number;
+  readonly #listener: experimental.ResolverListener;
+  /** A lookup and the pause after it. That of an IP address never ends. */
+  #round: { isRepeated: boolean; timer?: NodeJS.Timeout } | undefined;
+
+  constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {
+    const { host = "", port } = splitHostPort(path) ?? {};
+    this.#host = host;
+    this.#port = Number(port);
+    this.#listener = listener;
+  }
+
+  updateResolution(): void {
+    if (this.#round === undefined) void this.#resolve();
+    else this.#round.isRepeated = true;
+  }
+
+  destroy(): void {
+    clearTimeout(this.#round?.timer);
+    this.#round = undefined;
+  }
+
+  async #resolve(): Promise<void> {
+    this.#round = { isRepeated: false };
+    const round = this.#round;
+    const found = await this.#lookUp();
+    if (this.#round !== round) return;
+    if (canonicalAddress(this.#host) === undefined) {
+      round.timer = setTimeout(() => {
+        this.#round = undefined;
+        if (round.isRepeated) void this.#resolve();
+      }, lookupGapMs).unref();
+    }
+    round.isRepeated = !found.ok;
+    this.#listener(found, {}, null, "");
+  }
+
+  async #lookUp(): Promise<experimental.StatusOr<experimental.Endpoint[]>> {
+    try {
+      const hosts = await lookUpAddresses(this.#host);
+      return experimental.statusOrFromValue(hosts.map((host) => ({ addresses: [{ host, port: this.#port }] })));
+    } catch (error) {
+      const details = `Name resolution failed for ${this.#host}: ${(error as Error).message}`;
+      return experimental.statusOrFromError({ code: status.UNAVAILABLE, details });
+    }
+  }
+}

@@ -1,0 +1,2 @@
+// Exports for the other packages of this repository. They can change in any release.
+export { probeEndpoint } from "./endpoint-probe.js";

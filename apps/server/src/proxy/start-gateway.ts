@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { parseEndpoint } from "@quorate/client";
 import { readTlsFiles } from "@quorate/common";
+import { readRereadable, reloading } from "@quorate/common/internal";
 import { createLogger } from "@quorate/telemetry";
 import { boundAddress } from "@quorate/transport";
 import { defaultLogSettings } from "../config/log-settings.js";
@@ -28,8 +29,14 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
   const routes = flags["discovery-srv"] === "" ? given : await discoverRoutes(flags, ports);
   if (routes.length === 0) throw new CannotStart("no endpoints found");
   await refuseRing(routes, listen, ports);
+  if ((flags.cert === "") !== (flags.key === "")) throw new CannotStart("--cert and --key are needed together");
+  const files = { certFile: flags.cert, keyFile: flags.key, trustedCaFile: "" };
+  const certificate = reloading(
+    () => checked(() => readTlsFiles(loadTlsFiles(files, readRereadable))),
+    () => ports.clock.monotonicMs(),
+  );
   const logger = createLogger(defaultLogSettings, world);
-  const gateway = new TcpGateway({ listen, routes, retryMs: flags["retry-delay"] }, { ...ports, logger });
+  const gateway = new TcpGateway({ listen, routes, certificate, retryMs: flags["retry-delay"] }, { ...ports, logger });
   try {
     await gateway.start();
   } catch (error) {

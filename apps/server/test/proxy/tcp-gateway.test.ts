@@ -10,7 +10,12 @@ import { TcpGateway } from "../../src/proxy/tcp/tcp-gateway.js";
 it("connects to the next member without waiting for the first one's timeout", async () => {
   const lookup = vi.spyOn(dns.promises, "lookup").mockImplementation(() => new Promise(() => {}));
   onTestFinished(() => lookup.mockRestore());
-  await using member = createServer((socket) => socket.end("served")).listen(0, "127.0.0.1");
+  await using member = createServer((socket) =>
+    socket
+      .on("error", () => {})
+      .resume()
+      .end("served"),
+  ).listen(0, "127.0.0.1");
   await once(member, "listening");
   const { port } = member.address() as AddressInfo;
   const routes = ["silent.test", "127.0.0.1"].map((host, priority) => ({ host, port, priority, weight: 0 }));

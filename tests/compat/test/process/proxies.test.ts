@@ -177,6 +177,7 @@ describe("a program that cannot start", () => {
     ["grpc-proxy", "--resolver-prefix=a", "invalid resolver-ttl 0"],
     ["grpc-proxy", "--cacert=/nowhere", "/nowhere: no such file or directory"],
     ["grpc-proxy", "--experimental-leasing-prefix=a", "not available"],
+    ["gateway", "--cert=a", "--cert and --key are needed together"],
     ["gateway", "--endpoints=", "no endpoints"],
     ["gateway", "--listen-addr=2379", 'cannot listen on "2379"'],
   ];

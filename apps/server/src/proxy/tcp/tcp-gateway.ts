@@ -1,24 +1,23 @@
 import { createServer, type Server, type Socket } from "node:net";
-import { type Clock, dial, joinHostPort, type Logger, type Random, type Timer, tcpKeepAliveMs } from "@quorate/common";
+import { type Clock, dial, joinHostPort, type Logger, type Random, tcpKeepAliveMs } from "@quorate/common";
 import { firstConnected } from "@quorate/common/internal";
 import { listenOn } from "@quorate/transport";
 import { reasonOf } from "../../failure/system-error.js";
+import { MemberHealth } from "./member-health.js";
+import type { ProbeOptions } from "./member-probe.js";
 import { type Route, Routes } from "./routes.js";
 
 /** What a gateway does. */
-export type GatewayOptions = Readonly<{
-  listen: Readonly<{ host: string; port: number }>;
-  routes: readonly Route[];
-  /** Pause before a member that has failed is tried again. */
-  retryMs: number;
-}>;
+export type GatewayOptions = ProbeOptions &
+  Readonly<{
+    listen: Readonly<{ host: string; port: number }>;
+    routes: readonly Route[];
+  }>;
 
 /** A member that does not take a connection in this time has failed. */
 const connectMs = 5_000;
 /** The next member is tried in parallel after this time. */
 const headStartMs = 300;
-/** Members are not tried more often, whatever is asked for. */
-const retryMsMin = 100;
 /** Beyond, connections are closed at once. */
 const connectionsMax = 50_000;
 
@@ -32,13 +31,16 @@ export class TcpGateway {
   readonly #sockets = new Set<Socket>();
   /** Connections to members that are being opened. */
   readonly #dials = new Set<AbortController>();
-  readonly #timers = new Map<Route, Timer>();
+  readonly #health: MemberHealth;
+  /** The member of each client. */
+  readonly #carried = new Map<Socket, Readonly<{ route: Route | undefined; member: Socket }>>();
 
   constructor(options: GatewayOptions, ports: { clock: Clock; random: Random; logger: Logger }) {
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    this.#routes = new Routes(options.routes, ports);
+    this.#routes = new Routes(ports);
+    this.#health = new MemberHealth(options, { ...ports, abandon: (route) => this.#abandon(route) });
     const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
     this.#server = createServer(settings, (socket) => void this.#carry(socket));
     this.#server.maxConnections = connectionsMax;
@@ -47,12 +49,13 @@ export class TcpGateway {
   /** @throws the system's error when the address cannot be listened on. */
   async start(): Promise<void> {
     await listenOn(this.#server, this.#options.listen);
+    this.#health.start();
     const endpoints = this.#options.routes.map(addressOf);
     this.#logger.info("ready to proxy client requests", { endpoints });
   }
 
   async stop(): Promise<void> {
-    for (const timer of this.#timers.values()) timer.cancel();
+    this.#health.stop();
     const closed = new Promise((resolve) => this.#server.close(resolve));
     for (const attempt of this.#dials) attempt.abort();
     for (const socket of this.#sockets) socket.destroy();
@@ -61,22 +64,41 @@ export class TcpGateway {
 
   async #carry(client: Socket): Promise<void> {
     this.#keep(client);
-    const tried = new Set<Route>();
+    const tried: Route[] = [];
+    const routes = new Map<Socket, Route>();
     const attempt = async (): Promise<Socket> => {
-      const route = this.#routes.next(tried) as Route;
-      tried.add(route);
+      const route = this.#routes.choose(this.#health.preferred(tried)) as Route;
+      tried.push(route);
       // An attempt that loses the race goes on, to find out whether its member has failed.
       const member = await this.#connect(route);
       if (member === undefined) throw new Error(`no connection to ${addressOf(route)}`);
+      routes.set(member, route);
       return member;
     };
     const gone = new AbortController();
     client.once("close", () => gone.abort());
     const attempts = this.#options.routes.map(() => attempt);
     const member = await firstConnected(attempts, headStartMs, gone.signal).catch(() => undefined);
-    if (member !== undefined && !client.destroyed) return join(client, member);
-    member?.destroy();
-    client.destroy();
+    if (member === undefined || client.destroyed) {
+      member?.destroy();
+      client.destroy();
+      return;
+    }
+    this.#carried.set(client, { route: routes.get(member), member });
+    client.once("close", () => this.#carried.delete(client));
+    join(client, member);
+  }
+
+  /** Its clients reconnect, and get another member. */
+  #abandon(faulty: Route): void {
+    const affected = [...this.#carried].filter(([, { route }]) => route === faulty);
+    if (affected.length === 0) return;
+    const fields = { address: addressOf(faulty), connections: affected.length };
+    this.#logger.warn("closing the connections to an endpoint that cannot serve", fields);
+    for (const [client, { member }] of affected) {
+      client.destroy();
+      member.destroy();
+    }
   }
 
   async #connect(route: Route): Promise<Socket | undefined> {
@@ -87,29 +109,16 @@ export class TcpGateway {
     try {
       const socket = await dial(route, { signal: attempt.signal, allowHalfOpen: true });
       this.#keep(socket);
-      if (this.#routes.works(route)) this.#logger.info("activated", { address: addressOf(route) });
+      this.#health.connected(route);
       return socket;
     } catch (error) {
       const reason = attempt.signal.aborted ? `no connection within ${connectMs} ms` : reasonOf(error);
-      if (this.#server.listening) this.#failed(route, reason);
+      if (this.#server.listening) this.#health.connectionFailed(route, reason);
       return undefined;
     } finally {
       timer.cancel();
       this.#dials.delete(attempt);
     }
-  }
-
-  #failed(route: Route, error: string): void {
-    const retryMs = Math.max(retryMsMin, this.#options.retryMs);
-    const fields = { address: addressOf(route), interval: retryMs / 1000, error };
-    if (this.#routes.failed(route)) this.#logger.warn("deactivated endpoint", fields);
-    else this.#logger.warn("failed to activate endpoint (stay inactive for another interval)", fields);
-    this.#timers.get(route)?.cancel();
-    const again = async (): Promise<void> => void (await this.#connect(route))?.destroy();
-    this.#timers.set(
-      route,
-      this.#clock.after(retryMs, () => void again()),
-    );
   }
 
   #keep(socket: Socket): void {

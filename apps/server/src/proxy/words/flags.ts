@@ -21,7 +21,9 @@ const finding = {
 export const gatewayFlags = {
   ...finding,
   "trusted-ca-file": string("CA bundle for verifying the certificates of discovered members"),
-  "retry-delay": duration("delay before a failed endpoint is retried", 60_000),
+  cert: string("client certificate for health probes, if the members require one"),
+  key: string("private key of --cert"),
+  "retry-delay": duration("delay before an endpoint that rejects health probes is checked again", 60_000),
 } as const satisfies FlagTable;
 
 /** The flags of `grpc-proxy start`. */

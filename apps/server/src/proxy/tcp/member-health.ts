@@ -1,0 +1,87 @@
+import { type Clock, joinHostPort, type Logger, type Timer } from "@quorate/common";
+import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
+import { MemberProbe, type ProbeOptions } from "./member-probe.js";
+import type { Route } from "./routes.js";
+
+type Ports = Readonly<{
+  clock: Clock;
+  logger: Logger;
+  /** Called, repeatedly, while a member has been unable to serve for a while and another one serves. */
+  abandon(route: Route): void;
+}>;
+
+/** Closing a connection fails its calls, and not every client resumes its watches. So a brief fault is waited out. */
+const abandonAfterMs = 3_000;
+
+/** Applies the endpoint policy for the TCP gateway, which sees no calls and therefore probes all members all the time. */
+export class MemberHealth {
+  readonly #ports: Ports;
+  readonly #policy: EndpointPolicy<Route>;
+  readonly #probes: ReadonlyMap<Route, MemberProbe>;
+  readonly #failing = new Set<Route>();
+  readonly #downSinceMs = new Map<Route, number>();
+  readonly #retryMs: number;
+  #monitors: (Timer | undefined)[] = [];
+
+  constructor(options: ProbeOptions & { readonly routes: readonly Route[] }, ports: Ports) {
+    this.#ports = ports;
+    this.#retryMs = options.retryMs;
+    this.#probes = new Map(options.routes.map((route) => [route, new MemberProbe(route, options, ports)]));
+    this.#policy = new EndpointPolicy({
+      clock: ports.clock,
+      probe: async (route, kind, signal) => {
+        const fault = await this.#probes.get(route)?.run(kind, signal);
+        if (this.#monitors.length > 0) this.#note(route, fault);
+        return fault;
+      },
+    });
+    this.#policy.replace(options.routes);
+  }
+
+  start(): void {
+    this.#monitors = [...this.#probes].map(([route, probe]) =>
+      this.#policy.monitor(route, "stream", (_, isDown) => {
+        if (!isDown || probe.isRejected) return;
+        const nowMs = this.#ports.clock.monotonicMs();
+        const sinceMs = this.#downSinceMs.get(route) ?? nowMs;
+        this.#downSinceMs.set(route, sinceMs);
+        if (nowMs - sinceMs >= abandonAfterMs) this.#ports.abandon(route);
+      }),
+    );
+    for (const route of this.#probes.keys()) this.#policy.suspect(route);
+  }
+
+  stop(): void {
+    for (const monitor of this.#monitors.splice(0)) monitor?.cancel();
+    this.#policy.close();
+    for (const probe of this.#probes.values()) probe.close();
+  }
+
+  preferred(excluded: readonly Route[]): Route[] {
+    return this.#policy.preferred(excluded);
+  }
+
+  connected(route: Route): void {
+    // A sole member is not probed.
+    if (this.#probes.size === 1) this.#note(route, undefined);
+  }
+
+  connectionFailed(route: Route, reason: string): void {
+    const fault = { reason, responds: false };
+    this.#probes.get(route)?.connectionFailed(fault);
+    this.#policy.failed(route, fault);
+    this.#note(route, fault);
+  }
+
+  #note(route: Route, fault: EndpointFault | undefined): void {
+    const { logger } = this.#ports;
+    const address = joinHostPort(route.host, route.port);
+    if (fault === undefined) {
+      this.#downSinceMs.delete(route);
+      if (this.#failing.delete(route)) logger.info("activated", { address });
+    } else if (!this.#failing.has(route)) {
+      this.#failing.add(route);
+      logger.warn("deactivated endpoint", { address, interval: this.#retryMs / 1000, error: fault.reason });
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import { probeEndpoint } from "@quorate/client/internal";
+import { authorityOf, clientContext, type Clock, dial, type HostPort, serverNameOf } from "@quorate/common";
+import type { EndpointFault, ProbeKind } from "@quorate/common/internal";
+import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
+import { reasonOf } from "../../failure/system-error.js";
+
+export type ProbeOptions = Readonly<{
+  /** For members that require a client certificate. */
+  certificate?: () => Readonly<{ cert?: string; key?: string }>;
+  /** The pause between checks of a member that rejects probes, and logs each of them. */
+  retryMs: number;
+}>;
+
+/** The policy gives up a probe sooner. */
+const limits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undefined };
+
+/**
+ * Asks one member whether it serves. The gateway is not told whether members use TLS, so both ways are tried. The member's
+ * certificate is not verified: a probe carries no secret, and each client verifies the member by itself.
+ */
+export class MemberProbe {
+  readonly #address: HostPort;
+  readonly #options: ProbeOptions;
+  readonly #clock: Clock;
+  #isTls = false;
+  #connection: CallChannel | undefined;
+  /** The last check of a member that rejects probes. */
+  #lastCheck: Readonly<{ atMs: number; fault: EndpointFault | undefined }> | undefined;
+
+  constructor(address: HostPort, options: ProbeOptions, ports: { clock: Clock }) {
+    this.#address = address;
+    this.#options = options;
+    this.#clock = ports.clock;
+  }
+
+  /** The member rejects probes, so nothing is known but whether it accepts connections. */
+  get isRejected(): boolean {
+    return this.#lastCheck !== undefined;
+  }
+
+  /** Never rejects. */
+  async run(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFault | undefined> {
+    const last = this.#lastCheck;
+    if (last !== undefined && this.#clock.monotonicMs() - last.atMs < this.#options.retryMs) return last.fault;
+    try {
+      return await this.#ask(kind, signal);
+    } catch (error) {
+      const fault = { reason: signal.aborted ? "no response in time" : reasonOf(error), responds: false };
+      this.connectionFailed(fault);
+      return fault;
+    }
+  }
+
+  connectionFailed(fault: EndpointFault): void {
+    if (this.isRejected) this.#lastCheck = { atMs: this.#clock.monotonicMs(), fault };
+  }
+
+  close(): void {
+    this.#connection?.close();
+    this.#connection = undefined;
+  }
+
+  async #ask(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFault | undefined> {
+    // A connection that has just broken says nothing about TLS.
+    const ways = [...(this.#connection === undefined ? [] : [this.#isTls]), this.#isTls, !this.#isTls];
+    for (const isTls of ways) {
+      this.#connection ??= this.#open(isTls);
+      const channel = this.#connection;
+      const fault = await probeEndpoint(
+        {
+          endpoint: { url: authorityOf(this.#address) },
+          transport: { unary: (path, message, settings) => channel.call({ path, message, ...settings }) },
+        },
+        kind,
+        { signal, token: undefined },
+      );
+      if (fault === undefined || fault.responds) {
+        this.#isTls = isTls;
+        this.#lastCheck = undefined;
+        return fault;
+      }
+      this.close();
+      signal.throwIfAborted();
+    }
+    (await dial(this.#address, { signal })).destroy();
+    this.#lastCheck = { atMs: this.#clock.monotonicMs(), fault: undefined };
+    return undefined;
+  }
+
+  #open(isTls: boolean): CallChannel {
+    const place = this.#address;
+    const tls = isTls
+      ? {
+          ...clientContext({ ...this.#options.certificate?.() }),
+          verifiesServer: false,
+          serverName: serverNameOf(place),
+        }
+      : undefined;
+    const connect = (signal: AbortSignal) => openSocket(place, tls, signal);
+    const scheme = isTls ? "https" : "http";
+    return createCallChannel({ scheme, authority: authorityOf(place), connect, ...limits }, { clock: this.#clock });
+  }
+}

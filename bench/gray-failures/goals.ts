@@ -3,10 +3,12 @@ export type Summary = Readonly<
   Record<"down_s" | "failed" | "failed_reads" | "put_ms" | "get_ms" | "watch_lag_s" | "lost_leases", number>
 >;
 
-export const kinds = ["balanced", "victim", "others", "library", "proxied"] as const;
+export const kinds = ["balanced", "victim", "others", "library", "proxied", "gateway"] as const;
 type Kind = (typeof kinds)[number];
 
-export type Result = Readonly<{ elections: number; wrong: number } & Partial<Record<Kind, Summary>>>;
+export type Result = Readonly<
+  { elections: number; wrong: number; diagnosis?: string } & Partial<Record<Kind, Summary>>
+>;
 
 /** Upper limits: seconds of downtime by kind, and elections. A kind has none if no server can mask the fault for it. */
 type Goal = Readonly<Partial<Record<Kind | "elections", number>>>;
@@ -30,6 +32,21 @@ export const goals: Readonly<Record<string, Goal>> = {
   "leader-mtu": { balanced: 2, others: 2 },
 };
 
+const bothLinks = (fault: string): string => `${fault} other-victim, ${fault} other-victim`;
+/** What `diagnose` must say near the end of the fault, as go/diagnosis.go prints it. In other scenarios, nothing. */
+const diagnoses: Readonly<Record<string, string>> = {
+  "leader-killed": "member-away victim",
+  "leader-vanishes": "member-away victim",
+  "leader-isolated": bothLinks("cut"),
+  "leader-deaf": bothLinks("cut"),
+  "follower-isolated": bothLinks("cut"),
+  "one-link-cut": "cut other-victim",
+  "leader-lossy": bothLinks("lossy"),
+  "follower-lossy": bothLinks("lossy"),
+  "leader-delayed": bothLinks("slow"),
+  "leader-mtu": bothLinks("drops-large-packets"),
+};
+
 /** The goals that a result misses. */
 export function missesOf(scenario: string, result: Result): string[] {
   const goal = { ...everywhere, ...goals[scenario] };
@@ -45,7 +62,12 @@ export function missesOf(scenario: string, result: Result): string[] {
       (kind === "library" || kind === "proxied") && seen.failed_reads > 0 && `${kind}: failed reads`,
     ];
   };
-  const overall = [result.wrong > 0 && "wrong results", result.elections > goal.elections && "elections"];
+  const { diagnosis } = result;
+  const overall = [
+    diagnosis !== undefined && diagnosis !== (diagnoses[scenario] ?? "") && `diagnosed as "${diagnosis}"`,
+    result.wrong > 0 && "wrong results",
+    result.elections > goal.elections && "elections",
+  ];
   return [...overall, ...kinds.flatMap(ofKind)].filter((miss) => miss !== false);
 }
 
@@ -58,7 +80,9 @@ export function medianOf(runs: readonly Result[]): Result {
     const names = Object.keys(all[0]) as (keyof Summary)[];
     return [[kind, Object.fromEntries(names.map((name) => [name, median(all.map((one) => one[name]))]))]];
   });
+  const distinct = new Set(runs.flatMap(({ diagnosis }) => diagnosis ?? []));
   return {
+    ...(distinct.size > 0 && { diagnosis: [...distinct].join(" or ") }),
     elections: median(runs.map(({ elections }) => elections)),
     wrong: runs.reduce((sum, { wrong }) => sum + wrong, 0),
     ...Object.fromEntries(summaries),

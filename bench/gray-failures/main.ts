@@ -1,5 +1,5 @@
 // pnpm bench gray-failures [--peer PATH] [--scenarios a,b] [--runs 1] [--members 3] [--rtt 2ms] [--warm-up 10s] [--fault 30s]
-//                          [--clients library,proxied] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
+//                          [--clients library,proxied,gateway] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
 //
 // What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
 // Exits with 1 if Quorate misses a goal or a run does not finish.
@@ -34,6 +34,7 @@ const { values } = parseArgs({
 const clientFlags = new Map([
   ["library", `-library=${join(import.meta.dirname, "library-clients.ts")}`],
   ["proxied", `-proxy=${join(root, "bin/etcd")}`],
+  ["gateway", `-gateway=${join(root, "bin/etcd")}`],
 ]);
 const durations = ["rtt", "warm-up", "fault"] as const;
 const ids = Object.keys(goals);
@@ -49,7 +50,7 @@ const problems = [
   peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
   ...durations.map((name) => !/^[\d.]+(ms|s|m)$/.test(values[name]) && `--${name} must be a duration, such as 8s`),
   ...servers.map((path) => !existsSync(path) && `--bin: ${path} does not exist`),
-  ...clients.map((kind) => !clientFlags.has(kind) && `unknown client "${kind}"; choose from library, proxied`),
+  ...clients.map((kind) => !clientFlags.has(kind) && `unknown client "${kind}"; choose from library, proxied, gateway`),
   ...scenarios.map((id) => !ids.includes(id) && `unknown scenario "${id}"; choose from ${ids.join(", ")}`),
 ].filter((problem) => problem !== false);
 if (problems.length > 0) {
@@ -76,7 +77,10 @@ async function runOnce(name: string, executables: string, scenario: string): Pro
   const work = resolve(values.logs ?? directory, name);
   rmSync(work, { recursive: true, force: true });
   const isolated = ["-n", "-p", "-f", "--kill-child", "--mount-proc", "timeout", "600"];
-  const child = spawn("unshare", [...isolated, program, ...flags, executables, work, scenario], {
+  // Other releases do not name faults, and the expected diagnoses are those of three members.
+  const diagnosing =
+    values.members === "3" && executables === join(root, "bin/etcd") ? [`-ctl=${join(root, "bin/quoratectl")}`] : [];
+  const child = spawn("unshare", [...isolated, program, ...flags, ...diagnosing, executables, work, scenario], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   running = child;

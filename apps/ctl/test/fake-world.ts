@@ -14,7 +14,7 @@ import { runCommandLine } from "../src/frame/run.js";
 import type { ChildEnd, OutputFile, World } from "../src/world.js";
 
 /** What a member answers: a message, or how the call fails. */
-export type FakeAnswer = Uint8Array | CallFailure;
+export type FakeAnswer = Uint8Array | CallFailure | "silent";
 
 /** A stream as the scripted member sees it. */
 export type FakeStream = {
@@ -211,6 +211,7 @@ function fakeTransport(
         return { kind: "failed", failure: unanswered === "silent" ? await silence(call, clock) : unanswered };
       }
       const answer = await settings.answers?.[path]?.(message, endpoint);
+      if (answer === "silent") return { kind: "failed", failure: await silence(call, clock) };
       if (answer instanceof Uint8Array) return { kind: "answer", message: answer };
       return { kind: "failed", failure: answer ?? { status: 12, message: `nothing answers ${path}`, wasSent: true } };
     },

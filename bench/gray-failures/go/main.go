@@ -28,6 +28,8 @@ var (
 	warmUp   = flag.Duration("warm-up", 10*time.Second, "load before the fault")
 	duration = flag.Duration("fault", 30*time.Second, "length of the fault; the load continues for half as long after it")
 	library  = flag.String("library", "", "path of library-clients.ts; adds the kind \"library\"")
+	gateway  = flag.String("gateway", "", "executable of a TCP gateway; adds the kind \"gateway\"")
+	ctl      = flag.String("ctl", "", "executable of quoratectl; adds its diagnosis of the fault")
 	proxy    = flag.String("proxy", "", "executable of a gRPC proxy; adds the kind \"proxied\"")
 )
 
@@ -56,11 +58,10 @@ func (c *cluster) start(member int) {
 	c.members[member] = command
 }
 
-// startProxy runs a gRPC proxy on the clients' host, and returns clients that know only it.
-func (c *cluster) startProxy(endpoints []string) []*client {
-	const address = "127.0.0.1:23790"
-	command := c.command(*size, *proxy, "grpc-proxy", "start", "--listen-addr="+address, "--endpoints="+strings.Join(endpoints, ","), "--data-dir="+flag.Arg(1)+"/proxy")
-	command.Stderr = must(os.Create(flag.Arg(1) + "/proxy.log"))
+// startProxy runs a gRPC proxy or a TCP gateway on the clients' host, and returns clients that know only it.
+func (c *cluster) startProxy(address string, endpoints []string, words ...string) []*client {
+	command := c.command(*size, append(words, "--listen-addr="+address, "--endpoints="+strings.Join(endpoints, ","))...)
+	command.Stderr = must(os.Create(flag.Arg(1) + "/" + words[1] + ".log"))
 	must(0, command.Start())
 	clients := []*client{connect(address), connect(address)}
 	for _, client := range clients {
@@ -122,9 +123,17 @@ func main() {
 		kinds["library"] = startLibraryClients(*library, 2, endpoints)
 	}
 	if *proxy != "" {
-		kinds["proxied"] = c.startProxy(endpoints)
+		kinds["proxied"] = c.startProxy("127.0.0.1:23790", endpoints, *proxy, "grpc-proxy", "start", "--data-dir="+flag.Arg(1)+"/proxy")
 	}
-	all := slices.Concat(c.pinned, balanced, kinds["library"], kinds["proxied"])
+	if *gateway != "" {
+		const address = "127.0.0.1:23791"
+		kinds["gateway"] = c.startProxy(address, endpoints, *gateway, "gateway", "start")
+		// Each keeps to one member, so it takes several to meet the victim.
+		for range *size {
+			kinds["gateway"] = append(kinds["gateway"], connect(address))
+		}
+	}
+	all := slices.Concat(c.pinned, balanced, kinds["library"], kinds["proxied"], kinds["gateway"])
 	load, endLoad := context.WithCancel(context.Background())
 	var pending sync.WaitGroup
 	for index, client := range all {
@@ -144,6 +153,11 @@ func main() {
 	}
 	began := time.Now()
 	chosen.strike(c, victim)
+	result := map[string]any{}
+	if *ctl != "" {
+		time.Sleep(time.Until(began.Add(*duration - 5*time.Second)))
+		result["diagnosis"] = c.diagnose(endpoints, victim)
+	}
 	time.Sleep(time.Until(began.Add(*duration)))
 	for member := range c.members {
 		c.toAll(member, fault{})
@@ -161,7 +175,7 @@ func main() {
 	elections := lastTerm - term
 	history.Lock()
 	kinds["victim"], kinds["others"] = c.pinned[victim:victim+1], slices.Concat(c.pinned[:victim], c.pinned[victim+1:])
-	result := map[string]any{"elections": elections, "wrong": history.wrong}
+	result["elections"], result["wrong"] = elections, history.wrong
 	for kind, clients := range kinds {
 		result[kind] = summarize(clients, began, healed)
 	}

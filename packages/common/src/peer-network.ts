@@ -44,6 +44,8 @@ export interface PeerNetwork {
   receive(receiver: PeerReceiver): void;
   /** A peer has been silent for too long. While this is repeated, the link is replaced as soon as a new one works. */
   suspect?(member: MemberId): void;
+  /** Whether a silent peer responds to a few bytes on a new connection. False if an error explains its silence. Never rejects. */
+  passesSmallPackets?(member: MemberId, timeoutMs: number): Promise<boolean>;
   /** What is known of a member; undefined when it is not among the peers. */
   status(member: MemberId): PeerStatus | undefined;
 }

@@ -68,7 +68,7 @@ function heardBy({ response }: View): MemberCondition[] {
   return response.members.filter(({ silent }) => !silent);
 }
 
-function hasQuorum({ response }: View): boolean {
+export function hasQuorum({ response }: View): boolean {
   const voters = response.members.filter(({ learner }) => !learner);
   return 2 * voters.filter(({ silent }) => !silent).length > voters.length;
 }

@@ -11,11 +11,13 @@ import { defineCommand } from "../frame/command.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
-import { findDifferentStores, groupByStore, conditionsToRelay } from "./diagnose-views.js";
+import { findDifferentStores, groupByStore, hasQuorum, conditionsToRelay } from "./diagnose-views.js";
 import { findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
 
 const probeMsMax = 2000;
+/** Once a quorum has responded, another endpoint is waited for only if it shows a sign of life within this time. */
+const signOfLifeMs = 1000;
 
 const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
 
@@ -58,15 +60,25 @@ If no member can give a diagnosis, it reports which endpoints are unreachable or
 async function diagnoseAll(session: Session, timeoutMs: number): Promise<DiagnoseResponse> {
   // Only writes can be sent without retries, which would make the other endpoints wait for a stopped member.
   const rpc = session.endpoints.length > 1 ? ({ ...rpcs.diagnose, effect: "write" } as const) : rpcs.diagnose;
-  const ask = (endpoint: string, request: DiagnoseRequest = {}) =>
-    session.call(rpc, request, { endpoint, timeoutMs, retryWrites: "never" }).then(
+  const ask = (endpoint: string, request: DiagnoseRequest, signal?: AbortSignal) =>
+    session.call(rpc, request, { endpoint, timeoutMs, signal, retryWrites: "never", isQuiet: true }).then(
       (response) => ({ endpoint, response }),
       (error: unknown) => {
         if (error instanceof ClientError) return { endpoint, error };
         throw error;
       },
     );
-  const results = await Promise.all([...new Set(session.endpoints)].sort().map((endpoint) => ask(endpoint)));
+  const quorum = Promise.withResolvers<void>();
+  const results = await Promise.all(
+    [...new Set(session.endpoints)].sort().map(async (endpoint) => {
+      const over = new AbortController();
+      void quorum.promise.then(() => abortIfSilent(session, endpoint, over));
+      const result = await ask(endpoint, {}, over.signal);
+      over.abort();
+      if ("response" in result && hasQuorum(result)) quorum.resolve();
+      return result;
+    }),
+  );
   const failures = results.filter((result) => "error" in result);
   const stores = groupByStore(results.filter((result) => "response" in result));
   const [views = []] = stores;
@@ -81,6 +93,14 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
     ...failures.flatMap(({ endpoint, error }) => findUnusable(endpoint, error)),
   ];
   return { ...response, findings: findings.sort((a, b) => b.severity - a.severity) };
+}
+
+/** A member that is cut off takes a while for its diagnosis, but lists the members at once. */
+async function abortIfSilent({ client }: Session, endpoint: string, over: AbortController): Promise<void> {
+  const options = { endpoint, timeoutMs: signOfLifeMs, signal: over.signal };
+  await client.call(rpcs.memberList, {}, options).catch((error: unknown) => {
+    if (error instanceof ClientError && error.code === "client/deadline") over.abort();
+  });
 }
 
 function formsOf(answer: DiagnoseResponse): Forms {

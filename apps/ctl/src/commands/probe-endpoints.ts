@@ -34,9 +34,10 @@ export function probeEndpoints({ client, endpoints }: Session, timeoutMs: number
 /** An endpoint has given no diagnosis, although another has. That is expected of etcd during a migration. */
 export function findUnusable(endpoint: string, error: ClientError): Finding[] {
   if (error.status === StatusCode.Unimplemented) return [];
-  const reason = error.code === "client/deadline" ? "the request timed out" : error.message;
+  const isSilent = error.code === "client/deadline" || error.code === "client/aborted";
+  const reason = isSilent ? "the request timed out" : error.message;
   const found = describeUnreachable({ endpoint, reason }, Severity.WARNING);
-  if (isOutage(error)) return [found];
+  if (isSilent || isOutage(error)) return [found];
   const sentence = `The member at ${endpoint} refuses the diagnosis: ${error.message}.`;
   return [{ ...found, sentence, advice: "Check its log, and that it belongs to this cluster." }];
 }

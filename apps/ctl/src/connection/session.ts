@@ -53,14 +53,15 @@ export class Session {
   }
 
   /**
-   * One request, repeated until it is answered, refused, or the time is up. A failure leaves a line in the log on standard error.
+   * One request, repeated until it is answered, refused, or the time is up. A failure leaves a line in the log on standard error,
+   * unless `isQuiet`.
    * @param options without `timeoutMs`, the time is `patienceMs`, and the error says in a sentence who has not answered.
    * @throws ClientError; `errorText` has the words for it, and the frame prints it when a command does not catch it.
    */
   async call<Request, Answer>(
     rpc: Rpc<Request, Answer>,
     request: Partial<Request>,
-    options: CallOptions = {},
+    { isQuiet = false, ...options }: CallOptions & { readonly isQuiet?: boolean } = {},
   ): Promise<Answer> {
     const { timeoutMs = this.patienceMs } = options;
     try {
@@ -76,7 +77,7 @@ export class Session {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (options.timeoutMs === undefined && isUnanswered(error)) throw this.explained(error);
-      this.#logFailure(error);
+      if (!isQuiet) this.#logFailure(error);
       throw error;
     }
   }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { DiagnoseRequest, DiagnoseResponse, Finding, MemberCondition, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { runFake } from "../fake-world.js";
@@ -24,7 +25,7 @@ async function diagnose(...members: (Member | undefined)[]): Promise<string> {
     const endpoints = members.map((_, at) => `127.0.0.1:${((first + at) % members.length) + 1}`);
     const answers = { "/quoratepb.Insight/Diagnose": respond };
     const run = await runFake(["diagnose", `--endpoints=${endpoints}`], { answers });
-    expect(run.exitCode).toBe(0);
+    expect([run.exitCode, run.log]).toEqual([0, []]);
     outputs.add(run.stdout);
   }
   expect(outputs.size).toBe(1);
@@ -45,6 +46,18 @@ describe("diagnose with several endpoints", () => {
     expect(await diagnose(undefined, { hears: [2, 1] })).toMatch(
       /^WARNING +No member responds at 127.0.0.1:1.*judged by 2/s,
     );
+  });
+
+  it("stops waiting for a silent endpoint, but not for a slow diagnosis", async () => {
+    const view = DiagnoseResponse.encode({ members: [MemberCondition.create({ memberId: 1n })] });
+    const { stdout } = await runFake(["diagnose", "--endpoints=well:1,slow:1,silent:1", "--command-timeout=1h"], {
+      answers: {
+        "/quoratepb.Insight/Diagnose": (_, { host }) =>
+          host === "silent" ? host : sleep(host === "slow" ? 1200 : 0, view),
+        "/etcdserverpb.Cluster/MemberList": (_, { host }) => (host === "silent" ? host : new Uint8Array()),
+      },
+    });
+    expect(stdout.match(/^WARNING.*/gm)).toEqual(["WARNING   No member responds at silent:1: the request timed out."]);
   });
 
   it.each<[string, Member, Member]>([

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { addAbortSignal } from "node:stream";
 import type { PeerCertificate, SecureContextOptions } from "node:tls";
 import {
   authorityOf,
@@ -60,6 +61,22 @@ export function openPeerClient(
 export async function dialPeer(url: string, signal: AbortSignal): Promise<void> {
   const { place, route } = peerPlace(url);
   (await openSocket(place, undefined, signal, route)).destroy();
+}
+
+/** Any server responds in a few bytes: to an empty ClientHello with an alert, and to HTTP/2's preface with its settings. */
+const greetings = { tls: Uint8Array.of(22, 3, 1, 0, 4, 1, 0, 0, 0), plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
+
+/**
+ * Whether the peer responds on a new connection that carries only small packets, as a TLS handshake does not.
+ * A connection alone would not do, because a proxy or the kernel of a frozen process accepts it too.
+ */
+export async function greetPeer(url: string, signal: AbortSignal): Promise<boolean> {
+  const { place, isTls, route } = peerPlace(url);
+  const socket = addAbortSignal(signal, await openSocket(place, undefined, signal, route));
+  socket.write(isTls ? greetings.tls : greetings.plain);
+  return new Promise<boolean>((resolve) => {
+    socket.once("data", () => resolve(true)).once("close", () => resolve(false));
+  }).finally(() => socket.destroy());
 }
 
 /**

@@ -17,7 +17,7 @@ import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
 import { PathCheck } from "./path-check.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
-import { dialPeer } from "./peer-client.js";
+import { dialPeer, greetPeer } from "./peer-client.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { Prober } from "./prober.js";
@@ -80,6 +80,10 @@ export class PeerLink {
   private rejections = 0;
   /** The other end has rejected or closed a connection of the current attempt or link. */
   private isRejected = false;
+  private attemptAtMs = 0;
+  /** The last attempt has failed for another reason than silence, such as a certificate. */
+  private hasFailedPromptly = false;
+  private greeting: AbortController | undefined;
   private redials: number[] = [];
   private timer: Timer | undefined;
   private isWaiting = false;
@@ -102,7 +106,7 @@ export class PeerLink {
     );
     this.pathCheck = new PathCheck(
       {
-        dial: (signal) => dialPeer(this.urls[this.urlPlace % this.urls.length] ?? "", signal),
+        dial: (signal) => dialPeer(this.url, signal),
         returned: (tookMs) => void this.pathReturned(tookMs),
       },
       host,
@@ -113,6 +117,10 @@ export class PeerLink {
   /** What says who calls. */
   get headers(): ReadonlyMap<string, string> {
     return new Map(callHeaders(this.host.identity, this.member, this.host.receiver()?.origins));
+  }
+
+  private get url(): string {
+    return this.urls[this.urlPlace % this.urls.length] ?? "";
   }
 
   get isUp(): boolean {
@@ -170,7 +178,7 @@ export class PeerLink {
 
   /** A client for a call of its own, to where the link is connected to. @throws what `LinkHost.open` throws. */
   openClient(onRejected?: () => void): CallChannel {
-    return this.host.open(this.urls[this.urlPlace % this.urls.length] ?? "", onRejected);
+    return this.host.open(this.url, onRejected);
   }
 
   /** The connection of the ordered lane, for when no new one can be made. Undefined while the link is down. */
@@ -217,6 +225,18 @@ export class PeerLink {
     if (!this.isTurnedAway && !this.isRefusing) void this.pathCheck.run();
   }
 
+  /** @see PeerNetwork.passesSmallPackets */
+  async passesSmallPackets(timeoutMs: number): Promise<boolean> {
+    if (!this.isUp && this.hasFailedPromptly) return false;
+    this.greeting?.abort();
+    const greeting = new AbortController();
+    this.greeting = greeting;
+    const timer = this.host.clock.after(timeoutMs, () => greeting.abort());
+    const hasPassed = await greetPeer(this.url, greeting.signal).catch(() => false);
+    timer.cancel();
+    return hasPassed;
+  }
+
   private async answers(client: CallChannel, timeoutMs: number): Promise<boolean> {
     const request = { path: peerMethods.probe, metadata: this.headers, message: noBytes, timeoutMs, signal: undefined };
     return (await client.call(request)).kind === "answer";
@@ -240,6 +260,7 @@ export class PeerLink {
   close(): void {
     this.isClosed = true;
     this.pathCheck.cancel();
+    this.greeting?.abort();
     this.prober.stop();
     this.timer?.cancel();
     this.down("closed");
@@ -250,6 +271,7 @@ export class PeerLink {
     this.isWaiting = false;
     this.isRejected = false;
     const { limits, clock } = this.host;
+    this.attemptAtMs = clock.monotonicMs();
     try {
       this.open(this.urgent);
       this.open(this.ordered);
@@ -304,6 +326,7 @@ export class PeerLink {
     if (this.isRejected && upMs >= limits.reconnectMinMs) this.redials = [...redialMs];
     this.rejections = this.isRejected && !this.isUp ? this.rejections + 1 : 0;
     this.isTurnedAway = refusal !== undefined;
+    this.hasFailedPromptly = clock.monotonicMs() - this.attemptAtMs < limits.connectMs / 2;
     this.down(reason);
     if (refusal !== undefined) this.host.refused(this.member, refusal);
     this.host.disconnected(this.member);

@@ -214,6 +214,10 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.links.get(member)?.suspect();
   }
 
+  async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
+    return this.links.get(member)?.passesSmallPackets(timeoutMs) ?? false;
+  }
+
   stats(): PeerNetworkStats {
     let [linksUp, queuedBytes] = [0, 0];
     for (const link of this.links.values()) {

@@ -3,7 +3,7 @@ import type { SecureContextOptions } from "node:tls";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { PeerTls, TlsOptions } from "../../src/index.js";
-import { startPeer, type TestPeer, until, untilLinked } from "./support.js";
+import { startPeer, startRelay, type TestPeer, until, untilLinked } from "./support.js";
 
 const file = (name: string): Buffer => readFileSync(new URL(`../fixtures/${name}`, import.meta.url));
 const ca = file("ca.crt");
@@ -98,5 +98,28 @@ describe("peers over TLS", () => {
     a.network.setPeers([{ member: two, urls: [b.url.replace("https", "http")] }]);
     await until(() => reasons(a).some((reason) => reason !== "not connected yet"));
     expect(a.network.status(two)?.isConnected).toBe(false);
+  });
+});
+
+describe("small packets", () => {
+  it.each(["https", "http"])(
+    "pass to a running peer, and not to a stalled one that accepts connections (%s)",
+    async (scheme) => {
+      const start = (id: number) => (scheme === "http" ? startPeer(id) : startSecure(id, { context: () => own }));
+      const [a, b] = [await start(1), await start(2)];
+      const relay = await startRelay(b.port);
+      a.network.setPeers([{ member: two, urls: [relay.url.replace("http", scheme)] }]);
+      await untilLinked(a, b);
+      expect(await a.network.passesSmallPackets?.(two, 60_000)).toBe(true);
+      relay.stall();
+      expect(await a.network.passesSmallPackets?.(two, 100)).toBe(false);
+    },
+  );
+
+  it("do not count when an error keeps the link down", async () => {
+    const a = await startSecure(1, { context: () => ({ cert: file("missing.crt") }) });
+    const b = await startSecure(2, { context: () => own });
+    a.network.setPeers([{ member: two, urls: [b.url] }]);
+    expect(await a.network.passesSmallPackets?.(two, 60_000)).toBe(false);
   });
 });

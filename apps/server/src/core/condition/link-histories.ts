@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import type { MemberId, PeerNetwork } from "@quorate/common";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
 import { LinkHistory, type LinkSample } from "./link-history.js";
@@ -8,9 +8,11 @@ type Timing = Readonly<{ heartbeatMs: number; periodMs: number }>;
 /** Keeps a history for each current peer. Only diagnoses and metrics depend on it. */
 export class LinkHistories {
   readonly #others: Pick<OtherMembers, "ask">;
+  readonly #network: PeerNetwork | undefined;
   readonly #links = new Map<MemberId, LinkHistory>();
 
-  constructor(others: Pick<OtherMembers, "ask">) {
+  constructor(others: Pick<OtherMembers, "ask">, network: PeerNetwork | undefined) {
+    this.#network = network;
     this.#others = others;
   }
 
@@ -31,6 +33,8 @@ export class LinkHistories {
   }
 
   async #probe(peer: MemberId, timeoutMs: number): Promise<boolean> {
+    // On real TCP, a large packet soon blocks the connection for questions too.
+    if (this.#network?.passesSmallPackets !== undefined) return this.#network.passesSmallPackets(peer, timeoutMs);
     const options = { members: [peer], timeoutMs };
     const ignored = { decode: () => true };
     return (await this.#others.ask(PeerQuestion.serverVersion, new Uint8Array(0), ignored, options)).length > 0;

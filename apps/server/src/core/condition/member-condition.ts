@@ -53,7 +53,7 @@ export class MemberConditions {
   constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
     this.#parts = parts;
     this.#ports = ports;
-    this.links = new LinkHistories(parts.others);
+    this.links = new LinkHistories(parts.others, ports.network);
     this.leaders = new LeaderHistory(parts.state.member, ports);
     this.#quotaBytes = options.store.quotaBytes ?? 0;
     parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));

@@ -45,13 +45,15 @@ function recoveryAdvice(members: Members): string {
   const away = voters.filter((member) => isAway(member, members));
   const survivors = voters.filter(({ silent }) => !silent);
   const [best] = survivors.sort((a, b) => Number(b.committedIndex - a.committedIndex));
+  const start = `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required.`;
+  if (2 * away.length > voters.length)
+    return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If a majority is permanently lost, follow docs/recovery.md.`;
   const recovery =
     best === undefined
       ? "save a snapshot of this member and restore a new cluster from it"
       : `save a snapshot of member ${best.memberName}, stop all members, start ${best.memberName} once with --force-new-cluster, and add new members with empty data directories`;
   return (
-    `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required. ` +
-    `If that is impossible, make sure that no missing member is still running behind a network partition. Then ${recovery}. ` +
+    `${start} If that is impossible, make sure that no missing member is still running behind a network partition. Then ${recovery}. ` +
     "The most recent writes may be lost."
   );
 }

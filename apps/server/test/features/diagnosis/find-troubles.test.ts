@@ -115,9 +115,15 @@ describe("a diagnosis", () => {
       buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }),
     );
     expect(first?.kind).toBe("no-leader");
-    expect(first?.advice).toContain("network partition");
-    expect(first?.advice).toContain("start one once with --force-new-cluster");
+    // The others may be a quorum behind a firewall that rejects connections.
+    expect(first?.advice).toMatch(/firewall.*docs\/recovery.md/);
+    expect(first?.advice).not.toContain("force");
     expect(others.map(({ advice }) => advice.includes("cannot be removed"))).toEqual([true, true]);
+  });
+
+  it("advises a new cluster only if the missing members cannot be a quorum", () => {
+    const [first] = findTroubles(buildEvidence({ one: alone, two: away, three: { ...alone, learner: true } }));
+    expect(first?.advice).toMatch(/network partition.*start one once with --force-new-cluster/);
   });
 
   it("does not count learners towards a quorum", () => {

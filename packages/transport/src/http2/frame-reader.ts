@@ -60,7 +60,7 @@ export class FrameReader {
     }
     if (at < end) this.keepPartial(chunk, at, end);
     // Not before: each read of a long message ends inside a frame, and needs the memory again.
-    if (this.partialLength === 0 && this.partial.length > 2 * frameHeaderBytes + 1024) this.partial = nothing;
+    if (this.partialLength === 0) this.partial = nothing;
   }
 
   private frameLength(bytes: Buffer, at: number): number {

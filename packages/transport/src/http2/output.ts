@@ -20,18 +20,27 @@ export interface Wire {
 
 /** Four DATA frames of the usual size. */
 const chunkBytes = 4 * (frameHeaderBytes + defaultFrameBytes);
+/** The sizes of buffers that fit their content. */
+const fittedBytesMin = 256;
+const fittedBytesMax = 16_384;
 
 /** Output buffers of all connections of a listener: a connection holds one only while it has something to write. */
 export class BufferPool {
   private readonly free: Buffer[] = [];
   private readonly keepMax: number;
+  private made = 0;
 
   constructor(keepMax = 32) {
     this.keepMax = keepMax;
   }
 
-  take(): Buffer {
-    return this.free.pop() ?? Buffer.allocUnsafeSlow(chunkBytes);
+  /** One event can go to thousands of connections in one turn. Once the pool is empty, short output gets a short buffer. */
+  take(bytes: number = chunkBytes): Buffer {
+    if (bytes > chunkBytes) return Buffer.allocUnsafeSlow(bytes);
+    const kept = this.free.pop();
+    if (kept !== undefined) return kept;
+    const isFitted = this.made++ >= this.keepMax && 2 * bytes <= fittedBytesMax;
+    return isFitted ? Buffer.allocUnsafe(Math.max(2 * bytes, fittedBytesMin)) : Buffer.allocUnsafeSlow(chunkBytes);
   }
 
   give(buffer: Buffer): void {
@@ -71,8 +80,10 @@ export class Output {
   /** Makes room for `bytes` in a row. @returns the offset in `buffer` of the first. */
   reserve(bytes: number): number {
     if (this.used + bytes > this.buffer.length) {
-      this.flush();
-      this.buffer = bytes <= chunkBytes ? this.pool.take() : Buffer.allocUnsafeSlow(bytes);
+      if (this.used + bytes > chunkBytes) this.flush();
+      const larger = this.pool.take(this.used + bytes);
+      if (this.used > 0) this.buffer.copy(larger, 0, 0, this.used);
+      this.buffer = larger;
     }
     const at = this.used;
     this.used = at + bytes;
@@ -153,6 +164,11 @@ const plainHead = encodeHeaders([
   ["content-type", "application/grpc"],
 ]);
 const plainTrailers = encodeHeaders([["grpc-status", "0"]]);
+// Connections share these. A small buffer of its own would keep a whole slab of Node's pool alive for each.
+const firstHead = Buffer.concat([Buffer.from([0x88]), contentTypeField]);
+const headBeforeStatus = Buffer.from([0x88, 0x80 | 62]);
+const headAfterStatus = Buffer.from([0x88, 0x80 | 63]);
+const indexedTrailers = Buffer.from([0x80 | 62]);
 /** Both entries by the count of RFC 7541 section 4.1: 12 + 16 + 32 and 11 + 1 + 32. */
 const bothEntriesBytes = 104;
 
@@ -161,7 +177,7 @@ const bothEntriesBytes = 104;
  * peer's decoder has seen them. Blocks must be written in the order in which they are taken.
  */
 export class ReplyBlocks {
-  head: Uint8Array = Buffer.concat([Buffer.from([0x88]), contentTypeField]);
+  head: Uint8Array = firstHead;
   trailers: Uint8Array = plainTrailers;
   private hasContentType = false;
   private hasStatus = false;
@@ -179,7 +195,7 @@ export class ReplyBlocks {
   headWritten(): void {
     if (!this.mayIndex || this.hasContentType) return;
     this.hasContentType = true;
-    this.head = Buffer.from([0x88, 0x80 | 62]);
+    this.head = headBeforeStatus;
     this.trailers = statusOkField;
   }
 
@@ -187,8 +203,8 @@ export class ReplyBlocks {
   trailersWritten(): void {
     if (!this.mayIndex || !this.hasContentType || this.hasStatus) return;
     this.hasStatus = true;
-    this.trailers = Buffer.from([0x80 | 62]);
-    this.head = Buffer.from([0x88, 0x80 | 63]);
+    this.trailers = indexedTrailers;
+    this.head = headAfterStatus;
   }
 
   /** The peer's SETTINGS_HEADER_TABLE_SIZE. The smallest of several must be told too (RFC 7541 section 4.2). */

@@ -35,8 +35,9 @@ import { type Limits, resolveLimits } from "../limits.js";
 import { Wheel } from "../wheel.js";
 import { type ListenAddress, listenOn } from "./bind.js";
 import { ConnectionRoom } from "./connection-room.js";
+import { HandshakeQueue } from "./handshake-queue.js";
 import { MetricReport } from "./metric-report.js";
-import { OpenConnections } from "./open-connections.js";
+import { busy, OpenConnections } from "./open-connections.js";
 import { Refusals } from "./refusals.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
@@ -166,6 +167,10 @@ class PortListener implements Listener {
   private onEmpty: (() => void) | undefined;
   /** Sockets of which nothing is known yet: not opened, or their first bytes have not come. */
   private readonly beginners = new Set<Socket>();
+  private readonly handshakes = new HandshakeQueue({
+    schedule: (socket, work) => this.schedule(socket, work, handshakeCostMs),
+    begin: (socket) => this.serveTls(socket),
+  });
   private readonly turnEnd = new TurnEnd();
   private readonly backlog = new SocketBacklog(
     () => this.ports.clock.monotonicMs(),
@@ -300,16 +305,20 @@ class PortListener implements Listener {
 
   private serve(socket: Socket): void {
     const { tls } = this;
-    const idleFromMs = this.ports.clock.monotonicMs() + newConnectionMs;
-    this.connections.track(socket, { idleFromMs: () => idleFromMs });
+    this.awaitClient(socket);
     sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
       this.beginners.delete(socket);
       if (protocol === "tls" && tls !== undefined) {
-        socket.unshift(bytes);
-        this.schedule(socket, () => socket.destroyed || this.serveTls(tls, socket), handshakeCostMs);
+        this.connections.track(socket, busy);
+        this.handshakes.add(socket, bytes);
       } else if (tls !== undefined && tls.options.allowsPlain !== true) socket.destroy();
       else this.serveProtocol(socket, protocol, bytes, undefined);
     });
+  }
+
+  private awaitClient(socket: Socket): void {
+    const idleFromMs = this.ports.clock.monotonicMs() + newConnectionMs;
+    this.connections.track(socket, { idleFromMs: () => idleFromMs });
   }
 
   private schedule(socket: Socket, work: () => void, costMsMin?: number): void {
@@ -329,9 +338,10 @@ class PortListener implements Listener {
       });
   }
 
-  private serveTls(acceptor: TlsAcceptor, socket: Socket): void {
+  private serveTls(socket: Socket): void {
+    this.awaitClient(socket);
     try {
-      acceptor.accept(socket);
+      this.tls?.accept(socket);
     } catch (error) {
       this.rejected(socket, { address: addressOf(socket), reason: (error as Error).message });
     }

@@ -15,7 +15,7 @@ type Candidate = Readonly<{ socket: Socket; idleFromMs: number }>;
 
 /** After a search for idle connections, the next one waits a millisecond for each so many connections. */
 const searchedPerMs = 2000;
-const busy: Activity = { idleFromMs: () => undefined };
+export const busy: Activity = { idleFromMs: () => undefined };
 
 /** The listeners of this thread that have connections, by the limit that they share. */
 const listenersByRoom = new WeakMap<ConnectionRoom, Set<OpenConnections>>();

@@ -37,6 +37,12 @@ export interface TlsOptions {
 
 /** How many clients' intermediate certificates are kept for the resumption of their sessions. */
 const resumableChainsMax = 256;
+/** How many accepted chains are kept in parsed form. */
+const knownChainsMax = 64;
+
+type KnownChain = Readonly<{ chain: readonly X509Certificate[]; commonName: string | undefined }>;
+
+const commonNames = new WeakMap<TLSSocket, string | undefined>();
 
 type AcceptorSettings = Readonly<{
   prefersHttp1: boolean;
@@ -62,6 +68,8 @@ export class TlsAcceptor {
   private verifier: PeerVerifier | undefined;
   /** A session holds only the client's own certificate. These are the whole chains, by its fingerprint. */
   private readonly resumableChains = new Map<string, readonly X509Certificate[]>();
+  /** Connections with the same chain share its objects, and what has been computed from them. Each is still verified. */
+  private readonly knownChains = new Map<string, KnownChain>();
 
   constructor(options: TlsOptions, settings: AcceptorSettings) {
     this.options = options;
@@ -78,7 +86,8 @@ export class TlsAcceptor {
     const endHandshake = (failure?: string): void => {
       if (!isHandshaking) return;
       isHandshaking = false;
-      deadline.cancel();
+      deadline?.cancel();
+      deadline = undefined;
       if (failure !== undefined) return fail(failure);
       if (this.asksForCertificate) {
         const code = verificationErrorOf(socket);
@@ -86,7 +95,7 @@ export class TlsAcceptor {
       }
       settings.schedule(socket, () => socket.destroyed || this.admit(socket, plain, fail));
     };
-    const deadline = settings.deadline(plain, () => endHandshake("TLS handshake timeout"));
+    let deadline: Timer | undefined = settings.deadline(plain, () => endHandshake("TLS handshake timeout"));
     socket.on("secure", () => endHandshake());
     // After a corrupt record, Node keeps the socket open and buffers all further input. For a socket that its own server
     // has not made, it reports that only as `_tlsError`.
@@ -117,6 +126,9 @@ export class TlsAcceptor {
       rejectUnauthorized: false, // looked at in `refusalOf`, which can say why
       ALPNProtocols: this.settings.prefersHttp1 ? ["http/1.1", "h2"] : ["h2", "http/1.1"],
     });
+    // Node has passed the list to OpenSSL. Its own copy would keep a whole slab of the buffer pool alive.
+    const { _tlsOptions: copied } = socket as { _tlsOptions?: { ALPNProtocols?: unknown } };
+    if (copied !== undefined) copied.ALPNProtocols = undefined;
     if (verifying !== undefined) socket.setKeyCert(verifying);
     return socket;
   }
@@ -151,7 +163,8 @@ export class TlsAcceptor {
         return socket.destroyed ? undefined : this.refusalOf(socket);
       });
     }
-    const { fingerprint256 } = socket.getPeerCertificate();
+    const leaf = this.authorities === undefined ? socket.getPeerCertificate() : presentedCertificates(socket)[0];
+    const fingerprint256 = leaf?.fingerprint256;
     if (fingerprint256 === undefined) return mode === "verify" ? "tls: client didn't provide a certificate" : undefined;
     const reason = this.whyUnverified(socket, fingerprint256);
     if (reason !== undefined) return `tls: failed to verify certificate: ${reason}`;
@@ -171,10 +184,18 @@ export class TlsAcceptor {
     if (authorities === undefined || verifier === undefined)
       return socket.authorized ? undefined : reasonOfRefusal(socket);
     const isResumed = socket.isSessionReused();
-    const presented = presentedCertificates(socket, isResumed ? this.resumableChains.get(fingerprint256) : undefined);
+    const sent = presentedCertificates(socket, isResumed ? this.resumableChains.get(fingerprint256) : undefined);
+    const key = sent.map((one) => one.fingerprint256).join();
+    const known = this.knownChains.get(key);
+    const presented = presentedCertificates(socket, known?.chain);
     const reason = verifier({ role: "client", presented, isAuthorized: socket.authorized, authorities });
-    if (reason === undefined && !isResumed && presented.length > 1) this.remember(fingerprint256, presented);
-    return reason;
+    if (reason !== undefined) return reason;
+    if (!isResumed && presented.length > 1) this.remember(fingerprint256, presented);
+    const accepted = known ?? { chain: presented, commonName: commonNameOf(socket) };
+    if (known === undefined && this.knownChains.size === knownChainsMax) this.knownChains.clear();
+    this.knownChains.set(key, accepted);
+    commonNames.set(socket, accepted.commonName);
+    return undefined;
   }
 
   private remember(fingerprint: string, chain: readonly X509Certificate[]): void {
@@ -230,5 +251,5 @@ function contextsOf(options: SecureContextOptions): Contexts {
 
 /** Common name of the client's certificate. Only trustworthy when it was verified. */
 export function commonNameOf(socket: TLSSocket): string | undefined {
-  return commonNameIn(socket.getPeerCertificate());
+  return commonNames.get(socket) ?? commonNameIn(socket.getPeerCertificate());
 }

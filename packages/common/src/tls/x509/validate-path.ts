@@ -76,9 +76,13 @@ function* signedPaths(leaf: X509Certificate, options: PathOptions): Generator<re
   for (const anchor of anchors) yield* descend(anchor, []);
 }
 
+/** The issuer whose signature on a certificate was verified last. Unlike the validity of a path, that cannot change. */
+const signers = new WeakMap<X509Certificate, X509Certificate>();
+
 function verifies(child: X509Certificate, parent: X509Certificate): boolean {
   try {
-    return child.verify(parent.publicKey);
+    if (signers.get(child) !== parent && child.verify(parent.publicKey)) signers.set(child, parent);
+    return signers.get(child) === parent;
   } catch {
     return false; // OpenSSL does not know the type of the key.
   }

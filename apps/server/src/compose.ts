@@ -254,7 +254,11 @@ class ServingMember implements RunningMember {
         this.#context.restart(cause, options);
       },
       divertClients: (isDiverted) => this.#listeners.divertClients(isDiverted),
-      tokens: openTokens(config.auth.tokens, { ...this.#ports, logger: this.#context.logger, readFile: readFileSync }),
+      tokens: openTokens(
+        config.auth.tokens,
+        { ...this.#ports, logger: this.#context.logger, readFile: readFileSync },
+        config.memory,
+      ),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       certificates: this.#listeners.certificates.list,
       confirmForce: this.#host.confirmForce,

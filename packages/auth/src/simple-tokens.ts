@@ -5,7 +5,7 @@ import type { Login, TokenProvider } from "./token-provider.js";
 export type SimpleTokensOptions = Readonly<{
   /** A token ends when it has not been used for this long. Default 300_000. */
   ttlMs: number;
-  /** Tokens kept at a time. Beyond that the oldest end early. Default 1_000_000. */
+  /** Tokens kept at a time. Beyond that, the oldest of the users with the most end early. Read at each login. Default 1_000_000. */
   tokensMax: number;
 }>;
 
@@ -22,6 +22,7 @@ type Token = { identity: Identity; endsMs: number };
 export class SimpleTokens implements TokenProvider {
   readonly isShared = true;
   readonly #options: SimpleTokensOptions;
+  readonly #given: Partial<SimpleTokensOptions>;
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** In the order of issue. */
   readonly #tokens = new Map<string, Token>();
@@ -32,6 +33,7 @@ export class SimpleTokens implements TokenProvider {
     checkNumber(this.#options.ttlMs, "options.ttlMs", Number.NEGATIVE_INFINITY);
     checkNumber(this.#options.tokensMax, "options.tokensMax");
     checkType(ports?.clock?.monotonicMs, "ports.clock.monotonicMs", "function");
+    this.#given = options;
     this.#clock = ports.clock;
   }
 
@@ -79,14 +81,31 @@ export class SimpleTokens implements TokenProvider {
 
   /** Drops what has ended, now and then: a look at all of them for each login would cost too much. */
   #sweep(nowMs: number): void {
-    const isFull = this.#tokens.size >= this.#options.tokensMax;
+    const tokensMax = this.#given?.tokensMax ?? defaults.tokensMax;
+    const isFull = this.#tokens.size >= tokensMax;
     if (nowMs < this.#nextSweepMs && !isFull) return;
     this.#nextSweepMs = nowMs + this.#options.ttlMs / sweepsPerTtl;
     for (const [text, token] of this.#tokens) if (nowMs >= token.endsMs) this.#tokens.delete(text);
     // A hundredth at once, or each further login would sweep the full table.
-    const keptMax = isFull ? Math.ceil(0.99 * this.#options.tokensMax) : this.#options.tokensMax;
-    for (const text of this.#tokens.keys()) {
-      if (this.#tokens.size < keptMax) return;
+    if (isFull) this.#evict(this.#tokens.size + 1 - Math.ceil(0.99 * tokensMax));
+  }
+
+  #evict(count: number): void {
+    const held = new Map<string, number>();
+    for (const { identity } of this.#tokens.values()) held.set(identity.user, (held.get(identity.user) ?? 0) + 1);
+    // The highest number of tokens for each user that frees enough.
+    let level = 0;
+    let sum = 0;
+    for (const [place, tokens] of [...held.values()].sort((a, b) => b - a).entries()) {
+      sum += tokens;
+      level = Math.max(level, Math.floor((sum - count) / (place + 1)));
+    }
+    const keptMax = this.#tokens.size - count;
+    for (const [text, { identity }] of this.#tokens) {
+      if (this.#tokens.size <= keptMax) return;
+      const tokens = held.get(identity.user) ?? 0;
+      if (tokens <= level) continue;
+      held.set(identity.user, tokens - 1);
       this.#tokens.delete(text);
     }
   }

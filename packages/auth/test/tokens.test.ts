@@ -30,6 +30,18 @@ describe("SimpleTokens", () => {
     expect(issued.map((token) => tokens.identify(token, revision) !== undefined)).toEqual([false, true, true, true]);
   });
 
+  it("end first for the users that have the most, also when the bound is lowered", () => {
+    const options = { tokensMax: 10 };
+    const tokens = new SimpleTokens(options, { clock: new HandClock() });
+    const users = [..."abbbcccccccccccc"];
+    const issued = users.map((user, at) => tokens.issue(login(user, revision, "n".repeat(at + 1))));
+    const left = (): string => issued.map((token) => tokens.identify(token, revision)?.user).join("");
+    expect(left()).toBe("abbbcccccc");
+    options.tokensMax = 6;
+    tokens.issue(login("d", revision, "d"));
+    expect(left()).toBe("abbcc");
+  });
+
   it("have a secret of 16 letters, each as likely as the others", () => {
     const asked: number[] = [];
     const nonce = makeNonce({

@@ -33,6 +33,7 @@ export type { HttpHandler, HttpInfo } from "./http/http-handler.js";
 export type { PeerInfo } from "./http2/engine.js";
 export { defaultLimits, type Limits } from "./limits.js";
 export { bindHost, boundAddress, type ListenAddress, listenOn } from "./listener/bind.js";
+export type { ConnectionGate, ConnectionPermit } from "./listener/connection-gate.js";
 export { ConnectionRoom, type RoomSize } from "./listener/connection-room.js";
 export {
   createListener,

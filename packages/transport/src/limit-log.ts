@@ -9,8 +9,8 @@ import {
 } from "@quorate/common";
 import type { Limits } from "./limits.js";
 
-/** A limit by its name in `Limits`, or the largest message of a WebSocket. */
-export type LimitName = keyof Limits | "webSocketBytesMax";
+/** A limit by its name in `Limits`, the largest message of a WebSocket, or a decision of the `ConnectionGate`. */
+export type LimitName = keyof Limits | "webSocketBytesMax" | "memory";
 
 /** The other end of a connection. */
 export type RemoteEnd = Readonly<{ remoteAddress?: string | undefined; remotePort?: number | undefined }>;
@@ -42,9 +42,9 @@ export class LimitLog {
     this.#warn("closed a connection that exceeded a limit", limit, remote, reason);
   }
 
-  connectionRefused(remote: RemoteEnd, reason: string): void {
-    this.#connections.add(1, { limit: "maxConnections" });
-    this.#warn("refused connections", "maxConnections", remote, reason);
+  connectionRefused(remote: RemoteEnd, reason: string, limit: LimitName = "maxConnections"): void {
+    this.#connections.add(1, { limit });
+    this.#warn("refused connections", limit, remote, reason);
   }
 
   streamClosed(limit: LimitName, remote: RemoteEnd, reason: string): void {

@@ -21,6 +21,7 @@ import { CallMetrics } from "../metrics/call-metrics.js";
 import { type ClientLoad, collectTraffic } from "../metrics/collect-traffic.js";
 import type { Turn } from "../ports/turn.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
+import { ConnectionShare } from "./connection-share.js";
 import { ConnectionWork, type Scheduling } from "./connection-work.js";
 import { WarningBudget } from "./warning-budget.js";
 
@@ -42,6 +43,8 @@ export type ClientSidePorts = Readonly<{
   pages: HttpHandler;
   /** For connections of clients. */
   room: ConnectionRoom;
+  /** The threads among which the kernel spreads the connections of these ports. Default 1. */
+  threads?: number;
   observeClient?: ClientObserver | undefined;
 }>;
 
@@ -60,6 +63,7 @@ export class ClientSide {
   readonly #services = new GrpcServices({ borrowsMessages: true });
   readonly #gateway: Gateway;
   readonly #work: ConnectionWork;
+  readonly #share: ConnectionShare;
   readonly #listeners: OpenListener[] = [];
   #front: Front | undefined;
 
@@ -68,6 +72,14 @@ export class ClientSide {
     this.#ports = ports;
     this.calls = new CallMetrics(ports.metrics);
     this.#work = new ConnectionWork(ports);
+    const { clock, threads = 1 } = ports;
+    this.#share = new ConnectionShare({
+      clock,
+      connectionBytes: () => config.memory.connectionBytes / threads,
+      heapBytes: () => config.memory.heapBytes / threads,
+      state: () => this.#front?.state,
+      queuedRequests: () => this.#work.scheduling?.scheduler.backlog ?? 0,
+    });
     this.#gateway = this.#openGateway();
   }
 
@@ -159,6 +171,7 @@ export class ClientSide {
       ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
       startsPaused: true,
       tracesRoots: true,
+      gate: this.#share,
       room: this.#ports.room,
       onHandled: this.#onHandled,
     };

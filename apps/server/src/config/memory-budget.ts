@@ -83,6 +83,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     watchRevisionBytes: responseShare(64, "watchRevisionBytes"),
     /** Watchers and leases live in the V8 heap; beyond this they are taken only while memory is plentiful. */
     heapBytes: Math.floor(shared / 3),
+    /** Client connections may take what the runtime leaves below the guard's last stage; caches yield to them. */
+    connectionBytes: Math.floor(Math.max(0.71 * shared - 84 * mebibyte, shared / 6)),
     /** V8's young generation in each worker thread. */
     workerYoungBytes: share(64, 12),
   };

@@ -23,6 +23,7 @@ import { LeaderLease } from "./lead/leader-lease.js";
 import { Leadership } from "./lead/leadership.js";
 import { ReadGate } from "./lead/read-gate.js";
 import { LeaseExpiry } from "./lease/lease-expiry.js";
+import { LeaseMemory } from "./lease/lease-memory.js";
 import { DeletionGuard } from "./members/deletion-guard.js";
 import { PublishMember } from "./members/publish-member.js";
 import { OtherMembers } from "./peers/other-members.js";
@@ -93,6 +94,7 @@ export type Kernel = CoreParts &
     publishMember: PublishMember;
     deletions: DeletionGuard;
     leaseExpiry: LeaseExpiry;
+    leaseMemory: LeaseMemory;
     witness: ChangeWitness;
     conditions: MemberConditions;
     availability: Availability;
@@ -155,7 +157,7 @@ export function openKernel(
   const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
   const report = new FrontReport(
     { state, progress, leadership, stall, emit, service: () => availability.service },
-    { ...options.limits, quotaBytes: options.store.quotaBytes },
+    { quotaBytes: options.store.quotaBytes },
     ports,
   );
 
@@ -215,6 +217,7 @@ export function openKernel(
     publishMember,
     deletions,
     leaseExpiry,
+    leaseMemory: new LeaseMemory(state.lessor, options.limits, ports),
     witness,
     conditions,
     availability,

@@ -86,6 +86,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       writes: served.writes,
       forwarded,
       leaseExpiry,
+      leaseMemory: kernel.leaseMemory,
       publishMember,
       clusterVersion,
       logCompaction,

@@ -1,4 +1,5 @@
 import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { EntryField, fieldOf } from "@quorate/state-machine";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
 import type { LinkState } from "./condition/link-history.js";
 import type { CoreLink, ToCore } from "./contract/core-link.js";
@@ -155,6 +156,11 @@ export class MemberCore implements CoreLink {
   #admitWrite(given: WriteRequest): boolean {
     const message = this.#admit(given);
     if (message === undefined) return false;
+    const isGrant = fieldOf(message.entry) === EntryField.leaseGrant;
+    if (isGrant && !this.#kernel.leaseMemory.admits(this.#kernel.flows.of(message.caller), message.entry)) {
+      this.#kernel.requests.fail(message.serial, { code: "server/too-many-leases" });
+      return false;
+    }
     const verdict = this.#kernel.deletions.admits(message.serial, message.entry);
     if (verdict === true) this.#propose(message);
     else if (verdict === "ask") this.#proposeAfterAsking(message);

@@ -13,6 +13,7 @@ import type { ReadGate } from "./lead/read-gate.js";
 import type { Availability } from "./availability/availability.js";
 import type { Failover } from "./lead/failover.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
+import type { LeaseMemory } from "./lease/lease-memory.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
 import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
@@ -40,6 +41,7 @@ type MilestoneParts = Readonly<{
   writes: WriteQueue;
   forwarded: ForwardedProposals;
   leaseExpiry: LeaseExpiry;
+  leaseMemory: LeaseMemory;
   publishMember: PublishMember;
   clusterVersion: ClusterVersion;
   logCompaction: LogCompaction;
@@ -134,6 +136,7 @@ export class Milestones {
     const { progress, gate, leaseExpiry, clusterVersion, publishMember, report } = this.#parts;
     this.#lookWhetherUpToDate();
     leaseExpiry.applied();
+    this.#parts.leaseMemory.applied();
     clusterVersion.applied();
     publishMember.applied();
     gate.applied();

@@ -127,7 +127,7 @@ export function openRequestParts(
   );
   const watches = new WatchStreams(
     { hub, state, headers, access, memory, pacer, scheduler, flows, emit },
-    { ...options.limits, ...schedulingOf(options) },
+    { limits: options.limits, ...schedulingOf(options) },
     ports,
   );
   const reads = new Reads(

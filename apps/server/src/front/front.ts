@@ -1,4 +1,4 @@
-import { type Clock, IdMap, type Logger, RefusalLog, type Tracer } from "@quorate/common";
+import { type Clock, IdMap, type Logger, type Tracer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
 import { type Fault, publicError } from "@quorate/state-machine";
@@ -56,7 +56,7 @@ const firstState: FrontState = {
   quotaBytes: undefined,
   applyBacklog: 0,
   hasRoom: true,
-  takesLeases: true,
+  hasPressure: false,
   hasMemory: true,
   service: fullService,
   compactedRevision: 0,
@@ -78,7 +78,6 @@ export class Front {
   onServiceChanged: (() => void) | undefined;
   /** Remembers calls that are worth a look. */
   readonly recorder: CallRecorder;
-  readonly refusedLeases: RefusalLog;
   readonly tracer: Tracer | undefined;
   readonly #calls = new IdMap<Asker>();
   readonly #largeReplies: LargeReplies;
@@ -105,7 +104,6 @@ export class Front {
     this.#largeReplies = new LargeReplies(parts.link, this.bounds);
     this.tracer = ports.tracer;
     this.recorder = new CallRecorder(parts.memory, ports);
-    this.refusedLeases = new RefusalLog("refused leases", ports);
     this.failover = new ClientFailover(this, ports);
     this.#deadlines = new CallDeadlines(
       { isOpen: (serial) => this.#calls.has(serial), expire: (serial, waitedMs) => this.#expire(serial, waitedMs) },

@@ -28,10 +28,6 @@ export function registerLease(services: Routes, front: Front): void {
 function grant(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, LeaseGrantRequest, message);
   if (request === undefined) return;
-  if (!front.state.takesLeases) {
-    front.refusedLeases.add("no memory for more leases: let keys share leases, or raise --memory-limit on all members");
-    return front.fail(call, { code: "server/too-many-leases" });
-  }
   const fault = findQuotaFault(front, leaseGrantCost);
   if (fault !== undefined) return front.fail(call, fault);
   if (request.ID !== 0n) return propose(front, call, EntryField.leaseGrant, message);

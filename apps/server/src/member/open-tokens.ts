@@ -5,6 +5,9 @@ import { type JwtKeyPaths, readKeyFiles, type TokenPlan } from "../config/token-
 
 /** How often key files are looked at, at most. */
 const lookMs = 1000;
+/** A simple token takes a quarter of this, so tokens get a quarter of what leases get. */
+const heapBytesPerToken = 1024;
+const tokensMax = 1_000_000;
 
 type KeyFiles = ReturnType<typeof readKeyFiles>;
 
@@ -15,13 +18,22 @@ type KeyFiles = ReturnType<typeof readKeyFiles>;
 export function openTokens(
   plan: TokenPlan,
   ports: { clock: Clock; logger: Logger; readFile: ReadFile },
+  budget: Readonly<{ heapBytes: number }> = { heapBytes: Number.POSITIVE_INFINITY },
 ): TokenProvider {
   switch (plan.kind) {
     case "none":
       return noTokens;
     case "simple":
       ports.logger.warn("simple token is not cryptographically signed");
-      return new SimpleTokens(plan, ports);
+      return new SimpleTokens(
+        {
+          ...plan,
+          get tokensMax() {
+            return Math.min(Math.floor(budget.heapBytes / heapBytesPerToken), tokensMax);
+          },
+        },
+        ports,
+      );
     case "jwt": {
       const files = readKeyFiles(plan.keyFiles, ports.readFile);
       return refreshed(new JwtTokens(plan, files, ports), { files, paths: plan.keyFiles }, ports);

@@ -112,7 +112,7 @@ function isUrgent(told: FrontState, state: FrontState): boolean {
     state.needsCallers !== told.needsCallers ||
     state.hasRoom !== told.hasRoom ||
     state.hasMemory !== told.hasMemory ||
-    state.takesLeases !== told.takesLeases ||
+    state.hasPressure !== told.hasPressure ||
     state.databaseBytes < told.databaseBytes ||
     state.applyBacklog < told.applyBacklog
   );

@@ -92,6 +92,7 @@ class FrontThread {
       metrics: this.#metrics,
       tracer: this.#tracing?.tracer("@quorate/transport"),
       pages: this.#pages.handle,
+      threads: config.frontThreads,
       room: new ConnectionRoom(room),
       observeClient: observeClients((sighting) => this.#post({ kind: "client-certificate", sighting }), this.#clock),
     });
@@ -135,7 +136,13 @@ class FrontThread {
 
   #join({ member, startMs, store }: Extract<ToFrontThread, { kind: "join" }>): void {
     const { config, place } = this.#data;
-    const { limits, auth, memory } = config;
+    const { auth, memory } = config;
+    const limits = {
+      ...config.limits,
+      get heapShareBytes() {
+        return memory.heapBytes / config.frontThreads;
+      },
+    };
     const ports = { clock: this.#clock, logger: this.#logger };
     const ids = new RequestIds(member, startMs, place);
     const observe = observeCore(this.#metrics);

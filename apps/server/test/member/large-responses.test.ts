@@ -383,5 +383,5 @@ it("takes leases beyond their share while memory is plentiful", async () => {
   };
   expect(await refusals()).toBe(0);
   world.pressure = "high";
-  expect(await refusals()).toBe(20);
+  expect(await refusals()).toBe(19); // The reserve holds one.
 });

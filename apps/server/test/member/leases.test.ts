@@ -227,6 +227,28 @@ async function renewed(harness: Harness, ID: bigint): Promise<FakeStream> {
 }
 
 describe("more leases than a member has memory for", () => {
+  it("are refused to the connection that leaks them, and not to others", async () => {
+    const memoryGauge = { pressure: () => "high" as const, unsentBytes: () => 0, allocated() {} };
+    const harness = await mustStart({ options: { heapShareBytes: 800_000 }, memoryGauge });
+    const grant = async (remotePort: number, count: number, request: PlainMessage): Promise<number> => {
+      const connection = { remoteAddress: "10.0.0.2", remotePort, isTls: false, commonName: undefined };
+      const calls = Array.from({ length: count }, () => harness.begin("Lease/LeaseGrant", request, { connection }));
+      while (!calls.every(({ isOver }) => isOver)) await harness.advance(10);
+      return calls.filter(({ status }) => !status?.code).length;
+    };
+    expect(await grant(1, 400, { TTL: 1000n })).toBe(400);
+    expect(await grant(1, 10, { TTL: 5n })).toBe(3);
+    for (let ID = 1n; ID < 10n; ID++) {
+      expect(await grant(2, 1, { ID, TTL: 1000n })).toBe(1);
+      await harness.must("Lease/LeaseRevoke", { ID });
+    }
+    expect(await grant(1, 10, { TTL: 5n })).toBe(0);
+    // Expired leases and failed grants leave the reserve too.
+    expect(await grant(2, 10, { TTL: 2n ** 62n })).toBe(0);
+    await harness.advance(20_000);
+    expect([await grant(1, 10, { TTL: 5n }), await grant(2, 10, { TTL: 5n })]).toEqual([3, 3]);
+  });
+
   it("are refused, and granted again when others have ended", async () => {
     const harness = await mustStart({ options: { leasesMax: 2 } });
     await harness.must("Lease/LeaseGrant", { ID: 1n, TTL: 100n });

@@ -88,7 +88,7 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       quotaBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
       applyBacklog: fc.nat(),
       hasRoom: fc.boolean(),
-      takesLeases: fc.boolean(),
+      hasPressure: fc.boolean(),
       hasMemory: fc.boolean(),
       compactedRevision: fc.nat(),
       service: fc.record({

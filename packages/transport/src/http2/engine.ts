@@ -50,6 +50,7 @@ export interface Engine {
   readonly admission: Admission;
   readonly queued: QueuedMemory;
   readonly limitLog: LimitLog;
+  readonly gate?: { admitsStream(own: number, total: number): boolean } | undefined;
   /** Deadlines of calls. */
   readonly deadlines: Wheel;
   /** Housekeeping of connections: coarse. */

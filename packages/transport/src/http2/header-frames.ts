@@ -96,6 +96,10 @@ function openStream(connection: Connection, head: RequestHead, id: number, isEnd
       return connection.writeReset(id, ErrorCode.REFUSED_STREAM);
     return refuse(connection, id, ErrorCode.REFUSED_STREAM);
   }
+  if (engine.gate?.admitsStream(connection.streams.size, counts.streams) === false) {
+    engine.limitLog.streamClosed("memory", connection.peer, "no memory for more streams");
+    return connection.writeReset(id, ErrorCode.REFUSED_STREAM);
+  }
   const stream = new Stream(id, connection, connection.peerInitialWindow, limits.streamWindowBytes);
   connection.streams.set(id, stream);
   connection.keepAlive.isIdle = false;

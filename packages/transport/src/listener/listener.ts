@@ -22,6 +22,7 @@ import { HttpApplication } from "../http/http2-exchange.js";
 import type { HttpCalls } from "../http/http-call.js";
 import type { HttpHandler } from "../http/http-handler.js";
 import { type Backlogged, SocketBacklog } from "../http/socket-backlog.js";
+import { tooManyConnections } from "../http/http1-errors.js";
 import { Http1Server } from "../http/http1-server.js";
 import { Admission } from "../http2/admission.js";
 import { Connection } from "../http2/connection.js";
@@ -34,6 +35,7 @@ import { LimitLog } from "../limit-log.js";
 import { type Limits, resolveLimits } from "../limits.js";
 import { Wheel } from "../wheel.js";
 import { type ListenAddress, listenOn } from "./bind.js";
+import type { ConnectionGate, ConnectionPermit } from "./connection-gate.js";
 import { ConnectionRoom } from "./connection-room.js";
 import { HandshakeQueue } from "./handshake-queue.js";
 import { MetricReport } from "./metric-report.js";
@@ -64,6 +66,8 @@ export interface ListenerOptions {
   readonly keepAliveOverTls?: boolean;
   /** Room for connections that is shared with other listeners. Without it there is room for `maxConnections`. */
   readonly room?: ConnectionRoom;
+  /** Limits connections and streams further, by the memory of the host. */
+  readonly gate?: ConnectionGate;
   /** True: connections are taken and wait, unread, until `open` is called. */
   readonly startsPaused?: boolean;
   /** The log's message for a handshake that fails. */
@@ -159,7 +163,7 @@ class PortListener implements Listener {
   private suspendTimer: ReturnType<Clock["after"]> | undefined;
   private readonly http1: Http1Server | undefined;
   private readonly servers: Server[] = [];
-  private readonly sockets = new Set<Socket>();
+  private readonly sockets = new Map<Socket, ConnectionPermit | undefined>();
   private readonly links = new Set<Link>();
   private readonly metrics: MetricReport;
   private isOpen: boolean;
@@ -211,6 +215,7 @@ class PortListener implements Listener {
       admission: new Admission(this.limits, { clock, wheel: deadlines }),
       queued: new QueuedMemory(),
       limitLog,
+      gate: options.gate,
       deadlines,
       timers: new Wheel({ tickMs: 250, slots: 256 }, ports),
       flushLater: (connection) => this.turnEnd.add(connection),
@@ -288,19 +293,40 @@ class PortListener implements Listener {
     }
     if (!this.connections.admit(socket)) return this.refusals.refuse(socket);
     this.options.scheduler?.accepted?.();
-    this.sockets.add(socket);
+    const { gate } = this.options;
+    const permit = gate && this.askGate(gate, socket);
+    this.sockets.set(socket, permit);
     this.counts.connections++;
     this.counts.connectionsTotal++;
     socket.on("error", () => {}); // "close" follows
     socket.on("close", () => {
+      permit?.release();
       this.sockets.delete(socket);
       this.beginners.delete(socket);
       this.counts.connections--;
       this.connections.release(socket);
       if (this.sockets.size === 0) this.onEmpty?.();
     });
+    if (gate !== undefined && permit === undefined) return this.refuseForMemory(socket);
     this.beginners.add(socket);
     if (this.isOpen) this.serve(socket);
+  }
+
+  private askGate(gate: ConnectionGate, socket: Socket): ConnectionPermit | undefined {
+    const { remoteAddress: address = "", localAddress = "" } = socket;
+    const close = (): void => {
+      this.engine.limitLog.connectionClosed("memory", socket, gate.refusal);
+      socket.destroy();
+    };
+    return gate.admit({ address, isLocal: address === localAddress, close });
+  }
+
+  /** HTTP/2 gets no response: after our settings, a gRPC client would reconnect without backing off. */
+  private refuseForMemory(socket: Socket, protocol?: "http1"): void {
+    const reason = this.options.gate?.refusal ?? "";
+    this.engine.limitLog.connectionRefused(socket, reason, "memory");
+    if (protocol === "http1") socket.end(tooManyConnections(reason), () => socket.destroy());
+    else socket.destroy();
   }
 
   private serve(socket: Socket): void {
@@ -339,6 +365,7 @@ class PortListener implements Listener {
   }
 
   private serveTls(socket: Socket): void {
+    if (this.sockets.get(socket)?.beginHandshake() === false) return this.refuseForMemory(socket);
     this.awaitClient(socket);
     try {
       this.tls?.accept(socket);
@@ -372,17 +399,23 @@ class PortListener implements Listener {
     if (protocol === "http2" && (accepts !== "httpOnly" || identity !== undefined))
       this.serveHttp2(socket, bytes, identity);
     else if (protocol === "http1" && http1 !== undefined) {
+      const peer = peerOf(socket, identity);
+      if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, protocol) === false)
+        return this.refuseForMemory(socket, protocol);
       const initialMs = this.ports.clock.monotonicMs() + newConnectionMs;
       this.connections.track(identity?.plain ?? socket, { idleFromMs: () => http1.idleSinceMs(socket, initialMs) });
-      http1.accept(socket, bytes, peerOf(socket, identity));
+      http1.accept(socket, bytes, peer);
     } else socket.destroy();
   }
 
   private serveHttp2(socket: Socket, bytes: Buffer, identity: Secured | undefined): void {
     if (this.isHttp1Only) socket.destroy();
     if (socket.destroyed) return;
+    const peer = peerOf(socket, identity);
+    if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, "http2") === false)
+      return this.refuseForMemory(socket);
     const wire = new SocketWire(socket);
-    const connection = new Connection(this.engine, this.application, wire, peerOf(socket, identity));
+    const connection = new Connection(this.engine, this.application, wire, peer);
     const reader = new FrameReader(connection);
     const parse = (chunk: Buffer): void => reader.receive(chunk);
     const { scheduler } = this.options;
@@ -459,7 +492,7 @@ class PortListener implements Listener {
   }
 
   private cut(): void {
-    for (const socket of this.sockets) socket.destroy();
+    for (const socket of this.sockets.keys()) socket.destroy();
     for (const { connection } of [...this.links]) connection.closed(); // handlers hear of it now
   }
 

@@ -3,17 +3,20 @@ import { unmappedAddress } from "@quorate/common";
 import { BareWriter } from "../bare-socket.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
+import { RecordWriter } from "./record-writer.js";
 
 /** A wire over a socket, plain or TLS. */
 export class SocketWire implements Wire {
   private readonly socket: Socket;
   private readonly bare: BareWriter;
+  private readonly records: RecordWriter | undefined;
   private isPaused = false;
   private isHeld = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
     this.bare = new BareWriter(socket);
+    this.records = "encrypted" in socket ? new RecordWriter(socket) : undefined;
   }
 
   writeAtOnce(bytes: Buffer, length: number): number {
@@ -21,11 +24,11 @@ export class SocketWire implements Wire {
   }
 
   write(bytes: Buffer, written: () => void): void {
-    this.socket.write(bytes, written);
+    (this.records ?? this.socket).write(bytes, written);
   }
 
   get backlog(): number {
-    return this.socket.writableLength;
+    return this.socket.writableLength + (this.records?.waitingBytes ?? 0);
   }
 
   pause(): void {
@@ -48,6 +51,7 @@ export class SocketWire implements Wire {
   }
 
   end(): void {
+    this.records?.flush();
     this.socket.end();
   }
 

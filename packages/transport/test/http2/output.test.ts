@@ -70,3 +70,14 @@ describe("Output", () => {
     expect([output.backlog, output.total]).toEqual([3 - taken, 3]);
   });
 });
+
+it("takes little memory for a short message to each of many connections, and grows without a write", () => {
+  const pool = new BufferPool(2);
+  const { wire, seen } = buildWire(false);
+  const outputs = Array.from({ length: 100 }, () => new Output(wire, pool, () => {}));
+  for (const output of outputs) output.numberFrame(8, 1, 12_345);
+  expect(outputs.filter(({ buffer }) => buffer.length > 256)).toHaveLength(2);
+  const last = outputs[99] as Output;
+  expect([last.reserve(1000), last.reserve(60_000)]).toEqual([13, 1013]);
+  expect([last.buffer.readUInt32BE(9), last.buffer.length >= last.used, seen]).toEqual([12_345, true, []]);
+});

@@ -269,3 +269,26 @@ it.each([
     expect(!session.destroyed).toBe(isKept);
   },
 );
+
+it.each([0, 1, 2, 3, 4])("asks the gate at each step of a call, and obeys a refusal after %i", async (passes) => {
+  const steps: string[] = [];
+  const pass = (step: string): boolean => steps.push(step) <= passes;
+  let releases = 0;
+  const gate: NonNullable<ListenerOptions["gate"]> = {
+    refusal: "no memory",
+    admitsStream: () => pass("stream"),
+    admit: ({ isLocal }) => {
+      if (!pass(`local ${isLocal}`)) return undefined;
+      return {
+        beginHandshake: () => pass("handshake"),
+        establish: (_peer, protocol) => pass(protocol),
+        release: () => releases++,
+      };
+    },
+  };
+  const { port, listener } = await start({}, { gate });
+  expect(await call(port).catch(({ code }) => code)).toBe(passes === 4 ? "over tls" : 14);
+  await listener.stop({ graceMs: 0 });
+  expect([...new Set(steps)]).toEqual(["local true", "handshake", "http2", "stream"].slice(0, passes + 1));
+  expect(releases).toBe(Math.min(passes, 1));
+});

@@ -125,8 +125,8 @@ export type FrontState = Readonly<{
   applyBacklog: number;
   /** Whether this member's disk has room for more data. */
   hasRoom: boolean;
-  /** Whether this member has memory for more leases. */
-  takesLeases: boolean;
+  /** Whether this member is short of memory, which lowers the shares of what clients hold. */
+  hasPressure: boolean;
   /** False while this member is so close to its memory limit that it refuses writes. */
   hasMemory: boolean;
   service: Service;
@@ -146,7 +146,7 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
     one.compactedRevision === other.compactedRevision &&
     one.hasRoom === other.hasRoom &&
     one.hasMemory === other.hasMemory &&
-    one.takesLeases === other.takesLeases
+    one.hasPressure === other.hasPressure
   );
 }
 

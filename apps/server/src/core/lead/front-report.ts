@@ -5,11 +5,7 @@ import { quotaUsage } from "../contract/quota-usage.js";
 import type { Service } from "../contract/service-level.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
-import type { Limits, MemoryGauge } from "../contract/core-options.js";
-import { HeapShare } from "../contract/heap-share.js";
-
-/** What a lease takes in the heap, with its row of the side table. */
-const leaseBytes = 1000;
+import type { MemoryGauge } from "../contract/core-options.js";
 
 type ReportParts = Readonly<{
   state: MemberState;
@@ -26,26 +22,24 @@ type ReportParts = Readonly<{
 export class FrontReport {
   readonly #parts: ReportParts;
   readonly #quotaBytes: number | undefined;
-  readonly #leases: HeapShare;
   readonly #hasRoom: () => boolean;
   readonly #memory: MemoryGauge | undefined;
   #told: FrontState | undefined;
 
   constructor(
     parts: ReportParts,
-    options: { quotaBytes: number | undefined } & Pick<Limits, "leasesMax" | "heapShareBytes">,
+    options: { quotaBytes: number | undefined },
     ports: { hasRoom?: (() => boolean) | undefined; memoryGauge?: MemoryGauge | undefined },
   ) {
     this.#memory = ports.memoryGauge;
     this.#parts = parts;
     this.#quotaBytes = options.quotaBytes;
-    this.#leases = new HeapShare({ countMax: options.leasesMax, shareBytes: options.heapShareBytes }, ports);
     this.#hasRoom = ports.hasRoom ?? (() => true);
   }
 
   tell(): void {
     const { progress, leadership, stall } = this.#parts;
-    const { membership, member, mvcc, auth, lessor } = this.#parts.state;
+    const { membership, member, mvcc, auth } = this.#parts.state;
     const state: FrontState = {
       // A stalled member delivers no events. Clients that require a leader are to leave it, as they
       // leave a partitioned one.
@@ -59,7 +53,7 @@ export class FrontReport {
       hasMemory: this.#memory?.pressure() !== "critical",
       service: this.#parts.service(),
       compactedRevision: mvcc.compactedRevision ?? 0,
-      takesLeases: this.#leases.takes(lessor.size, lessor.size * leaseBytes),
+      hasPressure: (this.#memory?.pressure() ?? "none") !== "none",
     };
     if (this.#told !== undefined && isSameState(this.#told, state)) return;
     this.#told = state;

@@ -47,7 +47,8 @@ import { ProgressRequests } from "./progress-requests.js";
 import { StreamCatchUp } from "./stream-catch-up.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";
-import { type Allotment, WatcherMemory } from "./watcher-memory.js";
+import type { Allotment, FairShare } from "../contract/fair-share.js";
+import { watcherBytesOf, watcherShare } from "./watcher-memory.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
 const inFlightBytesMax = 4_194_304;
@@ -120,7 +121,7 @@ export class WatchStreams {
   readonly #progressMs: number;
   /** A response of this size is split, when its client can take that. */
   readonly #fragmentBytes: number;
-  readonly #heap: WatcherMemory;
+  readonly #heap: FairShare;
   readonly #memory: ResponseMemory;
   readonly #pacer: Pacer;
   readonly #scheduler: Scheduler;
@@ -157,8 +158,7 @@ export class WatchStreams {
       flows: Flows;
       emit(message: FromCore): void;
     },
-    options: Pick<Limits, "watchProgressMs" | "requestBytesMax" | "watchersMax" | "heapShareBytes"> &
-      Pick<SchedulingOptions, "deliveryBytes">,
+    options: { limits: Limits } & Pick<SchedulingOptions, "deliveryBytes">,
     ports: { clock: Clock; random: Random; logger: Logger } & Pick<CorePorts, "memoryGauge" | "damaged" | "tracer">,
   ) {
     this.#damaged = ports.damaged;
@@ -188,9 +188,9 @@ export class WatchStreams {
     this.#access = new WatchAccess(parts.state.auth, parts.access);
     this.#emit = (message) => parts.emit(message);
     this.#deliveryBytes = options.deliveryBytes;
-    this.#progressMs = options.watchProgressMs;
-    this.#fragmentBytes = Math.min(options.requestBytesMax + grpcOverheadBytes, messageLimit.bytesMax);
-    this.#heap = new WatcherMemory(options, ports);
+    this.#progressMs = options.limits.watchProgressMs;
+    this.#fragmentBytes = Math.min(options.limits.requestBytesMax + grpcOverheadBytes, messageLimit.bytesMax);
+    this.#heap = watcherShare(options.limits, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
     this.#refusals = new RefusalLog("refused watchers", ports);
@@ -399,7 +399,7 @@ export class WatchStreams {
       return undefined;
     });
     if ("reason" in plan) return this.#refuse(stream, plan.reason);
-    const allotment = this.#heap.take(stream.flow, plan.range, { isFirst: stream.watches.size === 0 });
+    const allotment = this.#heap.take(stream.flow, watcherBytesOf(plan.range, { isFirst: stream.watches.size === 0 }));
     if (allotment === undefined) return this.#refuseForMemory(stream);
     const id = this.#chooseId(stream, request.watchId);
     if (id === undefined) {

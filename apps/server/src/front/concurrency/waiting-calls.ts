@@ -1,14 +1,17 @@
 import type { Clock, Logger } from "@quorate/common";
 import type { Fault } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
+import { FairShare } from "../../core/contract/fair-share.js";
 import type { Front } from "../front.js";
 import { registerKv } from "../kv-service.js";
 import { registerLease } from "../lease-service.js";
 import { registerWatch } from "../watch-service.js";
 import { OwnClient, RefusedError } from "./own-client.js";
 
-/** Calls that may wait for their turn at once; more are refused. Each costs a watcher. */
+/** Calls that may wait for their turn at once, without the reserve. Each costs a watcher. */
 const waitingMaxDefault = 10_000;
+/** What a waiting call takes, with its watcher and its key. */
+const waitingBytes = 16_000;
 
 /** Why a call does not wait any more. */
 export type WaitEnd = "gone" | "stopped";
@@ -27,12 +30,17 @@ export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8A
 export class WaitingCalls {
   readonly #front: Front;
   readonly #caller: LocalCaller;
-  readonly #waitingMax: number;
+  readonly #share: FairShare;
   #waiting = 0;
 
   constructor(front: Front, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
     this.#front = front;
-    this.#waitingMax = options.waitingMax ?? waitingMaxDefault;
+    this.#share = new FairShare({
+      shareBytes: () => front.limits.heapShareBytes,
+      hasPressure: () => front.state.hasPressure,
+      countMax: options.waitingMax ?? waitingMaxDefault,
+      itemBytes: waitingBytes,
+    });
     const services = new GrpcServices({ borrowsMessages: true });
     registerKv(services, front);
     registerLease(services, front);
@@ -66,8 +74,10 @@ export class WaitingCalls {
   }
 
   #serve(call: UnaryCall | StreamCall, run: (client: OwnClient, signal: AbortSignal) => Promise<void>): void {
-    if (this.#waiting >= this.#waitingMax)
-      return this.#front.fail(call as UnaryCall, { code: "server/too-many-requests" });
+    const { remoteAddress, remotePort, commonName = "" } = call.peer;
+    const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
+    const allotment = this.#share.take(holder, waitingBytes);
+    if (allotment === undefined) return this.#front.fail(call as UnaryCall, { code: "server/too-many-requests" });
     this.#waiting++;
     const controller = new AbortController();
     const stream = {
@@ -87,6 +97,7 @@ export class WaitingCalls {
       })
       .finally(() => {
         this.#waiting--;
+        this.#share.release(holder, allotment);
         this.#front.leaveStreams(stream);
       });
   }

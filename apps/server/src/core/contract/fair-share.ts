@@ -1,0 +1,84 @@
+// The rule for everything that clients can hold: anybody may use its share of memory. Beyond that there is a reserve,
+// from which whoever holds the most is refused first.
+
+/** The size of a reserve, as a fraction of its share. */
+export const reserveFraction = 1 / 8;
+/** A connection may use this fraction of what is left of the reserve for its client. */
+export const connectionFraction = 1 / 32;
+
+export type Holder = Readonly<{ client: string; connection: Readonly<{ id: number }> }>;
+
+/** Gives each client and connection only a part of what is left, so one that leaks is refused while others are served. */
+export class Reserve {
+  #bytes = 0;
+  readonly #byClient = new Map<string, number>();
+  readonly #byConnection = new Map<string, number>();
+
+  /** @param shareBytes the current size of the share that this reserve belongs to. */
+  take(holder: Holder, bytes: number, shareBytes: number): boolean {
+    const leftForClient = shareBytes * reserveFraction - this.#bytes - (this.#byClient.get(holder.client) ?? 0);
+    if (bytes > leftForClient - (this.#byConnection.get(connectionOf(holder)) ?? 0) / connectionFraction) return false;
+    this.#count(holder, bytes);
+    return true;
+  }
+
+  release(holder: Holder, bytes: number): void {
+    this.#count(holder, -bytes);
+  }
+
+  #count(holder: Holder, bytes: number): void {
+    this.#bytes += bytes;
+    addTo(this.#byClient, holder.client, bytes);
+    addTo(this.#byConnection, connectionOf(holder), bytes);
+  }
+}
+
+export type Allotment = Readonly<{ bytes: number; isFromReserve: boolean }>;
+
+type Bounds = Readonly<{
+  shareBytes(): number | undefined;
+  hasPressure(): boolean;
+  countMax: number;
+  /** The least that one item takes. */
+  itemBytes: number;
+}>;
+
+/** A share, halved under memory pressure, with its reserve. */
+export class FairShare {
+  readonly #bounds: Bounds;
+  readonly #reserve = new Reserve();
+  #count = 0;
+  #bytes = 0;
+
+  constructor(bounds: Bounds) {
+    this.#bounds = bounds;
+  }
+
+  /** @returns undefined when the item is refused. */
+  take(holder: Holder, bytes: number): Allotment | undefined {
+    const { countMax, itemBytes, hasPressure } = this.#bounds;
+    const shareBytes = this.#bounds.shareBytes() ?? Number.POSITIVE_INFINITY;
+    const isFromReserve = this.#bytes >= (hasPressure() ? shareBytes / 2 : shareBytes) || this.#count >= countMax;
+    if (!isFromReserve) {
+      this.#bytes += bytes;
+      this.#count++;
+    } else if (!this.#reserve.take(holder, bytes, Math.min(shareBytes, countMax * itemBytes))) return undefined;
+    return { bytes, isFromReserve };
+  }
+
+  release(holder: Holder, { bytes, isFromReserve }: Allotment): void {
+    if (isFromReserve) return this.#reserve.release(holder, bytes);
+    this.#bytes -= bytes;
+    this.#count--;
+  }
+}
+
+function connectionOf({ connection, client }: Holder): string {
+  return `${connection.id} ${client}`;
+}
+
+function addTo(totals: Map<string, number>, key: string, bytes: number): void {
+  const total = (totals.get(key) ?? 0) + bytes;
+  if (total === 0) totals.delete(key);
+  else totals.set(key, total);
+}

@@ -1,0 +1,80 @@
+import { type LeaseId, RefusalLog } from "@quorate/common";
+import { LeaseGrantRequest } from "@quorate/proto";
+import { type MemberState, viewEntry } from "@quorate/state-machine";
+import type { CorePorts, Limits } from "../contract/core-options.js";
+import { type Holder, Reserve } from "../contract/fair-share.js";
+
+/** What a lease takes in the heap, with its row of the side table. */
+const leaseBytes = 1000;
+/** Each grant checks this many leases of the reserve for their end. */
+const checksPerGrant = 32;
+
+type Ports = Pick<CorePorts, "clock" | "logger" | "memoryGauge">;
+type Reserved = Readonly<{ id: LeaseId; holder: Holder; deadlineMs: number }>;
+
+/**
+ * Decides whether this member proposes another lease. All leases of the cluster count toward the share, which is halved
+ * under memory pressure, and may be exceeded without it. Only leases from the reserve are attributed to clients.
+ */
+export class LeaseMemory {
+  readonly #lessor: MemberState["lessor"];
+  readonly #limits: Limits;
+  readonly #ports: Ports;
+  readonly #refusals: RefusalLog;
+  readonly #reserve = new Reserve();
+  readonly #proposed = new Set<Reserved>();
+  readonly #granted = new Set<Reserved>();
+  #unchecked: Iterator<Reserved, undefined> | undefined;
+
+  constructor(lessor: MemberState["lessor"], limits: Limits, ports: Ports) {
+    this.#lessor = lessor;
+    this.#limits = limits;
+    this.#ports = ports;
+    this.#refusals = new RefusalLog("refused leases", ports);
+  }
+
+  /** @param entry a lease grant that is about to be proposed. */
+  admits(holder: Holder, entry: Uint8Array): boolean {
+    this.#releaseEnded();
+    const { leasesMax = Infinity, heapShareBytes = Infinity, requestTimeoutMs } = this.#limits;
+    const { size } = this.#lessor;
+    const pressure = this.#ports.memoryGauge?.pressure();
+    const hasMemory = pressure === "none" || size * leaseBytes < heapShareBytes / (pressure === undefined ? 1 : 2);
+    if (size < leasesMax && hasMemory) return true;
+    if (!this.#reserve.take(holder, leaseBytes, Math.min(heapShareBytes, leasesMax * leaseBytes))) {
+      const reason = "no memory for more leases: let keys share leases, or raise --memory-limit on all members";
+      this.#refusals.add(reason, { client: holder.client.trim() });
+      return false;
+    }
+    const { start, end } = viewEntry(entry);
+    const id = LeaseGrantRequest.decode(entry.subarray(start, end)).ID as LeaseId;
+    this.#proposed.add({ id, holder, deadlineMs: this.#ports.clock.monotonicMs() + requestTimeoutMs });
+    return true;
+  }
+
+  /** To be called after entries have been applied. A grant that has failed counts as ended from its deadline. */
+  applied(): void {
+    if (this.#proposed.size === 0) return;
+    const nowMs = this.#ports.clock.monotonicMs();
+    for (const lease of this.#proposed) {
+      if (!this.#lessor.has(lease.id) && nowMs < lease.deadlineMs) continue;
+      this.#proposed.delete(lease);
+      this.#granted.add(lease);
+    }
+  }
+
+  #releaseEnded(): void {
+    const [oldest] = this.#proposed;
+    if (oldest !== undefined && oldest.deadlineMs <= this.#ports.clock.monotonicMs()) this.applied();
+    for (let left = Math.min(checksPerGrant, this.#granted.size); left > 0; left--) {
+      let lease = this.#unchecked?.next().value;
+      if (lease === undefined) {
+        this.#unchecked = this.#granted.values();
+        lease = this.#unchecked.next().value as Reserved;
+      }
+      if (this.#lessor.has(lease.id)) continue;
+      this.#granted.delete(lease);
+      this.#reserve.release(lease.holder, leaseBytes);
+    }
+  }
+}

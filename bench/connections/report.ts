@@ -1,0 +1,61 @@
+// The section of docs/performance.md for bench/results/connections.json and connection-churn.json.
+import { type Conditions, conditionsOf, provenance } from "../report/runs.ts";
+import { markdownTable } from "../table.mjs";
+
+type Figures<Name extends string> = Readonly<Record<Name, number>>;
+export type Held = Figures<"mebibytes" | "count" | "held" | "written" | "startBytes" | "idleBytes" | "usedBytes">;
+export type Burst = Figures<"count" | "millicores" | "served" | "cpuSeconds">;
+export type ConnectionsRun = Conditions & { held: Held[]; bursts: Record<"quorate" | "peer", Burst[]> };
+export type ChurnRun = Conditions & Figures<"connections" | "failures" | "startBytes"> & { bytes: number[] };
+
+const whole = (value: number): string => Math.round(value).toLocaleString("en-US");
+const mib = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
+const mean = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0) / values.length;
+
+export function connectionsText(run: ConnectionsRun): string {
+  const rows = run.held.map(({ mebibytes, count, held, written, startBytes, idleBytes, usedBytes }) => [
+    whole(mebibytes),
+    `${whole(held)} of ${whole(count)}`,
+    mib(idleBytes),
+    whole((idleBytes - startBytes) / held / 1024),
+    whole(written),
+    mib(usedBytes),
+  ]);
+  const { quorate, peer } = run.bursts;
+  const { count, millicores } = quorate[0] as Burst;
+  const seconds = (side: Burst[]): number => mean(side.map(({ cpuSeconds }) => cpuSeconds));
+  const outcome = (side: Burst[]): string =>
+    `${whole(Math.min(...side.map(({ served }) => served)))} with ${seconds(side).toFixed(1)} s`;
+  const ratio = (seconds(quorate) / seconds(peer)).toFixed(2);
+  const compared =
+    peer.length === 0 ? "" : `, and etcd ${outcome(peer)}. The ratio is ${ratio}, and the goal is at most 1.5`;
+  return `## Many connections
+
+\`node bench/connections/main.ts\`: ${run.peer === undefined ? provenance(run) : conditionsOf(run)}.
+Each connection uses Go's TLS with a client certificate, and has one watch. Then each puts 2 KB to the key that it watches.
+
+${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "puts served", "afterwards, MiB"], rows)}
+
+When ${whole(count)} such clients connect at once to a new member under a CPU limit of ${millicores}m, Quorate serves ${outcome(quorate)} of CPU time (mean of ${quorate.length} runs)${compared}.`;
+}
+
+const tenthOf = ({ bytes }: ChurnRun, n: number): number[] =>
+  bytes.slice(((n - 1) * bytes.length) / 10, (n * bytes.length) / 10);
+
+/** What the last half has added, and the usual range of the samples within a tenth of the run. */
+export function growthOf(run: ChurnRun): Figures<"addedBytes" | "noiseBytes"> {
+  const ranges = [6, 7, 8, 9, 10].map((n) => Math.max(...tenthOf(run, n)) - Math.min(...tenthOf(run, n)));
+  return { addedBytes: mean(tenthOf(run, 10)) - mean(tenthOf(run, 5)), noiseBytes: mean(ranges) };
+}
+
+export function churnText(run: ChurnRun): string {
+  const tenths = Array.from({ length: 10 }, (_, at) => at + 1);
+  const { addedBytes, noiseBytes } = growthOf(run);
+  const row = ["mean anonymous memory, MiB", mib(run.startBytes), ...tenths.map((n) => mib(mean(tenthOf(run, n))))];
+  return `\`node bench/connections/churn.ts\` (${provenance(run)}) made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
+Half of them open a watch, a tenth of those over TLS. The others are HTTP and TCP probes.
+
+${markdownTable(["tenth of the run", "start", ...tenths.map(String)], [row])}
+
+The last half changed the mean by ${mib(addedBytes)} MiB. Within a tenth, samples vary by ${mib(noiseBytes)} MiB.`;
+}

@@ -53,7 +53,7 @@ export function churnText(run: ChurnRun): string {
   const { addedBytes, noiseBytes } = growthOf(run);
   const row = ["mean anonymous memory, MiB", mib(run.startBytes), ...tenths.map((n) => mib(mean(tenthOf(run, n))))];
   return `\`node bench/connections/churn.ts\` (${provenance(run)}) made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
-Half of them open a watch, a tenth of those over TLS. The others are HTTP and TCP probes.
+Half of them are HTTP and TCP probes. The others open ${whole(2 * run.connections)} watches, a tenth of them over TLS.
 
 ${markdownTable(["tenth of the run", "start", ...tenths.map(String)], [row])}
 

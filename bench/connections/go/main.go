@@ -117,8 +117,8 @@ func write(n int) error {
 	return c.(*connection).put(keyOf(n), value)
 }
 
-// visit makes a short connection from a new address. Of 20, one watches over TLS, nine watch without it, five are HTTP
-// probes, and five are TCP probes that send nothing. Every third one ends with a reset, unless it has TLS.
+// visit makes a short connection from a new address. Of 20, ten open four watches (one of them over TLS), five are
+// HTTP probes, and five are TCP probes that send nothing. Every third one ends with a reset, unless it has TLS.
 func visit(int) error {
 	n := visits.Add(1)
 	from := net.IPv4(127, byte(1+n>>16%250), byte(n>>8), byte(n))
@@ -138,7 +138,10 @@ func visit(int) error {
 			return err
 		}
 		defer leave(c.Conn)
-		return c.watch(keyOf(int(n)))
+		for i := 0; i < 4 && err == nil; i++ {
+			err = c.watch(keyOf(4*int(n) + i))
+		}
+		return err
 	}
 	socket, err := dial(from, address, nil)
 	if err != nil {

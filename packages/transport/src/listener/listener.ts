@@ -134,6 +134,9 @@ const newConnectionMs = 5000;
 /** The same between HTTP/2 calls. gRPC clients reconnect at once, and would displace each other without pause. */
 const betweenCallsMs = 1000;
 
+/** So many TLS connections may write without a `RecordWriter`, which saves CPU time on large responses. */
+const wholeWritersMax = 16;
+
 /** Of a TLS connection: the client's verified name, and the socket that was accepted. */
 type Secured = Readonly<{ commonName: string | undefined; plain: Socket }>;
 
@@ -414,7 +417,7 @@ class PortListener implements Listener {
     const peer = peerOf(socket, identity);
     if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, "http2") === false)
       return this.refuseForMemory(socket);
-    const wire = new SocketWire(socket);
+    const wire = new SocketWire(socket, { savesMemory: peer.isTls && this.links.size >= wholeWritersMax });
     const connection = new Connection(this.engine, this.application, wire, peer);
     const reader = new FrameReader(connection);
     const parse = (chunk: Buffer): void => reader.receive(chunk);

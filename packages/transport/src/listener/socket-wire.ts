@@ -13,10 +13,10 @@ export class SocketWire implements Wire {
   private isPaused = false;
   private isHeld = false;
 
-  constructor(socket: Socket) {
+  constructor(socket: Socket, { savesMemory = false }: { savesMemory?: boolean } = {}) {
     this.socket = socket;
     this.bare = new BareWriter(socket);
-    this.records = "encrypted" in socket ? new RecordWriter(socket) : undefined;
+    this.records = savesMemory ? new RecordWriter(socket) : undefined;
   }
 
   writeAtOnce(bytes: Buffer, length: number): number {

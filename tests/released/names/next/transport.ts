@@ -6,3 +6,7 @@ export {
   type ServiceMethod,
   withKind,
 } from "@quorate/transport";
+export {
+  type ConnectionGate,
+  type ConnectionPermit,
+} from "@quorate/transport";
